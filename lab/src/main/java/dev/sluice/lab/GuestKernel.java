@@ -1,7 +1,10 @@
 package dev.sluice.lab;
 
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import java.io.InputStreamReader;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +58,7 @@ public final class GuestKernel implements AutoCloseable {
    * Starts one, which takes some seconds.
    *
    * @param folder for its files; it has to exist until {@link #close}
-   * @param checkout stays visible, wherever it lies
+   * @param checkout stays visible, wherever it lies; so does the class path
    * @param megabytes its memory; what it does not use costs nothing
    */
   public static GuestKernel start(Path folder, Path checkout, int megabytes) {
@@ -99,12 +102,13 @@ public final class GuestKernel implements AutoCloseable {
     mount -t proc proc /proc
     mount -t sysfs sys /sys
     mount -t tmpfs tmpfs /run
-    mkdir -p /run/checkout /run/commands /run/modules/lib
-    mount --bind '%1$s' /run/checkout
+    mkdir -p /run/outside /run/commands /run/modules/lib
+    mount --bind /tmp /run/outside
     mount --bind '%4$s' /run/commands
     mount -t tmpfs tmpfs /tmp
-    # Only a checkout in /tmp is hidden by now.
-    [ -e '%1$s' ] || { mkdir -p '%1$s' && mount --bind /run/checkout '%1$s'; }
+    for kept in %1$s; do
+      [ -e "/tmp/$kept" ] || { mkdir -p "/tmp/$kept" && mount --bind "/run/outside/$kept" "/tmp/$kept"; }
+    done
     ln -s '%2$s' /run/modules/lib/modules
     printf '#!/bin/sh\\nexec modprobe -d /run/modules "$@"\\n' >/run/modprobe
     chmod +x /run/modprobe
@@ -119,7 +123,27 @@ public final class GuestKernel implements AutoCloseable {
     echo o >/proc/sysrq-trigger
     sleep 60
     """
-        .formatted(checkout, MODULES, MARK, folder);
+        .formatted(keptInTmp(checkout), MODULES, MARK, folder);
+  }
+
+  /** The folders below /tmp that hold the checkout or our libraries, as words for the shell. */
+  private static String keptInTmp(Path checkout) {
+    Path tmp = Path.of("/tmp");
+    Stream<Path> libraries =
+        Stream.of(System.getProperty("java.class.path", "").split(File.pathSeparator, -1))
+            .map(Path::of);
+    return Stream.concat(Stream.of(checkout), libraries)
+        .map(path -> path.toAbsolutePath().normalize())
+        .filter(path -> path.startsWith(tmp) && path.getNameCount() > 1)
+        .map(path -> path.getName(1).toString())
+        .filter(name -> Files.isDirectory(tmp.resolve(name)))
+        .distinct()
+        .map(GuestKernel::quoted)
+        .collect(Collectors.joining(" "));
+  }
+
+  private static String quoted(String word) {
+    return "'" + word.replace("'", "'\\''") + "'";
   }
 
   /**
@@ -130,7 +154,7 @@ public final class GuestKernel implements AutoCloseable {
   public Command.Result run(List<String> command, Duration limit) {
     String script = "command-" + ++commands;
     var words = new StringBuilder();
-    command.forEach(word -> words.append('\'').append(word.replace("'", "'\\''")).append("' "));
+    command.forEach(word -> words.append(quoted(word)).append(' '));
     try {
       Files.writeString(folder.resolve(script), words.append('\n'));
       process.outputWriter(StandardCharsets.UTF_8).append(script + "\n").flush();
