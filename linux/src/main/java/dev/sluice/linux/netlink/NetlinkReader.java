@@ -3,6 +3,7 @@ package dev.sluice.linux.netlink;
 import static java.lang.foreign.MemoryLayout.PathElement.groupElement;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
 import java.lang.foreign.MemorySegment;
@@ -36,7 +37,7 @@ public final class NetlinkReader {
   public NetlinkReader() {}
 
   /** Starts over with a datagram. */
-  NetlinkReader over(MemorySegment datagram, int length) {
+  public NetlinkReader over(MemorySegment datagram, int length) {
     data = datagram;
     received = length;
     nextMessage = 0;
@@ -44,7 +45,7 @@ public final class NetlinkReader {
   }
 
   /** Moves to the next message. */
-  boolean next() {
+  public boolean next() {
     if (nextMessage + HEADER > received) {
       return false;
     }
@@ -91,13 +92,13 @@ public final class NetlinkReader {
   }
 
   /** Starts the walk over the attributes after a fixed header of so many bytes. */
-  void attributes(long fixedHeader) {
+  public void attributes(long fixedHeader) {
     nextAttribute = message + HEADER + align((int) fixedHeader);
     attributesEnd = messageEnd;
   }
 
   /** Moves to the next attribute. */
-  boolean nextAttribute() {
+  public boolean nextAttribute() {
     if (nextAttribute + ATTRIBUTE > attributesEnd) {
       return false;
     }
@@ -111,7 +112,7 @@ public final class NetlinkReader {
     return true;
   }
 
-  int attributeType() {
+  public int attributeType() {
     return data.get(JAVA_SHORT_UNALIGNED, attribute + 2L) & TYPE_MASK;
   }
 
@@ -121,23 +122,35 @@ public final class NetlinkReader {
   }
 
   /** The first four bytes of the value; 0 when it is shorter. */
-  int attributeU32() {
+  public int attributeU32() {
     return attributeU32(0);
   }
 
-  int attributeU32(int offset) {
+  public int attributeU32(int offset) {
     return attributeLength() < offset + 4
         ? 0
         : data.get(JAVA_INT_UNALIGNED, attribute + ATTRIBUTE + (long) offset);
   }
 
-  int attributeU8(int offset) {
+  /** The first two bytes of the value; 0 when it is shorter. */
+  public int attributeU16() {
+    return attributeLength() < 2
+        ? 0
+        : data.get(JAVA_SHORT_UNALIGNED, attribute + (long) ATTRIBUTE) & 0xffff;
+  }
+
+  /** The first eight bytes of the value; 0 when it is shorter. */
+  public long attributeU64() {
+    return attributeLength() < 8 ? 0 : data.get(JAVA_LONG_UNALIGNED, attribute + (long) ATTRIBUTE);
+  }
+
+  public int attributeU8(int offset) {
     return attributeLength() <= offset
         ? 0
         : data.get(JAVA_BYTE, attribute + ATTRIBUTE + (long) offset) & 0xff;
   }
 
-  byte[] attributeBytes() {
+  public byte[] attributeBytes() {
     return attributeBytes(0);
   }
 
@@ -149,7 +162,7 @@ public final class NetlinkReader {
   }
 
   /** The value up to its NUL. */
-  String attributeString() {
+  public String attributeString() {
     byte[] value = attributeBytes();
     int length = 0;
     while (length < value.length && value[length] != 0) {
@@ -162,7 +175,7 @@ public final class NetlinkReader {
    * Walks the attributes inside the present one, after a fixed part of so many bytes; the walk goes
    * on after the present one when {@link #leave} is given what this answers.
    */
-  long enter(int fixedPart) {
+  public long enter(int fixedPart) {
     long outside = (long) nextAttribute << 32 | attributesEnd;
     nextAttribute = attribute + ATTRIBUTE + fixedPart;
     attributesEnd = attributeEnd;
@@ -196,7 +209,7 @@ public final class NetlinkReader {
     attributesEnd = Math.min(attributesEnd, attribute + ATTRIBUTE + bytes);
   }
 
-  void leave(long outside) {
+  public void leave(long outside) {
     nextAttribute = (int) (outside >>> 32);
     attributesEnd = (int) outside;
   }

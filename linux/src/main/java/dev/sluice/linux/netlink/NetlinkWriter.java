@@ -62,7 +62,12 @@ public final class NetlinkWriter {
     return end(start);
   }
 
-  NetlinkWriter attributeU8(int type, int value) {
+  public NetlinkWriter attributeU16(int type, int value) {
+    int start = nest(type);
+    return u16(value).end(start);
+  }
+
+  public NetlinkWriter attributeU8(int type, int value) {
     int start = nest(type);
     return u8(value).end(start);
   }
