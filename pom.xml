@@ -23,6 +23,7 @@
     <module>lvs</module>
     <module>sync</module>
     <module>plane-xdp</module>
+    <module>plane-ipvs</module>
     <module>api</module>
     <module>http</module>
     <module>snmp</module>
@@ -103,6 +104,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-plane-xdp</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-plane-ipvs</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -43,6 +43,7 @@ class ArchitectureTest {
               Map.entry("lvs", Set.of("config", "linux")),
               Map.entry("sync", Set.of("lvs", "config", "linux")),
               Map.entry("plane-xdp", Set.of("lvs", "config", "linux")),
+              Map.entry("plane-ipvs", Set.of("lvs", "config", "linux")),
               Map.entry(
                   "core",
                   Set.of(

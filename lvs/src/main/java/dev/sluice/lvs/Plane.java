@@ -161,6 +161,14 @@ public interface Plane extends AutoCloseable {
   /** The kind of plane and where it is attached, with the reason per interface. */
   Status status();
 
+  /**
+   * What an operator should know though all is forwarded, in sentences with the remedy: entries
+   * that others made, settings that the kernel refused. From any thread.
+   */
+  default List<String> warnings() {
+    return List.of();
+  }
+
   /** Stops forwarding and removes everything from the kernel. */
   void remove();
 

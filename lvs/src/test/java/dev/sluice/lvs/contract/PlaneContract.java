@@ -9,7 +9,9 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.RealCounters;
 import dev.sluice.lvs.Plane.ServiceCounters;
+import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -57,11 +59,27 @@ public abstract class PlaneContract {
     /** Sends one datagram of 48 IP bytes to port 53. */
     int udp(int clientPort);
 
-    /** Time goes on; expiry is due. */
+    /** Time goes on; expiry is due. A plane on the real clock skips the test here. */
     void advance(double seconds);
+
+    /** Asserts what may take a moment to show: the kernel's IPVS sums counters every 2 s. */
+    default void eventually(Runnable assertion) {
+      assertion.run();
+    }
+
+    /** Skips the test, for a plane that by design does not do this. */
+    default void needs(Ability ability) {}
 
     @Override
     void close();
+  }
+
+  /** What one plane does, and another need not. */
+  public enum Ability {
+    /** {@link Plane#choice}. */
+    TELLS_ITS_CHOICE,
+    /** A SYN after a reset goes to the same server. */
+    KEEPS_THE_SERVER_AFTER_A_RESET
   }
 
   /** A plane's own test says what is tested. */
@@ -146,6 +164,7 @@ public abstract class PlaneContract {
   @Test
   void whoAsksForAServerChangesNothing() {
     try (Subject s = open()) {
+      s.needs(Ability.TELLS_ITS_CHOICE);
       s.apply(web("rr", 1, 1, 1));
       for (int port = 20000; port < 20004; port++) {
         var packet =
@@ -219,10 +238,12 @@ public abstract class PlaneContract {
       assertThat(s.tcp(20001, SYN)).isEqualTo(11);
       s.apply(web("rr", 1, 1));
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
-      RealCounters back = real(s, 12);
-      assertThat(back.active()).isEqualTo(1);
-      assertThat(back.counters().connections()).isEqualTo(1);
-      assertThat(back.counters().inPackets()).isEqualTo(3);
+      s.eventually(() -> {
+        RealCounters back = real(s, 12);
+        assertThat(back.active()).isEqualTo(1);
+        assertThat(back.counters().connections()).isEqualTo(1);
+        assertThat(back.counters().inPackets()).isEqualTo(3);
+      });
     }
   }
 
@@ -231,14 +252,17 @@ public abstract class PlaneContract {
     try (Subject s = open()) {
       s.apply(web("rr", 1));
       assertThat(s.tcp(20000, SYN)).isEqualTo(11);
-      s.apply(ServiceTable.empty());
+      // Without any service IPVS looks at no packet.
+      s.apply(table(DNS, "rr", reals()));
       assertThat(s.tcp(20000, ACK)).isEqualTo(DROPPED);
       assertThat(s.tcp(20001, SYN)).isEqualTo(PASSED);
-      assertThat(s.plane().counters()).isEmpty();
+      assertThat(s.plane().counters()).extracting(ServiceCounters::key).containsExactly(DNS);
       s.apply(web("rr", 1));
       assertThat(s.tcp(20000, ACK)).isEqualTo(11);
-      assertThat(s.plane().counters().getFirst().counters().inPackets()).isEqualTo(1);
-      assertThat(real(s, 11).counters().inPackets()).isEqualTo(2);
+      s.eventually(() -> {
+        assertThat(s.plane().counters().getFirst().counters().inPackets()).isEqualTo(1);
+        assertThat(real(s, 11).counters().inPackets()).isEqualTo(2);
+      });
     }
   }
 
@@ -269,6 +293,15 @@ public abstract class PlaneContract {
       assertThat(real(s, 12).inactive()).isEqualTo(1);
       assertThat(real(s, 12).active()).isZero();
       assertThat(state(s)).isEqualTo("UDP");
+    }
+  }
+
+  @Test
+  void anIdleUdpFlowIsForgotten() {
+    try (Subject s = open()) {
+      s.apply(table(DNS, "rr", reals(1, 1)));
+      assertThat(s.udp(5000)).isEqualTo(12);
+      assertThat(s.udp(5001)).isEqualTo(11);
       s.advance(299);
       assertThat(s.udp(5000)).isEqualTo(12);
       s.advance(2);
@@ -294,6 +327,17 @@ public abstract class PlaneContract {
       assertThat(real(s, 11).inactive()).isEqualTo(1);
       int _ = s.tcp(20000, RST);
       assertThat(state(s)).isEqualTo("CLOSE");
+    }
+  }
+
+  @Test
+  void aResetConnectionIsSoonForgotten() {
+    try (Subject s = open()) {
+      s.apply(web("rr", 1));
+      int _ = s.tcp(20000, SYN);
+      int _ = s.tcp(20000, ACK);
+      int _ = s.tcp(20000, FIN | ACK);
+      int _ = s.tcp(20000, RST);
       s.advance(11);
       assertThat(s.plane().connections(1)).isEmpty();
       assertThat(real(s, 11).inactive()).isZero();
@@ -327,6 +371,15 @@ public abstract class PlaneContract {
       assertThat(s.tcp(20000, FIN | ACK)).isEqualTo(12);
       assertThat(s.tcp(20000, SYN)).isEqualTo(12);
       assertThat(state(s)).isEqualTo("SYN_RECV");
+    }
+  }
+
+  @Test
+  void aSynAfterAResetOpensTheConnectionAnewAtItsServer() {
+    try (Subject s = open()) {
+      s.needs(Ability.KEEPS_THE_SERVER_AFTER_A_RESET);
+      s.apply(web("rr", 1, 1));
+      assertThat(s.tcp(20000, SYN)).isEqualTo(12);
       assertThat(s.tcp(20000, ACK)).isEqualTo(12);
       assertThat(s.tcp(20000, RST)).isEqualTo(12);
       assertThat(state(s)).isEqualTo("CLOSE");
@@ -345,10 +398,12 @@ public abstract class PlaneContract {
       int _ = s.udp(5000);
       int _ = s.udp(5000);
       int _ = s.udp(5001);
-      assertThat(real(s, 12).counters()).isEqualTo(new Plane.Counters(1, 2, 0, 96, 0));
-      assertThat(real(s, 11).counters()).isEqualTo(new Plane.Counters(1, 1, 0, 48, 0));
-      assertThat(s.plane().counters().getFirst().counters())
-          .isEqualTo(new Plane.Counters(2, 3, 0, 144, 0));
+      s.eventually(() -> {
+        assertThat(real(s, 12).counters()).isEqualTo(new Plane.Counters(1, 2, 0, 96, 0));
+        assertThat(real(s, 11).counters()).isEqualTo(new Plane.Counters(1, 1, 0, 48, 0));
+        assertThat(s.plane().counters().getFirst().counters())
+            .isEqualTo(new Plane.Counters(2, 3, 0, 144, 0));
+      });
     }
   }
 
@@ -391,6 +446,79 @@ public abstract class PlaneContract {
       s.plane().configure(PlaneSpec.NONE);
       assertThat(s.plane().timeouts()).isEqualTo(ServiceTable.Timeouts.IPVS);
       assertThat(s.tcp(20001, ACK)).isEqualTo(PASSED);
+    }
+  }
+
+  @Test
+  void aPersistentClientStaysAtWeightZeroAndLeavesADrainedServer() {
+    try (Subject s = open()) {
+      s.apply(persistent(real(11, 1), real(12, 1)));
+      assertThat(syns(s, 20000, 3)).containsExactly(12, 12, 12);
+      s.apply(persistent(real(11, 1), real(12, 0)));
+      assertThat(s.tcp(20100, SYN)).isEqualTo(12);
+      assertThat(s.tcp(20100, ACK)).isEqualTo(12);
+      s.apply(persistent(real(11, 1), real(12, 1).as(ServiceTable.Lost.DRAINED)));
+      assertThat(s.tcp(20200, SYN)).isEqualTo(11);
+      assertThat(s.tcp(20100, ACK)).isEqualTo(12);
+    }
+  }
+
+  private static ServiceTable persistent(Real... reals) {
+    var persistence = new ServiceTable.Persistence(60, 24);
+    return new ServiceTable(
+        List.of(
+            new ServiceTable.Service(
+                WEB, ServiceTable.Scheduling.of("rr"), persistence, List.of(reals))));
+  }
+
+  @Test
+  void aServerAtItsUpperThresholdGetsNothingNew() {
+    try (Subject s = open()) {
+      Real limited = new Real(real(12, 1).key(), 1, ForwardingMethod.DR, 1, 0);
+      s.apply(table(WEB, "rr", List.of(real(11, 1), limited)));
+      assertThat(s.tcp(20000, SYN)).isEqualTo(12);
+      assertThat(s.tcp(20000, ACK)).isEqualTo(12);
+      assertThat(syns(s, 20100, 3)).containsExactly(11, 11, 11);
+    }
+  }
+
+  @Test
+  void everySchedulerForwardsOrIsNamedWithARemedy() {
+    try (Subject s = open()) {
+      int port = 20000;
+      for (SchedulerKind kind : SchedulerKind.values()) {
+        ServiceTable table = web(kind.label(), 100);
+        s.apply(ServiceTable.empty());
+        try {
+          s.apply(table);
+        } catch (PlaneException _) {
+          assertThat(s.plane().unsupported(table))
+              .singleElement()
+              .satisfies(u -> {
+                assertThat(u.reason()).contains(kind.label());
+                assertThat(u.remedy()).contains("lb_algo");
+              });
+          // The one that IPVS lacks, and the one that Debian does not build.
+          assertThat(kind).isIn(SchedulerKind.MAGLEV, SchedulerKind.TWOS);
+          continue;
+        }
+        assertThat(s.tcp(port++, SYN)).as(kind.label()).isEqualTo(11);
+      }
+    }
+  }
+
+  @Test
+  void whatNoPlaneCarriesIsNamedWithARemedy() {
+    try (Subject s = open()) {
+      var ipv6 =
+          new Real(new RealKey(InetAddress.ofLiteral("fd00::1"), 80), 1, ForwardingMethod.DR);
+      assertThat(s.plane().unsupported(web("rr", 1))).isEmpty();
+      assertThat(s.plane().unsupported(table(WEB, "rr", List.of(ipv6))))
+          .singleElement()
+          .satisfies(u -> assertThat(u.remedy()).contains("TUN"));
+      assertThat(s.plane().unsupported(table(key(Protocol.TCP, 0), "rr", reals(1))))
+          .singleElement()
+          .satisfies(u -> assertThat(u.remedy()).contains("persistence_timeout"));
     }
   }
 }

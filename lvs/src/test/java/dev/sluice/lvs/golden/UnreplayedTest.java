@@ -23,13 +23,11 @@ class UnreplayedTest {
 
   private static Optional<String> reason(Path file) {
     String name = String.valueOf(file.getFileName());
-    if (name.startsWith("netlink")) {
-      return Optional.of("the driver of the kernel's own IPVS is not built yet");
-    }
     boolean read =
         name.matches(
                 "(ipvsadm-requests|conn-reuse|drop-packet|estimator|sysctl-.*|(tcp|sctp)-states)\\.tsv")
             || name.endsWith(".md")
+            || name.equals("netlink.jsonl")
             || name.startsWith("forward")
             || name.startsWith("sync-")
             || IpvsVectors.isVectors(file);

@@ -1,0 +1,353 @@
+package dev.sluice.plane.ipvs;
+
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.KernelVersion;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneEvent;
+import dev.sluice.lvs.PlaneException;
+import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.ServerChoice;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.Trace;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The kernel's IPVS as a plane. The kernel announces no changes, so each tick lists the services,
+ * and the servers of some: ours are repaired, those of others named.
+ *
+ * <p>A service is in the kernel whatever its {@link ServiceTable.Force}: IPVS sees only packets for
+ * this machine's addresses, and its sync daemon needs the servers before the address comes.
+ */
+final class IpvsPlane implements Plane {
+  private static final System.Logger LOG = System.getLogger(IpvsPlane.class.getName());
+
+  /** Services whose servers are compared in one tick. */
+  private static final int ROUND = 200;
+
+  private final KernelIpvs kernel;
+  private final OwnEntries own;
+  private final KernelTable table;
+  private final KernelSettings settings;
+  private final ConnectionPages pages = new ConnectionPages(KernelIpvs::connections);
+  private final KernelVersion version = KernelVersion.current();
+  private final long tableSize;
+  private final Status status;
+
+  /** Modules that the kernel did not find since the last configuration. */
+  private final Set<String> missing = new HashSet<>();
+
+  /** Services whose turn in the comparison is still to come. */
+  private final Deque<VirtualServer.Key> round = new ArrayDeque<>();
+
+  /** Services that may have connections; these end without a packet that would be counted. */
+  private final Set<VirtualServer.Key> busy = new HashSet<>();
+
+  /** Services that were changed since the last tick. */
+  private final Set<VirtualServer.Key> touched = new HashSet<>();
+
+  private Map<VirtualServer.Key, Counters> totals = Map.of();
+  private Set<VirtualServer.Key> changed = Set.of();
+  private List<VirtualServer.Key> foreignServices = List.of();
+  private Consumer<PlaneEvent> listener = _ -> {};
+  private volatile List<String> warnings = List.of();
+  private boolean closed;
+
+  /** Takes over what is ours; changes nothing. The plane closes the client. */
+  IpvsPlane(KernelIpvs kernel, OwnEntries own) {
+    this.kernel = kernel;
+    this.own = own;
+    this.table = new KernelTable(kernel, own);
+    this.settings = new KernelSettings(kernel, own);
+    this.tableSize = kernel.info().connectionTableSize();
+    this.status = new Status("ipvs", "", forwards(kernel, own), List.of(), Map.of());
+  }
+
+  /** Whether the kernel has a service of ours. */
+  static boolean forwards(KernelIpvs kernel, OwnEntries own) {
+    return own.services().stream().anyMatch(key -> kernel.service(key).isPresent());
+  }
+
+  @Override
+  public synchronized void configure(PlaneSpec spec) {
+    missing.clear();
+    run(() -> settings.configure(spec.settings()));
+    warn();
+  }
+
+  @Override
+  public synchronized void listen(Consumer<PlaneEvent> next) {
+    listener = next;
+  }
+
+  @Override
+  public synchronized ApplyResult apply(ServiceTable desired) {
+    List<Unsupported> beyond = unsupported(desired);
+    if (!beyond.isEmpty()) {
+      Unsupported u = beyond.getFirst();
+      throw new PlaneException(u.service() + ": " + u.reason() + "; " + u.remedy());
+    }
+    KernelTable.Outcome outcome = ask(() -> table.apply(desired));
+    touched.addAll(outcome.done().keySet());
+    settings.follow(desired, !outcome.done().isEmpty());
+    warn();
+    if (!outcome.refused().isEmpty()) {
+      outcome.refused().forEach(this::learn);
+      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+    }
+    int added = outcome.count(KernelChange.AddService.class);
+    int removed = outcome.count(KernelChange.DeleteService.class);
+    return new ApplyResult(added, outcome.done().size() - added - removed, removed, List.of());
+  }
+
+  /**
+   * Only an attempt shows that a scheduler's module is missing, and each one runs modprobe. A
+   * service that runs with another scheduler is not given up for it.
+   */
+  private void learn(KernelIpvs.Refused refused) {
+    if (refused.errno() == Errno.ENOENT
+        && refused.change() instanceof KernelChange.AddService(KernelService service)) {
+      missing.add(IpvsLimits.modules(service));
+    }
+  }
+
+  @Override
+  public synchronized List<Unsupported> unsupported(ServiceTable desired) {
+    List<Unsupported> found = new ArrayList<>();
+    desired.services().forEach(s -> IpvsLimits.of(s, version, missing).ifPresent(found::add));
+    return found;
+  }
+
+  @Override
+  public ServiceTable.Timeouts timeouts() {
+    return ask(kernel::timeouts);
+  }
+
+  @Override
+  public synchronized void timeouts(ServiceTable.Timeouts timeouts) {
+    run(() -> settings.change(timeouts));
+  }
+
+  @Override
+  public synchronized List<ServiceCounters> counters() {
+    return read(table.wanted().keySet());
+  }
+
+  @Override
+  public synchronized List<ServiceCounters> counters(Set<VirtualServer.Key> services) {
+    return read(services.stream().filter(table.wanted()::containsKey).toList());
+  }
+
+  private List<ServiceCounters> read(Collection<VirtualServer.Key> services) {
+    if (closed) {
+      return List.of();
+    }
+    Map<VirtualServer.Key, KernelService.Listed> present = ask(() -> table.read(services));
+    List<ServiceCounters> all = new ArrayList<>();
+    for (VirtualServer.Key key : services) {
+      KernelService.Listed service = present.get(key);
+      if (service != null) {
+        List<RealCounters> reals =
+            ask(() -> kernel.servers(key)).reversed().stream().map(IpvsPlane::counters).toList();
+        if (reals.stream().anyMatch(r -> r.active() > 0 || r.inactive() > 0)) {
+          busy.add(key);
+        } else if (busy.remove(key)) {
+          touched.add(key); // for those who have not read it yet
+        }
+        all.add(new ServiceCounters(key, service.stats().totals(), reals));
+      }
+    }
+    return all;
+  }
+
+  private static RealCounters counters(KernelServer.Listed s) {
+    return new RealCounters(
+        s.server().key(), (int) s.active(), (int) s.inactive(), s.stats().totals());
+  }
+
+  @Override
+  public synchronized Set<VirtualServer.Key> changedServices() {
+    return changed;
+  }
+
+  @Override
+  public long connectionTableSize() {
+    return tableSize;
+  }
+
+  @Override
+  public List<Connection> connections(int limit) {
+    return ask(() -> {
+      try (Stream<KernelConnection> all = KernelIpvs.connections()) {
+        return all.map(KernelConnection::connection)
+            .flatMap(Optional::stream)
+            .limit(limit)
+            .toList();
+      }
+    });
+  }
+
+  @Override
+  public synchronized Page connections(long from, boolean templates) {
+    return ask(() -> pages.page(from, templates));
+  }
+
+  @Override
+  public Trace trace(Trace.Filter filter, int after) {
+    throw new PlaneException(
+        "the kernel's IPVS does not tell what it does with a packet: use tcpdump and"
+            + " 'ipvsadm -Lnc', or the XDP plane");
+  }
+
+  @Override
+  public ServerChoice choice(ServerChoice.Packet packet) {
+    throw new PlaneException(
+        "the kernel's IPVS does not tell which server a client would get: 'ipvsadm -Lnc' shows"
+            + " the one that it has");
+  }
+
+  @Override
+  public void tick() {
+    // Outside the lock: a listener may do anything.
+    look().ifPresent(text -> listener.accept(new PlaneEvent.Repaired(text)));
+  }
+
+  /** Compares the kernel's table with ours; says what had to be repaired. */
+  private synchronized Optional<String> look() {
+    own.write();
+    Set<VirtualServer.Key> doubted = survey(ask(kernel::services));
+    Set<VirtualServer.Key> turn = turn();
+    doubted.addAll(turn);
+    KernelTable.Outcome outcome = ask(() -> table.repair(doubted));
+    // A backup's sync daemon enters connections of which nothing is counted.
+    var _ = read(turn);
+    busy.retainAll(table.wanted().keySet());
+    changed =
+        Stream.of(touched, busy, outcome.done().keySet())
+            .flatMap(Set::stream)
+            .collect(Collectors.toUnmodifiableSet());
+    touched.clear();
+    warn();
+    if (!outcome.refused().isEmpty()) {
+      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+    }
+    List<KernelChange> repairs = outcome.done().values().stream().flatMap(List::stream).toList();
+    return repairs.isEmpty() ? Optional.empty() : Optional.of(IpvsTexts.repaired(repairs));
+  }
+
+  /** Notes traffic and the services of others; returns ours that are missing or not as wanted. */
+  private Set<VirtualServer.Key> survey(List<KernelService.Listed> present) {
+    Set<VirtualServer.Key> doubted = new LinkedHashSet<>(table.wanted().keySet());
+    Map<VirtualServer.Key, Counters> now = new HashMap<>();
+    List<VirtualServer.Key> foreign = new ArrayList<>();
+    for (KernelService.Listed listed : present) {
+      VirtualServer.Key key = listed.service().key();
+      ServiceTable.Service wanted = table.wanted().get(key);
+      if (wanted == null) {
+        if (!own.services().contains(key)) {
+          foreign.add(key);
+        }
+        continue;
+      }
+      if (listed.service().equals(KernelService.of(wanted))) {
+        doubted.remove(key);
+      }
+      now.put(key, listed.stats().totals());
+      if (!listed.stats().totals().equals(totals.getOrDefault(key, Counters.NONE))) {
+        busy.add(key);
+      }
+    }
+    totals = now;
+    foreignServices = foreign;
+    return doubted;
+  }
+
+  private Set<VirtualServer.Key> turn() {
+    if (round.isEmpty()) {
+      round.addAll(table.wanted().keySet());
+    }
+    Set<VirtualServer.Key> turn = new LinkedHashSet<>();
+    while (turn.size() < ROUND && !round.isEmpty()) {
+      turn.add(round.remove());
+    }
+    turn.retainAll(table.wanted().keySet());
+    return turn;
+  }
+
+  private void warn() {
+    List<String> foreign = new ArrayList<>();
+    foreignServices.stream()
+        .filter(key -> !table.wanted().containsKey(key))
+        .forEach(key -> foreign.add(key.toString()));
+    table.foreignServers().forEach((key, all) -> all.forEach(s -> foreign.add(key + " -> " + s)));
+    List<String> now = new ArrayList<>(settings.warnings());
+    own.fault().ifPresent(now::add);
+    if (!foreign.isEmpty()) {
+      now.add(IpvsTexts.foreign(foreign.stream().sorted().toList()));
+    }
+    now.stream()
+        .filter(warning -> !warnings.contains(warning))
+        .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
+    warnings = List.copyOf(now);
+  }
+
+  @Override
+  public Status status() {
+    return status;
+  }
+
+  @Override
+  public List<String> warnings() {
+    return warnings;
+  }
+
+  /** Our services go, with all servers in them; those of others stay. */
+  @Override
+  public synchronized void remove() {
+    KernelTable.Outcome outcome = ask(() -> table.apply(ServiceTable.empty()));
+    run(settings::giveBack);
+    own.delete();
+    if (!outcome.refused().isEmpty()) {
+      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    pages.close();
+    kernel.close();
+  }
+
+  private static <T> T ask(Supplier<T> question) {
+    try {
+      return question.get();
+    } catch (SyscallException | UncheckedIOException e) {
+      throw new PlaneException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private static void run(Runnable order) {
+    var _ =
+        ask(() -> {
+          order.run();
+          return true;
+        });
+  }
+}

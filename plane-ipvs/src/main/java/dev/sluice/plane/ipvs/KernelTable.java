@@ -1,0 +1,181 @@
+package dev.sluice.plane.ipvs;
+
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Service;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import dev.sluice.linux.Errno;
+
+/**
+ * Makes our services in the kernel the wanted ones. It keeps no copy of the kernel's table, which
+ * others change without notice: a service is read just before it is changed.
+ */
+final class KernelTable {
+  /** For more services than these, one list of all is cheaper than a question for each. */
+  private static final int FEW = 64;
+
+  private final KernelIpvs kernel;
+  private final OwnEntries own;
+  private Map<VirtualServer.Key, Service> wanted = Map.of();
+
+  /** Services of which the kernel has refused a part, or may have. */
+  private final Set<VirtualServer.Key> unsettled = new HashSet<>();
+
+  private final Map<VirtualServer.Key, List<RealKey>> foreignServers = new HashMap<>();
+
+  KernelTable(KernelIpvs kernel, OwnEntries own) {
+    this.kernel = kernel;
+    this.own = own;
+  }
+
+  /**
+   * What was sent to the kernel.
+   *
+   * @param done by service; only those with a change
+   */
+  record Outcome(
+      Map<VirtualServer.Key, List<KernelChange>> done, List<KernelIpvs.Refused> refused) {
+    /** Services that were added or removed. */
+    int count(Class<? extends KernelChange> kind) {
+      return (int) done.values().stream().filter(c -> kind.isInstance(c.getFirst())).count();
+    }
+  }
+
+  /** The services of the last table. */
+  Map<VirtualServer.Key, Service> wanted() {
+    return wanted;
+  }
+
+  /** Servers that others added to our services, as of the last look at each. */
+  Map<VirtualServer.Key, List<RealKey>> foreignServers() {
+    return foreignServers;
+  }
+
+  /** Settles the services that differ from the table before; the first time, all. */
+  Outcome apply(ServiceTable table) {
+    Map<VirtualServer.Key, Service> next = LinkedHashMap.newLinkedHashMap(table.services().size());
+    Set<VirtualServer.Key> due = new LinkedHashSet<>();
+    for (Service s : table.services()) {
+      next.put(s.key(), s);
+      if (!s.equals(wanted.get(s.key())) || unsettled.contains(s.key())) {
+        due.add(s.key());
+      }
+    }
+    own.services().stream().filter(key -> !next.containsKey(key)).forEach(due::add);
+    wanted = next;
+    unsettled.retainAll(due);
+    return settle(due);
+  }
+
+  /** Settles wanted services that others may have changed. */
+  Outcome repair(Collection<VirtualServer.Key> services) {
+    return settle(services.stream().filter(key -> !unsettled.contains(key)).toList());
+  }
+
+  /** What the kernel lists of these services; those that it lacks are missing. */
+  Map<VirtualServer.Key, KernelService.Listed> read(Collection<VirtualServer.Key> services) {
+    Map<VirtualServer.Key, KernelService.Listed> found = new HashMap<>();
+    if (services.size() > FEW) {
+      kernel.services().forEach(s -> found.put(s.service().key(), s));
+    } else {
+      services.forEach(key -> kernel.service(key).ifPresent(s -> found.put(key, s)));
+    }
+    return found;
+  }
+
+  private Outcome settle(Collection<VirtualServer.Key> services) {
+    unsettled.addAll(services);
+    Map<VirtualServer.Key, KernelService.Listed> present = read(services);
+    Map<VirtualServer.Key, List<KernelChange>> changes = new LinkedHashMap<>();
+    Map<VirtualServer.Key, List<RealKey>> ours = new HashMap<>();
+    for (VirtualServer.Key key : services) {
+      Service service = wanted.get(key);
+      foreignServers.remove(key);
+      if (service == null) {
+        changes.put(key, List.of(new KernelChange.DeleteService(key)));
+        continue;
+      }
+      Difference difference = difference(service, present.get(key));
+      own.add(key, difference.servers());
+      ours.put(key, difference.servers());
+      changes.put(key, difference.changes());
+      if (!difference.foreign().isEmpty()) {
+        foreignServers.put(key, difference.foreign());
+      }
+    }
+    own.write(); // first: we may be killed between the two
+    Outcome outcome = send(changes);
+    Set<VirtualServer.Key> failed = new HashSet<>();
+    outcome.refused().forEach(r -> failed.add(service(r.change())));
+    for (VirtualServer.Key key : services) {
+      if (!failed.contains(key)) {
+        unsettled.remove(key);
+        List<RealKey> servers = ours.get(key);
+        if (servers == null) {
+          own.remove(key);
+        } else {
+          own.set(key, servers);
+        }
+      }
+    }
+    own.write();
+    return outcome;
+  }
+
+  private Difference difference(Service service, KernelService.@Nullable Listed present) {
+    Set<RealKey> ours = own.servers(service.key());
+    return present == null
+        ? Difference.of(service, null, List.of(), ours)
+        : Difference.of(
+            service,
+            present.service(),
+            kernel.servers(service.key()).stream().map(KernelServer.Listed::server).toList(),
+            ours);
+  }
+
+  private Outcome send(Map<VirtualServer.Key, List<KernelChange>> changes) {
+    List<KernelIpvs.Refused> all =
+        kernel.change(changes.values().stream().flatMap(List::stream).toList());
+    Set<KernelChange> notDone = new HashSet<>();
+    List<KernelIpvs.Refused> refused = new ArrayList<>();
+    for (KernelIpvs.Refused r : all) {
+      notDone.add(r.change());
+      if (!(r.change() instanceof KernelChange.DeleteService && r.errno() == Errno.ESRCH)) {
+        refused.add(r);
+      }
+    }
+    Map<VirtualServer.Key, List<KernelChange>> done = new LinkedHashMap<>(changes);
+    if (!notDone.isEmpty()) {
+      done.replaceAll((_, list) -> list.stream().filter(c -> !notDone.contains(c)).toList());
+    }
+    done.values().removeIf(List::isEmpty);
+    return new Outcome(done, refused);
+  }
+
+  private static VirtualServer.Key service(KernelChange change) {
+    return switch (change) {
+      case KernelChange.AddService c -> c.service().key();
+      case KernelChange.EditService c -> c.service().key();
+      case KernelChange.DeleteService c -> c.service();
+      case KernelChange.AddServer c -> c.service();
+      case KernelChange.EditServer c -> c.service();
+      case KernelChange.DeleteServer c -> c.service();
+      case KernelChange.Zero _,
+          KernelChange.Flush _,
+          KernelChange.SetTimeouts _,
+          KernelChange.StartDaemon _,
+          KernelChange.StopDaemon _ ->
+          throw new IllegalArgumentException("no change of the table: " + change);
+    };
+  }
+}

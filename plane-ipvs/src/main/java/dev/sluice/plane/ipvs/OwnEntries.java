@@ -1,0 +1,249 @@
+package dev.sluice.plane.ipvs;
+
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.FileError;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.Sysctl;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Timeouts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Which entries of the kernel's table are ours, for the kernel does not say who made one. A file
+ * tells the successor of a killed daemon. Changes are appended to it, and the last line about a
+ * thing counts:
+ *
+ * <pre>
+ * service PROTOCOL ADDRESS PORT MARK [ADDRESS PORT]...    ours, with these servers
+ * gone PROTOCOL ADDRESS PORT MARK
+ * timeouts TCP TCPFIN UDP                                 before we changed them; 0: we did not
+ * </pre>
+ */
+final class OwnEntries {
+  private static final System.Logger LOG = System.getLogger(OwnEntries.class.getName());
+
+  /** Outdated lines that the file may have beyond one for each service. */
+  private static final int SLACK = 1000;
+
+  private static final int KEY_WORDS = 5;
+
+  private final Path file;
+  private final String title;
+  private final Map<VirtualServer.Key, Set<RealKey>> services = new HashMap<>();
+  private final StringBuilder unwritten = new StringBuilder();
+  private Timeouts formerTimeouts = Timeouts.PLANE;
+  private int lines;
+
+  /** Whether the file has all but the unwritten lines, so that these can be appended. */
+  private boolean whole;
+
+  private String fault = "";
+
+  private OwnEntries(Path file, String title) {
+    this.file = file;
+    this.title = title;
+  }
+
+  /** What a daemon of this runtime directory left in this namespace since the machine started. */
+  static OwnEntries in(Path runtimeDir) {
+    String boot = Sysctl.read("kernel.random.boot_id").orElse("");
+    var own =
+        new OwnEntries(
+            runtimeDir.resolve("kernel-entries"),
+            "sluice kernel-entries 1 " + boot + " " + NetworkNamespace.currentInode());
+    own.read();
+    return own;
+  }
+
+  private void read() {
+    try {
+      FileError.demandRegular(file);
+      String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+      // A line without its end was being written when the daemon was killed.
+      List<String> all = text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
+      if (!all.isEmpty() && all.getFirst().equals(title)) {
+        all.stream().skip(1).forEach(this::read);
+      }
+    } catch (NoSuchFileException _) {
+      // Nothing was left.
+    } catch (IOException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "what a killed daemon left in IPVS counts as made by others: cannot read {0}: {1}",
+          file,
+          FileError.reason(e));
+    }
+  }
+
+  private void read(String line) {
+    String[] w = line.split(" ", -1);
+    try {
+      switch (w[0]) {
+        case "service" -> {
+          Set<RealKey> servers = new HashSet<>();
+          for (int i = KEY_WORDS; i < w.length; i += 2) {
+            servers.add(new RealKey(address(w[i]), Integer.parseInt(w[i + 1])));
+          }
+          services.put(key(w), Set.copyOf(servers));
+        }
+        case "gone" -> services.remove(key(w));
+        case "timeouts" ->
+            formerTimeouts =
+                new Timeouts(
+                    Integer.parseInt(w[1]), Integer.parseInt(w[2]), Integer.parseInt(w[3]));
+        default -> throw new IllegalArgumentException(w[0]);
+      }
+    } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+      LOG.log(
+          System.Logger.Level.WARNING, "{0} has a line that counts for nothing: {1}", file, line);
+    }
+  }
+
+  private static VirtualServer.Key key(String[] w) {
+    return new VirtualServer.Key(
+        address(w[2]), Integer.parseInt(w[3]), Protocol.valueOf(w[1]), Long.parseLong(w[4]));
+  }
+
+  private static InetAddress address(String hex) {
+    return Addresses.of(HexFormat.of().parseHex(hex));
+  }
+
+  /** Our services; a view. */
+  Set<VirtualServer.Key> services() {
+    return Collections.unmodifiableSet(services.keySet());
+  }
+
+  /** Our servers in a service. */
+  Set<RealKey> servers(VirtualServer.Key service) {
+    return services.getOrDefault(service, Set.of());
+  }
+
+  /** The service is ours, with these servers and no others. */
+  void set(VirtualServer.Key service, Collection<RealKey> servers) {
+    Set<RealKey> next = Set.copyOf(servers);
+    if (!next.equals(services.put(service, next))) {
+      line("service", service, next);
+    }
+  }
+
+  /** The service is ours, and these servers are, too. */
+  void add(VirtualServer.Key service, Collection<RealKey> servers) {
+    Set<RealKey> next = new HashSet<>(servers(service));
+    next.addAll(servers);
+    set(service, next);
+  }
+
+  void remove(VirtualServer.Key service) {
+    if (services.remove(service) != null) {
+      line("gone", service, Set.of());
+    }
+  }
+
+  /** The machine's timeouts where we have changed them, else 0. */
+  Timeouts formerTimeouts() {
+    return formerTimeouts;
+  }
+
+  void formerTimeouts(Timeouts former) {
+    if (!former.equals(formerTimeouts)) {
+      formerTimeouts = former;
+      timeoutsLine();
+    }
+  }
+
+  private void timeoutsLine() {
+    Timeouts t = formerTimeouts;
+    unwritten.append("timeouts " + t.tcp() + " " + t.tcpFin() + " " + t.udp() + "\n");
+    lines++;
+  }
+
+  private void line(String verb, VirtualServer.Key service, Set<RealKey> servers) {
+    unwritten.append(verb).append(' ').append(service.protocol().name());
+    endpoint(service.address(), service.port());
+    unwritten.append(' ').append(service.mark());
+    servers.forEach(s -> endpoint(s.address(), s.port()));
+    unwritten.append('\n');
+    lines++;
+  }
+
+  private void endpoint(InetAddress address, int port) {
+    HexFormat.of().formatHex(unwritten.append(' '), address.getAddress()).append(' ').append(port);
+  }
+
+  /** Brings the file up to date. A failure stops nothing: the next call tries again. */
+  void write() {
+    if (unwritten.isEmpty() && fault.isEmpty()) {
+      return;
+    }
+    try {
+      if (whole && lines <= 2 * services.size() + SLACK) {
+        Files.writeString(file, unwritten, StandardOpenOption.APPEND);
+      } else {
+        rewrite();
+      }
+      whole = true;
+      fault = "";
+    } catch (IOException e) {
+      whole = false;
+      fault =
+          "after a kill, our entries in IPVS would count as made by others: cannot write %s: %s;"
+                  .formatted(file, FileError.reason(e))
+              + " it is tried again each second";
+    }
+    unwritten.setLength(0);
+    unwritten.trimToSize();
+  }
+
+  private void rewrite() throws IOException {
+    unwritten.setLength(0);
+    lines = 0;
+    unwritten.append(title).append('\n');
+    timeoutsLine();
+    services.forEach((key, servers) -> line("service", key, servers));
+    Path fresh = file.resolveSibling(file.getFileName() + ".new");
+    try {
+      Files.deleteIfExists(fresh);
+      Files.writeString(fresh, unwritten, StandardOpenOption.CREATE_NEW);
+      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      boolean _ = fresh.toFile().delete();
+    }
+  }
+
+  /** Why the file is behind; empty: it is not. */
+  Optional<String> fault() {
+    return fault.isEmpty() ? Optional.empty() : Optional.of(fault);
+  }
+
+  /** Whether nothing in the kernel is of our making. */
+  boolean isEmpty() {
+    return services.isEmpty() && formerTimeouts.equals(Timeouts.PLANE);
+  }
+
+  /** Removes the file, unless something is left that a successor has to know. */
+  void delete() {
+    if (isEmpty()) {
+      boolean _ = file.toFile().delete();
+      unwritten.setLength(0);
+      whole = false;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package dev.sluice.plane.ipvs;
+
+import dev.sluice.lab.Command;
+import dev.sluice.lab.GuestKernel;
+import dev.sluice.lab.JavaProgram;
+import dev.sluice.lab.Lab;
+import java.lang.reflect.Method;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.InvocationInterceptor;
+import org.junit.jupiter.api.extension.ReflectiveInvocationContext;
+
+/**
+ * Runs the test methods of a class inside a {@link GuestKernel}. A JVM starts slowly there, so one
+ * runs them all ({@link GuestTests}), and each test here reports how its run went.
+ */
+final class InGuestKernel implements InvocationInterceptor {
+  private static final ExtensionContext.Namespace STORE =
+      ExtensionContext.Namespace.create(InGuestKernel.class);
+
+  /** A class takes some ten seconds; a machine can stall. */
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+
+  private static final List<String> FLAGS =
+      List.of(
+          "-Xmx256m",
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:-UsePerfData",
+          "--enable-native-access=ALL-UNNAMED");
+
+  @Override
+  public void interceptTestMethod(
+      Invocation<@Nullable Void> invocation,
+      ReflectiveInvocationContext<Method> test,
+      ExtensionContext context) {
+    invocation.skip();
+    GuestKernel.lacking().ifPresent(Assumptions::abort);
+    String report =
+        context
+            .getParent()
+            .orElseThrow()
+            .getStore(STORE)
+            .computeIfAbsent(test.getTargetClass(), InGuestKernel::run, String.class);
+    String mark = GuestTests.MARK + test.getExecutable().getName() + " ";
+    int start = report.indexOf(mark);
+    int end = report.indexOf(GuestTests.MARK, start + 1);
+    if (start < 0 || end < 0) {
+      throw new AssertionError("it did not run to its end inside the guest:\n" + report);
+    }
+    String outcome = report.substring(start + mark.length(), end).strip();
+    if (outcome.startsWith(GuestTests.SKIPPED)) {
+      Assumptions.abort(outcome.substring(GuestTests.SKIPPED.length()));
+    } else if (!outcome.equals(GuestTests.PASSED)) {
+      throw new AssertionError("inside the kernel with IPVS: " + outcome);
+    }
+  }
+
+  private static String run(Class<?> tests) {
+    Path checkout = Path.of(System.getProperty("sluice.root", "..")).toAbsolutePath().normalize();
+    try (Lab lab = Lab.open();
+        GuestKernel guest = GuestKernel.start(lab.folder("guest"), checkout, 1024)) {
+      Command.Result result =
+          guest.run(JavaProgram.command(GuestTests.class, FLAGS, List.of(tests.getName())), LIMIT);
+      return result.out();
+    }
+  }
+}
