@@ -27,6 +27,7 @@
     <module>api</module>
     <module>http</module>
     <module>snmp</module>
+    <module>dbus</module>
     <module>core</module>
     <module>lab</module>
     <module>cli</module>
@@ -50,6 +51,7 @@
     <jline.version>4.5.0</jline.version>
     <dnsjava.version>3.7.1</dnsjava.version>
     <slf4j.version>2.0.17</slf4j.version>
+    <dbus-java.version>5.2.2</dbus-java.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <jsonb.version>3.11</jsonb.version>
     <junit.version>6.1.3</junit.version>
@@ -128,6 +130,11 @@
       </dependency>
       <dependency>
         <groupId>dev.sluice</groupId>
+        <artifactId>sluice-dbus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
         <artifactId>sluice-core</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -166,6 +173,11 @@
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-nop</artifactId>
         <version>${slf4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.hypfvieh</groupId>
+        <artifactId>dbus-java-transport-native-unixsocket</artifactId>
+        <version>${dbus-java.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.angus</groupId>

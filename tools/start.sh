@@ -85,8 +85,9 @@ start_sluice() {
     # thousand services at rest left 40 MB a minute to the collection that stops everything for longest.
     flags=(-XX:+UseSerialGC -Xms16m -Xmx1g -XX:SurvivorRatio=2 -XX:-UsePerfData
       -XX:CompileThresholdScaling=10 -XX:TrimNativeHeapInterval=60000
-      # The mail library is for daemons only: it brings java.desktop, which a command need not resolve.
-      --add-modules org.eclipse.angus.mail)
+      # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
+      # command need not resolve.
+      --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre)
     start_cache daemon warning
     # keepalived's signals are read by signalfd, so no thread of the JVM may take them: blocked here,
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with

@@ -32,6 +32,7 @@ TEXT
 chmod 755 "$tree/usr/bin/sluice"
 cp "$packaging/systemd/sluice.service" "$tree/usr/lib/systemd/system/"
 cp "$packaging/sluice.conf" "$tree/etc/sluice/"
+install -D -m 644 -t "$tree/usr/share/dbus-1/system.d" "$packaging/dbus/sluice.conf"
 cp "$packaging/deb/copyright" "$tree/usr/share/doc/sluice/copyright"
 # Manual pages, completion, keywords for editors.
 "${emulator[@]}" "$runtime/bin/java" --enable-native-access=dev.sluice.linux \

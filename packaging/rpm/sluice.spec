@@ -77,6 +77,9 @@ fi
 /usr/lib/sluice
 /usr/lib/systemd/system/sluice.service
 /usr/share/sluice
+%dir /usr/share/dbus-1
+%dir /usr/share/dbus-1/system.d
+/usr/share/dbus-1/system.d/sluice.conf
 /usr/share/bash-completion/completions/sluice
 %dir /usr/share/zsh
 %dir /usr/share/zsh/site-functions

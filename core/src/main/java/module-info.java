@@ -8,6 +8,7 @@ module dev.sluice.core {
   requires dev.sluice.check;
   requires dev.sluice.http;
   requires dev.sluice.snmp;
+  requires dev.sluice.dbus;
   requires dev.sluice.sync;
   requires dev.sluice.plane.xdp;
   requires dev.sluice.linux;

@@ -89,10 +89,7 @@ public final class Daemon {
         PidFile _ = asked == null ? null : PidFile.write(asked);
         Engine engine =
             Engine.start(
-                options,
-                answers,
-                orders::endWaits,
-                time -> manager.ifPresent(m -> m.extend(time)))) {
+                options, answers, orders, time -> manager.ifPresent(m -> m.extend(time)))) {
       StartLog.end(options.runtimeDir());
       answers.started(engine.answers());
       try (Supervision supervision = Supervision.begin(manager, engine)) {
@@ -162,6 +159,10 @@ public final class Daemon {
                 () ->
                     supervision.reload(
                         () -> engine.reloader().rollback(generation, "and nobody kept it")));
+        case Order.Dump(var kind, var written) -> {
+          dump(engine, kind);
+          written.complete(true);
+        }
         case Order.Stop _ -> {
           engine.stopping("'sluice stop'");
           return;

@@ -12,6 +12,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.GlobalDefs;
 import dev.sluice.config.model.ScriptUser;
 import dev.sluice.core.bfd.BfdService;
+import dev.sluice.core.dbus.BusService;
 import dev.sluice.core.history.TrafficRecorder;
 import dev.sluice.core.http.HttpService;
 import dev.sluice.core.ipvs.Ipvs;
@@ -104,6 +105,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final SyncDaemons daemons;
   private final HttpService http;
   private final SnmpService snmp;
+  private final BusService dbus;
   private final RivalWatch rivals;
   private final VrrpDependents followers;
   private final Ipvs ipvs;
@@ -130,15 +132,15 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       DaemonApi api,
       HomeNamespace home,
       @Nullable PlaneFactory planes,
-      BooleanSupplier endWaits,
+      Orders orders,
       Consumer<Duration> manager) {
-    this.endWaits = endWaits;
+    this.endWaits = orders::endWaits;
     this.options = options;
     this.daemonScripts = new DaemonScripts(scripts, this::append, manager);
     this.notifier =
         new Notifier(
             scripts, options.runtimeDir().standingScripts(), timers, this::append, new States());
-    this.journal = new Journal(List.of(new LogReader(), events, notifier, this::tellSnmp));
+    this.journal = new Journal(List.of(new LogReader(), events, notifier, this::tellMonitors));
     this.reloader =
         new Reloader(options, home, new ReloadTarget(), journal::append, StateFile.thread());
     this.services = new Services(core::soon, journal::append, this::announce);
@@ -180,7 +182,9 @@ final class Engine implements Supervision.Subject, AutoCloseable {
                     services,
                     ipvs,
                     options.snmp(),
-                    this::changeServices));
+                    this::changeServices,
+                    this::changeInstances));
+    this.dbus = new BusService(vrrp, orders);
     this.overrides = new OverrideKeeper(runtime.state());
     this.answers =
         new EngineAnswers(
@@ -242,8 +246,9 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     services.bfd(session, up, evidence);
   }
 
-  private void tellSnmp(JournalEvent event) {
+  private void tellMonitors(JournalEvent event) {
     snmp.read(event);
+    dbus.read(event);
   }
 
   private void append(JournalEvent event) {
@@ -267,11 +272,10 @@ final class Engine implements Supervision.Subject, AutoCloseable {
    * Starts the subsystems with the first configuration; a failure leaves nothing behind.
    *
    * @param api answers what is asked by HTTP
-   * @param endWaits whether the daemon is to stop as soon as it has started
+   * @param orders those that wait for the start to end, and those that D-Bus gives
    * @param manager gets the expected duration of a long start or stop
    */
-  static Engine start(
-      RunOptions options, DaemonApi api, BooleanSupplier endWaits, Consumer<Duration> manager)
+  static Engine start(RunOptions options, DaemonApi api, Orders orders, Consumer<Duration> manager)
       throws StartException {
     PlaneChoice.check(options);
     // Before the first thread: each thread inherits the namespace of the one that starts it.
@@ -279,7 +283,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     HeapReclaimer.startUp();
     TemporarySysctls.keepIn(options.runtimeDir().sysctls());
     var engine =
-        new Engine(options, api, entered.home(), PlaneChoice.maker(options), endWaits, manager);
+        new Engine(options, api, entered.home(), PlaneChoice.maker(options), orders, manager);
     boolean started = false;
     try {
       engine.journal.append(
@@ -470,6 +474,9 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     sync.apply(next);
     http.apply(next);
     snmp.apply(next);
+    if (options.vrrp()) {
+      dbus.apply(next);
+    }
     boolean planeLater = services.plane() == null;
     if (planeLater) {
       // VRRP need not wait for the plane; instances with services do so by themselves.
@@ -498,6 +505,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       planeNeeds = planeNeeds(plan);
       vrrp.apply(next, planeNeeds);
     }
+  }
+
+  private void changeInstances(Configuration next) {
+    running = next;
+    vrrp(next, plan());
   }
 
   private Map<String, PlaneNeed> planeNeeds(ServicePlan plan) {
@@ -629,6 +641,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(STOP_MILLIS);
     journal.flush(left(end));
     snmp.close();
+    dbus.close();
     notifier.endScripts(left(end));
     notifier.close(left(end));
     daemonScripts.shutdown(running.global().scripts());

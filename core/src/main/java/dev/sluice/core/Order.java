@@ -2,6 +2,7 @@ package dev.sluice.core;
 
 import dev.sluice.api.Candidate;
 import dev.sluice.api.DiffAnswer;
+import dev.sluice.core.dump.Dumps;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ sealed interface Order {
 
   /** The time of a trial is up; {@code generation} is the one that it began with. */
   record EndTrial(long generation) implements Order {}
+
+  /** A dump for somebody who waits until it is {@code written}. */
+  record Dump(Dumps.Kind kind, CompletableFuture<Boolean> written) implements Order {}
 
   /** {@code sluice stop}. */
   record Stop() implements Order {}

@@ -1,5 +1,7 @@
 package dev.sluice.core;
 
+import dev.sluice.core.dbus.BusService;
+import dev.sluice.core.dump.Dumps;
 import dev.sluice.linux.loop.SignalFd;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * SignalFd}; {@link DaemonSignal#heed} has made that possible. Where it could not, the JVM handles
  * them, and only its shutdown by SIGTERM or SIGINT is noticed.
  */
-final class Orders implements AutoCloseable {
+final class Orders implements BusService.Daemon, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Orders.class.getName());
   private static final long STOP_SECONDS = 5;
 
@@ -73,6 +75,18 @@ final class Orders implements AutoCloseable {
         .execute(() -> add(order));
   }
 
+  @Override
+  public void dump(Dumps.Kind kind) {
+    var order = new Order.Dump(kind, new CompletableFuture<>());
+    add(order);
+    boolean _ = order.written().join();
+  }
+
+  @Override
+  public void reload() {
+    add(new Order.Signalled(DaemonSignal.HUP));
+  }
+
   /** Whether an order to stop is pending. */
   boolean endWaits() {
     return queue.stream()
@@ -81,6 +95,7 @@ final class Orders implements AutoCloseable {
               case Order.Stop _ -> true;
               case Order.Reload _,
                   Order.Diff _,
+                  Order.Dump _,
                   Order.Apply _,
                   Order.Rollback _,
                   Order.EndTrial _ ->
@@ -103,7 +118,7 @@ final class Orders implements AutoCloseable {
     return switch (current) {
       case Order.Reload _, Order.Apply _, Order.Rollback _, Order.EndTrial _ -> true;
       case Order.Signalled(DaemonSignal signal) -> signal == DaemonSignal.HUP;
-      case Order.Diff _, Order.Stop _ -> false;
+      case Order.Diff _, Order.Dump _, Order.Stop _ -> false;
       case null -> false;
     };
   }

@@ -11,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ public final class Director {
   private final Program program;
   private final Path folder;
   private final List<String> options = new ArrayList<>();
+  private final Map<String, String> environment = new HashMap<>();
   private @Nullable LabProcess process;
   private int starts;
 
@@ -89,6 +92,12 @@ public final class Director {
     return this;
   }
 
+  /** Sets a variable of its environment, from the next start on. */
+  public Director environment(String name, String value) {
+    environment.put(name, value);
+    return this;
+  }
+
   /** The path of its keepalived.conf. */
   public Path configurationFile() {
     return folder.resolve("keepalived.conf");
@@ -102,7 +111,7 @@ public final class Director {
   /** Starts the daemon and returns at once. */
   public Director start() {
     starts++;
-    process = host.start(programName(), command());
+    process = host.start(programName(), command(), environment);
     return this;
   }
 

@@ -26,6 +26,12 @@ public final class Requirements {
     return Director.Program.keepalived();
   }
 
+  /** Debian 13's, where tools/keepalived-13 has fetched it; else the machine's. */
+  static Director.Program newestKeepalived() {
+    Path fetched = repository().resolve(".build/keepalived-13/keepalived");
+    return Files.isExecutable(fetched) ? new Director.Program.Keepalived(fetched) : keepalived();
+  }
+
   static void nginx() {
     tool("nginx", "nginx-light");
   }

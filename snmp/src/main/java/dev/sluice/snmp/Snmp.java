@@ -97,7 +97,7 @@ public final class Snmp implements AutoCloseable {
     State now() {
       State known = last;
       long now = System.nanoTime();
-      if (known == null || now - sinceNanos > LIFE_NANOS) {
+      if (known == null || known.outdated() || now - sinceNanos > LIFE_NANOS) {
         known = new State(subject.situation(), services);
         last = known;
         sinceNanos = now;

@@ -48,15 +48,24 @@ public record Configuration(
       VirtualServer old = known.get(s.key());
       kept.add(s.equals(old) ? old : s);
     }
+    return with(vrrpInstances, kept);
+  }
+
+  /** This configuration with other VRRP instances. */
+  public Configuration with(List<VrrpInstance> instances) {
+    return with(instances, virtualServers);
+  }
+
+  private Configuration with(List<VrrpInstance> instances, List<VirtualServer> servers) {
     return new Configuration(
         global,
         process,
-        vrrpInstances,
+        instances,
         syncGroups,
         trackers,
         garpGroups,
         statics,
-        kept,
+        servers,
         selectedServices,
         lvs,
         connectionSync,

@@ -19,11 +19,13 @@ import dev.sluice.linux.HostName;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.snmp.subject.Setting;
 import dev.sluice.snmp.subject.Subject;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ public final class SnmpSubject implements Subject {
   private final Ipvs ipvs;
   private final SnmpOption option;
   private final Function<ServiceChanges, ServiceChangesAnswer> changing;
+  private final Consumer<Configuration> instances;
 
   /**
    * Made of the daemon's parts.
@@ -45,6 +48,8 @@ public final class SnmpSubject implements Subject {
    * @param configuration the one in force; asked on the core thread
    * @param option of the command line
    * @param changing makes changes over the configuration file
+   * @param instances runs a configuration that differs in its VRRP instances only; called on the
+   *     core thread
    */
   public SnmpSubject(
       CoreTurns core,
@@ -54,7 +59,8 @@ public final class SnmpSubject implements Subject {
       Services services,
       Ipvs ipvs,
       SnmpOption option,
-      Function<ServiceChanges, ServiceChangesAnswer> changing) {
+      Function<ServiceChanges, ServiceChangesAnswer> changing,
+      Consumer<Configuration> instances) {
     this.core = core;
     this.configuration = configuration;
     this.vrrp = vrrp;
@@ -63,6 +69,7 @@ public final class SnmpSubject implements Subject {
     this.ipvs = ipvs;
     this.option = option;
     this.changing = changing;
+    this.instances = instances;
   }
 
   /** What the core thread has to say. */
@@ -112,6 +119,20 @@ public final class SnmpSubject implements Subject {
             null,
             null);
     return changing.apply(new ServiceChanges(List.of(change), tryOnly, null, "SNMP")).refused();
+  }
+
+  @Override
+  public void set(String instance, Setting setting) {
+    boolean _ =
+        core.take(() -> {
+          vrrp.warn(
+              instance,
+              "SNMP has set '"
+                  + InstanceSettings.words(setting)
+                  + "'; it holds until the next reload or start");
+          instances.accept(InstanceSettings.with(configuration.get(), instance, setting));
+          return true;
+        });
   }
 
   @Override

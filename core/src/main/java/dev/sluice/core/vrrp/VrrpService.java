@@ -178,6 +178,11 @@ public final class VrrpService implements BfdService.Routers, AutoCloseable {
     }
   }
 
+  /** Tells the operator something about an instance. */
+  public void warn(String instance, String text) {
+    journal.accept(new JournalEvent.Vrrp(new VrrpEvent.Warning(instance, text)));
+  }
+
   /** The reason for an instance's present state, in words; empty: it never changed. */
   public String cause(String instance) {
     return causes.getOrDefault(instance, "");
@@ -240,6 +245,14 @@ public final class VrrpService implements BfdService.Routers, AutoCloseable {
     VrrpDriver to = driver;
     if (to != null) {
       to.announce(vip);
+    }
+  }
+
+  /** Has an instance announce all addresses that it holds, once. */
+  public void announceOnce(String instance) {
+    VrrpDriver to = driver;
+    if (to != null) {
+      to.announceOnce(instance);
     }
   }
 

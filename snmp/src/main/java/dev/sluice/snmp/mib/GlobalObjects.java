@@ -35,7 +35,7 @@ final class GlobalObjects {
               String namespace = s.configuration().process().networkNamespace();
               return Value.text(namespace == null ? "" : namespace);
             })
-        .column(9, _ -> Value.truth(false)) // D-Bus is not spoken yet
+        .column(9, s -> Value.truth(global(s).monitoring().dbus().enabled()))
         .column(10, s -> Value.truth(global(s).vrrp().interfaces().dynamicInterfaces()))
         .column(
             11,

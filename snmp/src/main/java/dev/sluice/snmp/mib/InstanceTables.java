@@ -7,17 +7,22 @@ import dev.sluice.config.model.Script;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.model.VrrpSyncGroup;
 import dev.sluice.snmp.agentx.Value;
+import dev.sluice.snmp.subject.Setting;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** VRRP instances and sync groups. */
 final class InstanceTables {
   private static final long CENTISECOND_MILLIS = 10;
+
+  /** The priority of the addresses' owner. */
+  private static final int OWNER = 255;
 
   private InstanceTables() {}
 
@@ -27,6 +32,7 @@ final class InstanceTables {
    * @param running null: not yet
    */
   private record Instance(
+      State of,
       VrrpInstance written,
       VrrpSnapshot.@Nullable Instance running,
       @Nullable String syncInterface) {
@@ -35,6 +41,7 @@ final class InstanceTables {
       return state.configuration().vrrpInstances().stream()
           .map(i ->
               new Instance(
+                  state,
                   i,
                   state.instance(i.name()),
                   sync != null && i.name().equals(sync.vrrpInstance())
@@ -171,7 +178,10 @@ final class InstanceTables {
 
   private static void election(Table<Instance> table) {
     table
-        .column(7, i -> Values.number(i.written.election().priority()))
+        .column(
+            7,
+            i -> Values.number(i.written.election().priority()),
+            setter(OWNER - 1, Setting.Priority::new))
         .column(
             8,
             i ->
@@ -189,7 +199,10 @@ final class InstanceTables {
                     ? Values.seconds(i.written.timing().advertInterval())
                     : Values.gauge(
                         i.written.timing().advertInterval().toMillis() / CENTISECOND_MILLIS))
-        .column(13, i -> Value.truth(i.written.election().preempt()))
+        .column(
+            13,
+            i -> Value.truth(i.written.election().preempt()),
+            setter(2, truth -> new Setting.Preempt(truth == 1)))
         .column(14, i -> Values.seconds(i.written.timing().preemptDelay()))
         .column(
             15,
@@ -215,10 +228,36 @@ final class InstanceTables {
             i ->
                 i.written.adverts().version() == 2
                     ? Values.number(0)
-                    : Value.truth(i.written.held().accept()))
+                    : Value.truth(i.written.held().accept()),
+            (i, wanted, tryOnly) ->
+                i.written.adverts().version() == 2
+                    ? Table.NOT_WRITABLE
+                    : setter(2, truth -> new Setting.Accept(truth == 1)).set(i, wanted, tryOnly))
         .column(28, i -> Value.truth(i.written.link().promoteSecondaries()))
         .column(29, i -> Value.truth(i.written.link().linkbeatPolling()))
         .column(33, i -> Value.truth(i.written.notification().scripts().tellsDeleted()));
+  }
+
+  /**
+   * For a number from 1 to {@code most}. An owner of addresses stays as it is, and nobody becomes
+   * one: too many rules of the file depend on that.
+   */
+  private static Table.Setter<Instance> setter(int most, IntFunction<Setting> setting) {
+    return (i, wanted, tryOnly) -> {
+      if (!(wanted instanceof Value.Int(int number))) {
+        return Table.WRONG_TYPE;
+      }
+      if (number < 1 || number > most) {
+        return Table.WRONG_VALUE;
+      }
+      if (i.running == null || i.written.election().priority() == OWNER) {
+        return Table.INCONSISTENT_VALUE;
+      }
+      if (!tryOnly) {
+        i.of.set(i.written.name(), setting.apply(number));
+      }
+      return 0;
+    };
   }
 
   private static Function<Instance, @Nullable Value> script(

@@ -75,8 +75,13 @@ record Router(State state, VrrpInstance written) {
     return device == null || device.mac() == null ? null : Value.Octets.of(device.mac().bytes());
   }
 
-  /** The first address of its interface. */
+  /** The source of its adverts; while it has none, the first address of its interface. */
   InetAddress primary() {
+    VrrpSnapshot.Instance running = running();
+    InetAddress source = running == null ? null : running.source();
+    if (source != null) {
+      return source;
+    }
     Link base = base();
     return state.now().addresses().stream()
         .filter(a -> base != null && a.ifindex() == base.index())

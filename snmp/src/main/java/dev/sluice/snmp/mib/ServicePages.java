@@ -52,6 +52,10 @@ public final class ServicePages {
     return subject.weight(service, real, weight, tryOnly);
   }
 
+  Subject subject() {
+    return subject;
+  }
+
   private void read(List<Service> all, int place) {
     var wanted = new ArrayList<VirtualServer.Key>();
     int size = 0;

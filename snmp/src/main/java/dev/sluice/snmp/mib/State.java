@@ -3,6 +3,7 @@ package dev.sluice.snmp.mib;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.snmp.subject.Setting;
 import dev.sluice.snmp.subject.Subject;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -19,6 +20,7 @@ public final class State {
   private final Map<Table<?>, Rows<?>> rows = new HashMap<>();
   private final Map<String, VrrpSnapshot.Instance> instances = new HashMap<>();
   private final Map<String, Link> links = new HashMap<>();
+  private boolean outdated;
 
   /** The state of this moment. */
   public State(Subject.Situation now, ServicePages services) {
@@ -69,6 +71,17 @@ public final class State {
   /** Gives a real server another weight, or only tries; returns why not, null: it has it. */
   @Nullable String weight(int place, RealKey real, int weight, boolean tryOnly) {
     return services.weight(now.services().get(place).key(), real, weight, tryOnly);
+  }
+
+  /** Changes a VRRP instance. */
+  void set(String instance, Setting setting) {
+    outdated = true;
+    services.subject().set(instance, setting);
+  }
+
+  /** Whether something was set since this moment. */
+  public boolean outdated() {
+    return outdated;
   }
 
   boolean isMaster(String instance) {

@@ -15,6 +15,7 @@ final class Table<R> {
 
   static final int WRONG_VALUE = 10;
   static final int NO_CREATION = 11;
+  static final int INCONSISTENT_VALUE = 12;
   static final int NOT_WRITABLE = 17;
 
   private static final Oid SINGLE = Oid.of(0);

@@ -30,6 +30,9 @@ public interface Subject {
    */
   @Nullable String weight(VirtualServer.Key service, RealKey real, int weight, boolean tryOnly);
 
+  /** Changes a VRRP instance until the next reload. */
+  void set(String instance, Setting setting);
+
   /**
    * A moment of the daemon.
    *

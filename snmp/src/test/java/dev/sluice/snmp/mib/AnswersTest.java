@@ -15,6 +15,7 @@ import dev.sluice.snmp.agentx.Pdu;
 import dev.sluice.snmp.agentx.Pdu.Body;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.snmp.agentx.VarBind;
+import dev.sluice.snmp.subject.Setting;
 import dev.sluice.snmp.subject.Subject;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.lang.reflect.Proxy;
@@ -77,6 +78,11 @@ class AnswersTest {
         weights.add(service + " " + real + " " + weight);
       }
       return null;
+    }
+
+    @Override
+    public void set(String instance, Setting setting) {
+      throw new AssertionError("no instance runs");
     }
 
     @Override
@@ -232,11 +238,12 @@ class AnswersTest {
   }
 
   @Test
-  void onlyTheWeightOfARealServerCanBeSet() {
+  void theWeightOfARealServerCanBeSet() {
     var director = new Director(SITE);
     Answers answers = answers(director);
     String weights = "3.4.1.7.1.";
-    assertThat(set(answers, "2.3.1.7.1", new Value.Int(1))).as("a priority").isEqualTo(17);
+    assertThat(set(answers, "2.3.1.7.1", new Value.Int(1))).as("it does not run").isEqualTo(12);
+    assertThat(set(answers, "2.3.1.4.1", new Value.Int(1))).as("a state").isEqualTo(17);
     assertThat(set(answers, weights + 1, new Value.Int(1))).as("sorry server").isEqualTo(17);
     assertThat(set(answers, weights + 9, new Value.Int(1))).as("no server").isEqualTo(11);
     assertThat(set(answers, weights + 2, Value.text("1"))).as("a text").isEqualTo(7);

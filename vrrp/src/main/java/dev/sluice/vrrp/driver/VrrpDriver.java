@@ -187,6 +187,13 @@ public final class VrrpDriver implements AutoCloseable {
     }
   }
 
+  /** Announces all addresses that an instance has in place, once. */
+  public void announceOnce(String instance) {
+    if (!stopping.get()) {
+      loop.execute(() -> engine.announceOnce(instance));
+    }
+  }
+
   /**
    * Passes on that a BFD session was up and has timed out: instances that track it {@code fused},
    * and those with {@code fast_failover}, take over from a master with this address unless it

@@ -201,6 +201,15 @@ final class VrrpEngine implements AutoCloseable {
     rearm();
   }
 
+  /** Announces all addresses that an instance has in place, once. */
+  void announceOnce(String name) {
+    RunningInstance instance = instances.get(name);
+    if (instance != null) {
+      announcer.announce(instance, 1, keeper, loop.nowNanos());
+      rearm();
+    }
+  }
+
   /** Leaves an instance's mastership, and its group's, to another router. */
   void leave(String instance) {
     if (gracefulStop == null && router.has(instance)) {

@@ -418,16 +418,14 @@ final class GlobalLvsTable {
         .row("snmp_socket", Types.optional(Types.text("ADDRESS"), ""), (b, v) -> b.snmpSocket = v)
         .standard("the agent's own")
         .meaning("Where the SNMP master agent listens.");
-    table.flag("enable_dbus", b -> b.dbus = true).notYet().meaning("An object on D-Bus.");
+    table.flag("enable_dbus", b -> b.dbus = true).meaning("VRRP on the system bus.");
     table
         .row("dbus_service_name", Types.text("NAME"), (b, v) -> b.dbusService = v)
-        .notYet()
         .standard("org.keepalived.Vrrp1")
         .meaning("Name on D-Bus.");
     table
         .row("dbus_no_interface_name", Types.text("NAME"), (b, v) -> b.dbusNoInterface = v)
         .since("2.3")
-        .notYet()
         .standard("none")
         .meaning("D-Bus name of an instance without interface.");
   }
