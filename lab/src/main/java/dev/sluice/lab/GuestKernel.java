@@ -58,7 +58,7 @@ public final class GuestKernel implements AutoCloseable {
    * Starts one, which takes some seconds.
    *
    * @param folder for its files; it has to exist until {@link #close}
-   * @param checkout stays visible, wherever it lies; so does the class path
+   * @param checkout stays visible, wherever it lies; so do class path and module path
    * @param megabytes its memory; what it does not use costs nothing
    */
   public static GuestKernel start(Path folder, Path checkout, int megabytes) {
@@ -130,7 +130,8 @@ public final class GuestKernel implements AutoCloseable {
   private static String keptInTmp(Path checkout) {
     Path tmp = Path.of("/tmp");
     Stream<Path> libraries =
-        Stream.of(System.getProperty("java.class.path", "").split(File.pathSeparator, -1))
+        Stream.of("java.class.path", "jdk.module.path")
+            .flatMap(name -> Stream.of(System.getProperty(name, "").split(File.pathSeparator, -1)))
             .map(Path::of);
     return Stream.concat(Stream.of(checkout), libraries)
         .map(path -> path.toAbsolutePath().normalize())
