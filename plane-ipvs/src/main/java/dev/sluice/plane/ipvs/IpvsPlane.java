@@ -73,7 +73,7 @@ final class IpvsPlane implements Plane {
   IpvsPlane(KernelIpvs kernel, OwnEntries own) {
     this.kernel = kernel;
     this.own = own;
-    this.table = new KernelTable(kernel, own);
+    this.table = new KernelTable(kernel, own, this::noteConnections);
     this.settings = new KernelSettings(kernel, own);
     this.tableSize = kernel.info().connectionTableSize();
     this.status = new Status("ipvs", "", forwards(kernel, own), List.of(), Map.of());
@@ -164,16 +164,20 @@ final class IpvsPlane implements Plane {
       KernelService.Listed service = present.get(key);
       if (service != null) {
         List<RealCounters> reals =
-            ask(() -> kernel.servers(key)).reversed().stream().map(IpvsPlane::counters).toList();
-        if (reals.stream().anyMatch(r -> r.active() > 0 || r.inactive() > 0)) {
-          busy.add(key);
-        } else if (busy.remove(key)) {
-          touched.add(key); // for those who have not read it yet
-        }
+            ask(() -> table.servers(key)).reversed().stream().map(IpvsPlane::counters).toList();
         all.add(new ServiceCounters(key, service.stats().totals(), reals));
       }
     }
     return all;
+  }
+
+  /** Also finds those that a backup's sync daemon enters, of which nothing is counted. */
+  private void noteConnections(VirtualServer.Key service, List<KernelServer.Listed> servers) {
+    if (servers.stream().anyMatch(s -> s.active() > 0 || s.inactive() > 0)) {
+      busy.add(service);
+    } else if (busy.remove(service)) {
+      touched.add(service); // for those who have not read it yet
+    }
   }
 
   private static RealCounters counters(KernelServer.Listed s) {
@@ -231,12 +235,11 @@ final class IpvsPlane implements Plane {
   /** Compares the kernel's table with ours; says what had to be repaired. */
   private synchronized Optional<String> look() {
     own.write();
-    Set<VirtualServer.Key> doubted = survey(ask(kernel::services));
-    Set<VirtualServer.Key> turn = turn();
-    doubted.addAll(turn);
-    KernelTable.Outcome outcome = ask(() -> table.repair(doubted));
-    // A backup's sync daemon enters connections of which nothing is counted.
-    var _ = read(turn);
+    Map<VirtualServer.Key, KernelService.Listed> listed = new HashMap<>();
+    ask(kernel::services).forEach(s -> listed.put(s.service().key(), s));
+    Set<VirtualServer.Key> doubted = survey(listed.values());
+    doubted.addAll(turn());
+    KernelTable.Outcome outcome = ask(() -> table.repair(doubted, listed));
     busy.retainAll(table.wanted().keySet());
     changed =
         Stream.of(touched, busy, outcome.done().keySet())
@@ -252,7 +255,7 @@ final class IpvsPlane implements Plane {
   }
 
   /** Notes traffic and the services of others; returns ours that are missing or not as wanted. */
-  private Set<VirtualServer.Key> survey(List<KernelService.Listed> present) {
+  private Set<VirtualServer.Key> survey(Collection<KernelService.Listed> present) {
     Set<VirtualServer.Key> doubted = new LinkedHashSet<>(table.wanted().keySet());
     Map<VirtualServer.Key, Counters> now = new HashMap<>();
     List<VirtualServer.Key> foreign = new ArrayList<>();

@@ -12,7 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import dev.sluice.linux.Errno;
 
@@ -21,8 +23,8 @@ import dev.sluice.linux.Errno;
  * others change without notice: a service is read just before it is changed.
  */
 final class KernelTable {
-  /** For more services than these, one list of all is cheaper than a question for each. */
-  private static final int FEW = 64;
+  /** A question for one service costs as much as so many in the list of all. */
+  private static final int QUESTION = 4;
 
   private final KernelIpvs kernel;
   private final OwnEntries own;
@@ -33,7 +35,18 @@ final class KernelTable {
 
   private final Map<VirtualServer.Key, List<RealKey>> foreignServers = new HashMap<>();
 
-  KernelTable(KernelIpvs kernel, OwnEntries own) {
+  private final BiConsumer<VirtualServer.Key, List<KernelServer.Listed>> onServers;
+
+  /**
+   * Wants nothing yet.
+   *
+   * @param onServers gets the servers of a service whenever they were read
+   */
+  KernelTable(
+      KernelIpvs kernel,
+      OwnEntries own,
+      BiConsumer<VirtualServer.Key, List<KernelServer.Listed>> onServers) {
+    this.onServers = onServers;
     this.kernel = kernel;
     this.own = own;
   }
@@ -74,18 +87,40 @@ final class KernelTable {
     own.services().stream().filter(key -> !next.containsKey(key)).forEach(due::add);
     wanted = next;
     unsettled.retainAll(due);
-    return settle(due);
+    unsettled.addAll(due); // reading may fail
+    return settle(due, read(due));
   }
 
-  /** Settles wanted services that others may have changed. */
-  Outcome repair(Collection<VirtualServer.Key> services) {
-    return settle(services.stream().filter(key -> !unsettled.contains(key)).toList());
+  /**
+   * Settles wanted services that others may have changed.
+   *
+   * @param listed the kernel's list of a moment ago
+   */
+  Outcome repair(
+      Collection<VirtualServer.Key> services, Map<VirtualServer.Key, KernelService.Listed> listed) {
+    List<VirtualServer.Key> due =
+        services.stream().filter(key -> !unsettled.contains(key)).toList();
+    Map<VirtualServer.Key, KernelService.Listed> present = new HashMap<>();
+    for (VirtualServer.Key key : due) {
+      // A list can miss a service while others add theirs.
+      Optional.ofNullable(listed.get(key))
+          .or(() -> kernel.service(key))
+          .ifPresent(s -> present.put(key, s));
+    }
+    return settle(due, present);
+  }
+
+  /** The servers that the kernel has in a service, the newest first. */
+  List<KernelServer.Listed> servers(VirtualServer.Key service) {
+    List<KernelServer.Listed> servers = kernel.servers(service);
+    onServers.accept(service, servers);
+    return servers;
   }
 
   /** What the kernel lists of these services; those that it lacks are missing. */
   Map<VirtualServer.Key, KernelService.Listed> read(Collection<VirtualServer.Key> services) {
     Map<VirtualServer.Key, KernelService.Listed> found = new HashMap<>();
-    if (services.size() > FEW) {
+    if (services.size() > Math.max(1, wanted.size() / QUESTION)) {
       kernel.services().forEach(s -> found.put(s.service().key(), s));
     } else {
       services.forEach(key -> kernel.service(key).ifPresent(s -> found.put(key, s)));
@@ -93,9 +128,10 @@ final class KernelTable {
     return found;
   }
 
-  private Outcome settle(Collection<VirtualServer.Key> services) {
+  private Outcome settle(
+      Collection<VirtualServer.Key> services,
+      Map<VirtualServer.Key, KernelService.Listed> present) {
     unsettled.addAll(services);
-    Map<VirtualServer.Key, KernelService.Listed> present = read(services);
     Map<VirtualServer.Key, List<KernelChange>> changes = new LinkedHashMap<>();
     Map<VirtualServer.Key, List<RealKey>> ours = new HashMap<>();
     for (VirtualServer.Key key : services) {
@@ -139,7 +175,7 @@ final class KernelTable {
         : Difference.of(
             service,
             present.service(),
-            kernel.servers(service.key()).stream().map(KernelServer.Listed::server).toList(),
+            servers(service.key()).stream().map(KernelServer.Listed::server).toList(),
             ours);
   }
 

@@ -1,6 +1,8 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.lab.Command;
+import dev.sluice.lab.LabException;
+import java.util.Map;
+import java.util.HashMap;
 import dev.sluice.lab.GuestKernel;
 import dev.sluice.lab.JavaProgram;
 import dev.sluice.lab.Lab;
@@ -42,10 +44,10 @@ final class InGuestKernel implements InvocationInterceptor {
     GuestKernel.lacking().ifPresent(Assumptions::abort);
     String report =
         context
-            .getParent()
-            .orElseThrow()
+            .getRoot()
             .getStore(STORE)
-            .computeIfAbsent(test.getTargetClass(), InGuestKernel::run, String.class);
+            .computeIfAbsent(Guest.class, _ -> new Guest(), Guest.class)
+            .report(test.getTargetClass());
     String mark = GuestTests.MARK + test.getExecutable().getName() + " ";
     int start = report.indexOf(mark);
     int end = report.indexOf(GuestTests.MARK, start + 1);
@@ -60,13 +62,35 @@ final class InGuestKernel implements InvocationInterceptor {
     }
   }
 
-  private static String run(Class<?> tests) {
-    Path checkout = Path.of(System.getProperty("sluice.root", "..")).toAbsolutePath().normalize();
-    try (Lab lab = Lab.open();
-        GuestKernel guest = GuestKernel.start(lab.folder("guest"), checkout, 1024)) {
-      Command.Result result =
-          guest.run(JavaProgram.command(GuestTests.class, FLAGS, List.of(tests.getName())), LIMIT);
-      return result.out();
+  /** One guest serves all classes. */
+  private static final class Guest implements AutoCloseable {
+    private final Lab lab = Lab.open();
+    private final Map<Class<?>, String> reports = new HashMap<>();
+    private @Nullable GuestKernel kernel;
+
+    synchronized String report(Class<?> tests) {
+      return reports.computeIfAbsent(tests, this::run);
+    }
+
+    private String run(Class<?> tests) {
+      try {
+        if (kernel == null || !kernel.alive()) {
+          Path checkout = Path.of(System.getProperty("sluice.root", "..")).toAbsolutePath();
+          kernel = GuestKernel.start(lab.folder("guest"), checkout, 1024);
+        }
+        List<String> java = JavaProgram.command(GuestTests.class, FLAGS, List.of(tests.getName()));
+        return kernel.run(java, LIMIT).out();
+      } catch (LabException e) {
+        return String.valueOf(e.getMessage()); // or each test would wait as long again
+      }
+    }
+
+    @Override
+    public synchronized void close() {
+      if (kernel != null) {
+        kernel.close();
+      }
+      lab.close();
     }
   }
 }

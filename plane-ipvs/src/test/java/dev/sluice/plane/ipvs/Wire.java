@@ -3,7 +3,9 @@ package dev.sluice.plane.ipvs;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.lab.Await;
+import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
+import java.util.List;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
@@ -57,7 +59,8 @@ final class Wire implements AutoCloseable {
   private byte[] frame = {};
 
   Wire(Host director) {
-    director.exec("sh", "-c", "printf %s \"$0\" | ip -batch -", SETUP);
+    List<String> ip = List.of("ip", "-n", director.namespace(), "-batch", "-");
+    Command.run(ip, SETUP, Duration.ofMinutes(1)).orThrow();
     Sysctl.write("net.ipv4.icmp_ratemask", "0");
     cable = PacketSocket.listen(IFINDEX, ETH_P_IP);
     // Until the kernel has noticed the carrier, the director's end sends nothing.
