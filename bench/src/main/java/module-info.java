@@ -5,6 +5,7 @@ module dev.sluice.bench {
   requires dev.sluice.sync;
   requires dev.sluice.check;
   requires dev.sluice.plane.xdp;
+  requires dev.sluice.plane.ipvs;
   requires dev.sluice.linux;
   requires dev.sluice.lab;
   requires java.management;

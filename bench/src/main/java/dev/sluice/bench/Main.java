@@ -5,6 +5,7 @@ import dev.sluice.bench.checks.CheckBench;
 import dev.sluice.bench.checks.RemovalBench;
 import dev.sluice.bench.config.ConfigBench;
 import dev.sluice.bench.control.ControlBench;
+import dev.sluice.bench.ipvs.IpvsBench;
 import dev.sluice.bench.packet.ApplyBench;
 import dev.sluice.bench.packet.CrowdBench;
 import dev.sluice.bench.packet.FloodBench;
@@ -51,6 +52,7 @@ public final class Main {
     ALL.put("plane-apply", ApplyBench::run);
     ALL.put("plane-flood", FloodBench::run);
     ALL.put("plane-crowd", CrowdBench::run);
+    ALL.put("ipvs", IpvsBench::run);
     ALL.put("config", ConfigBench::run);
     ALL.put("start", StartBench::run);
     ALL.put("restart", RestartBench::run);

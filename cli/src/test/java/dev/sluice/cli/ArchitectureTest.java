@@ -65,7 +65,16 @@ class ArchitectureTest {
                   "cli",
                   Set.of("api", "core", "check", "lab", "vrrp", "lvs", "sync", "config", "linux")),
               Map.entry(
-                  "bench", Set.of("lab", "check", "lvs", "sync", "plane-xdp", "config", "linux"))));
+                  "bench",
+                  Set.of(
+                      "lab",
+                      "check",
+                      "lvs",
+                      "sync",
+                      "plane-xdp",
+                      "plane-ipvs",
+                      "config",
+                      "linux"))));
 
   private static final Pattern OWN_DEPENDENCY =
       Pattern.compile(
