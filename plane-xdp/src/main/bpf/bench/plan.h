@@ -24,6 +24,9 @@
 #define PORTS6_AT 54
 
 /* Written by PacketSender.java, which knows the offsets. */
+/* In `tunnel`: the candidate puts an answer of another length in the packet's place. */
+#define PLAN_REPLACED 2
+
 struct plan {
 	__u32 mask; /* clients - 1 */
 	__u32 in_turn; /* else at random */

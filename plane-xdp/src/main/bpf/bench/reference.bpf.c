@@ -25,7 +25,8 @@ int sender(struct xdp_md *ctx)
 
 	OPAQUE(surplus); /* else clang subtracts pointers in 32 bits */
 	/* Takes off what a tunnel put on; of a candidate that put nothing on it costs the same. */
-	if (plan.tunnel && bpf_xdp_adjust_head(ctx, surplus - plan.bytes))
+	if (plan.tunnel && (plan.tunnel == PLAN_REPLACED ? bpf_xdp_adjust_tail(ctx, plan.bytes - surplus) :
+							   bpf_xdp_adjust_head(ctx, surplus - plan.bytes)))
 		return XDP_ABORTED;
 	if (write_frame((void *)(long)ctx->data, (void *)(long)ctx->data_end))
 		bpf_tail_call(ctx, &candidate, 0);

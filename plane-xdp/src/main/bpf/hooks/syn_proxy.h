@@ -31,6 +31,7 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 	struct headers *h = parse_again(ctx, family);
 	struct segment *s = h ? read_segment(ctx, h->l4) : 0;
 	struct draft *d = s ? begin_draft(ctx, family, h->l3) : 0;
+	__u32 verdict;
 	int complete;
 
 	if (!d)
@@ -50,8 +51,10 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 		hook_call(ctx, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 		return HOOK_DROP;
 	}
-	trace_end(VERDICT_NO_CONNECTION);
-	return hook_end(ctx, VERDICT_NO_CONNECTION);
+	/* Its connection may be on its way here, and the stack would reset it. */
+	verdict = is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
+	trace_end(verdict);
+	return hook_end(ctx, verdict);
 }
 
 /*
@@ -64,7 +67,7 @@ static __always_inline int hook_call_server(HOOK_CTX *ctx, __u32 family)
 	struct headers *h = parse_again(ctx, family);
 	struct local_port *at = g ? AT(local_ports, g->place) : 0;
 	struct proxied_port *proxied = g ? AT(proxied_ports, g->place) : 0;
-	struct address *local = g ? AT(local_addresses, g->local) : 0;
+	struct address *local = at ? seen_address(at) : 0;
 	struct segment *s = g ? read_segment(ctx, g->l4) : 0;
 	struct draft *d = s ? begin_draft(ctx, family, g->l3) : 0;
 	int complete, late;

@@ -130,8 +130,10 @@ static __always_inline void tc_take_back(struct packet *p, struct local_port *at
 
 	if (!local)
 		return;
-	set_receiver(p, local, at->port);
-	tc_translate(p->ctx, p);
+	if (!sees_client(at->real)) {
+		set_receiver(p, local, at->port);
+		tc_translate(p->ctx, p);
+	}
 	tc_correct(p->ctx, place_of_segment(), count_for_client(p->ctx, at, 1));
 }
 
@@ -190,7 +192,7 @@ static __always_inline int tc_return(struct __sk_buff *skb, __u32 family)
 		bpf_tail_call(skb, &families_tc, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 	if (verdict != STAGE_OK)
 		return tc_end(skb, verdict, 0, 0);
-	at = find_owner_of_port(&p);
+	at = find_port_of_reply(&p);
 	if (at && at->local & GIVEN_PROXIED && p.event == EV_SYN) {
 		bpf_tail_call(skb, &families_tc, PROGRAM_ANSWER + (family == FAMILY_IPV6));
 		return TC_ACT_SHOT;

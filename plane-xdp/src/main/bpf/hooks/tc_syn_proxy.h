@@ -98,7 +98,10 @@ static __always_inline struct local_port *find_caller(struct __sk_buff *skb, __u
 	packet_init(&p);
 	if (read_headers(&p) != STAGE_OK)
 		return 0;
-	at = find_owner_of_port(&p);
+	/* What XDP has noted may have given way to another packet's. */
+	if (find_reply(&p) == STAGE_OK)
+		is_proxied_reply(p.real_number, p.source_port);
+	at = find_port_of_reply(&p);
 	return at && at->local & GIVEN_PROXIED && p.answers ? at : 0;
 }
 

@@ -150,8 +150,10 @@ static __always_inline void xdp_take_back(struct packet *p, struct local_port *a
 
 	if (!local)
 		return;
-	set_receiver(p, local, at->port);
-	xdp_translate(p);
+	if (!sees_client(at->real)) {
+		set_receiver(p, local, at->port);
+		xdp_translate(p);
+	}
 	xdp_correct(p->ctx, place_of_segment(), count_for_client(p->ctx, at, 1));
 }
 
@@ -181,7 +183,7 @@ static __always_inline __u32 xdp_return_across(struct xdp_md *ctx, struct device
 /* Whatever was for nobody else: a server's reply to a local port, or the stack's. */
 static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 {
-	struct nat_lookup *a = nat_lookup_space();
+	struct nat_lookup *a;
 	struct local_port *at;
 	struct device *device;
 	struct packet p;
@@ -201,15 +203,12 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 	p.segment = 0;
 	p.frame_bytes = p.data_end - p.data;
 	packet_init(&p);
-	device = AT(devices, p.ingress % DEVICES);
-	if (!a || !device)
-		return XDP_DROP;
 	verdict = read_headers(&p);
 	if (verdict == VERDICT_FRAGMENT && find_client_of_datagram(&p))
 		bpf_tail_call(ctx, &families_xdp, family == FAMILY_IPV6 ? PROGRAM_IPV6 : PROGRAM_IPV4);
 	if (verdict != STAGE_OK)
 		return xdp_end(ctx, verdict, 0, 0);
-	at = find_owner_of_port(&p);
+	at = find_port_of_reply(&p);
 	if (at && at->local & GIVEN_PROXIED && p.event == EV_SYN)
 		return xdp_hand_up(ctx, 0, 0, NEXT_BY_ANSWER);
 	verdict = at ? find_return(&p, at) : VERDICT_NO_SERVICE;
@@ -218,6 +217,11 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 		trace_end(verdict);
 		return xdp_end(ctx, verdict, 0, 0);
 	}
+	/* Only now, or they would have kept places on the stack: see StackTest. */
+	a = nat_lookup_space();
+	device = AT(devices, ctx->ingress_ifindex % DEVICES);
+	if (!a || !device)
+		return XDP_DROP;
 	if (family_of_service(p.service) != family) {
 		trace(&p);
 		verdict = xdp_return_across(ctx, device, &p, at, &action);

@@ -150,6 +150,7 @@ struct ring {
 /* In force while the kernel's routing calls the packet's destination local. */
 #define SERVICE_BY_ROUTE 1024
 #define SERVICE_PROXIED 2048 /* its clients first answer a cookie: stages/syn_proxy.h */
+#define SERVICE_CALM 4096    /* with it: for now they need not; cookies that are under way still count */
 
 /*
  * First line: what a new connection needs. Second line: for Java. Third line: who it is, and what
@@ -177,7 +178,7 @@ struct service {
 	__u8 client_prefix; /* IPv6 clients that agree in so many bits are one */
 	__u8 spare3[3];
 	__u32 mark; /* a service by firewall mark; 0: by address */
-	__u32 spare5;
+	__u32 half_open; /* programs, with SERVICE_PROXIED: SYNs less completed handshakes; begins again at 0 */
 	__u32 own_time[4]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */
 	__u32 guard;	   /* the most new connections in a second; 0: no limit */
 	__u32 guard_begin; /* jiffies, programs: the second that is counted */
@@ -363,6 +364,7 @@ struct source {
 #define TELLS_TOA 1
 #define TELLS_PROXY_V1 2
 #define TELLS_PROXY_V2 3
+#define TELLS_SOURCE 4 /* the client stays the source: NAT behind a SYN proxy, stages/proxied_nat.h */
 
 #define LOCALS 1024
 

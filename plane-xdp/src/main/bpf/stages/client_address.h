@@ -62,6 +62,8 @@ __noinline int expect_header(struct outgoing *o)
 	if (!at || !source || !o->l4 || !(o->local & GIVEN_SLOW))
 		return 0;
 	tells = READ(source->tells);
+	if (tells == TELLS_SOURCE)
+		tells = TELLS_NOTHING;
 	if (o->protocol == IPPROTO_UDP && tells >= TELLS_PROXY_V1 && !is_trusted(o))
 		o->tells = TELLS_PROXY_V2;
 	if (o->protocol != IPPROTO_TCP || o->event != EV_SYN)

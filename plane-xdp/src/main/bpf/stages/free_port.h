@@ -126,10 +126,12 @@ static __always_inline struct outgoing *outgoing_space(void)
 }
 
 /* The port with this number, in network order. */
-static __always_inline __u16 local_port(__u32 number)
+static __always_inline __u16 local_port(__u32 number, int unseen)
 {
 	__u32 port = config.first_port + number;
 
+	if (unseen)
+		return bpf_htons(number + 1);
 	if (port >= config.gap_from)
 		port += config.gap;
 	return bpf_htons(port);
@@ -238,6 +240,7 @@ __noinline int choose_port(struct outgoing *o)
 	struct source *source;
 	struct real *real;
 	__u32 range, count, all, turn, found = 0;
+	int unseen;
 	__u64 server;
 
 	if (!o)
@@ -248,7 +251,8 @@ __noinline int choose_port(struct outgoing *o)
 		return 0;
 	range = READ(source->range);
 	count = range >> 16;
-	all = count * config.ports;
+	unseen = READ(source->tells) == TELLS_SOURCE; /* so no program here can want the same port */
+	all = count * (unseen ? 0xffff : config.ports);
 	if (!all)
 		return 0;
 	server = endpoint_key(short_address(&real->address, real->family), o->server_port, o->protocol);
@@ -257,7 +261,7 @@ __noinline int choose_port(struct outgoing *o)
 	for (__u32 i = 0; i < PORTS_AT_MOST; i++) {
 		__u32 number = (turn + step_of(i)) % all, place;
 		__u32 address = (range & 0xffff) + number % count;
-		__u16 port = local_port(number / count);
+		__u16 port = local_port(number / count, unseen);
 		struct address *local = AT(local_addresses, address);
 		int use;
 

@@ -117,8 +117,8 @@ __noinline int find_owner_of_error(struct icmp_route *out)
 __noinline int finish_error(HOOK_CTX *ctx, struct icmp_route *out)
 {
 	struct outgoing *g = outgoing_space();
-	struct address *local = g ? AT(local_addresses, g->local) : 0;
 	struct local_port *at = g ? AT(local_ports, g->place) : 0;
+	struct address *local = at ? seen_address(at) : 0;
 	struct error e = {};
 
 	if (!out || !local || !at || open_error(ctx, &e, out->l3) != STAGE_OK)
@@ -127,7 +127,7 @@ __noinline int finish_error(HOOK_CTX *ctx, struct icmp_route *out)
 		e.ip->check = csum_replace4(e.ip->check, e.ip->saddr, local->word[0]);
 		e.ip->saddr = local->word[0];
 	}
-	translate_quoted(&e, &e.quoted->daddr, &e.ports[1], local->word[0], g->port);
+	translate_quoted(&e, &e.quoted->daddr, &e.ports[1], local->word[0], seen_port(at));
 	if (e.quoted->protocol == IPPROTO_TCP && at->answer)
 		shift_quoted(e.ports, e.data_end, &e.icmp->checksum, at->answer);
 	return 1;
@@ -160,15 +160,15 @@ __noinline int finish_error6(HOOK_CTX *ctx, struct icmp_route *out)
 {
 	struct outgoing *g = outgoing_space();
 	struct icmp_flow *q = icmp_flow_space();
-	struct address *local = g ? AT(local_addresses, g->local) : 0;
 	struct local_port *at = g ? AT(local_ports, g->place) : 0;
+	struct address *local = at ? seen_address(at) : 0;
 	struct error6 e;
 
 	if (!out || !q || !local || !at || open_error6(ctx, &e, out->l3, q->above) != STAGE_OK)
 		return 0;
 	if (same_address(address_of(&e.ip->saddr), address_of(&e.quoted->daddr)))
 		readdress6(&e, &e.ip->saddr, local);
-	translate_quoted6(&e, q->other.protocol, &e.quoted->daddr, &e.ports[1], local, g->port);
+	translate_quoted6(&e, q->other.protocol, &e.quoted->daddr, &e.ports[1], local, seen_port(at));
 	if (q->other.protocol == IPPROTO_TCP && at->answer)
 		shift_quoted(e.ports, e.data_end, &e.icmp->checksum, at->answer);
 	return 1;

@@ -19,6 +19,7 @@
 #include "local_port.h"
 #include "nat_reply.h"
 #include "other_family.h"
+#include "proxied_nat.h"
 #include "rewrite.h"
 #include "segment.h"
 
@@ -44,6 +45,8 @@ __noinline int prepare_source(__u32 number, __u32 verdict, __u32 fragment)
 	struct real *real = AT(reals, number);
 
 	if (!g || !o || !h || !f || !real || !(real->flags & REAL_FULL) || verdict == VERDICT_LOCAL)
+		return 0;
+	if (sees_client(number) && (!h->l4 || !(is_proven(&o->flow) || port_of_flow(&o->flow))))
 		return 0;
 	g->flow = o->flow;
 	g->real = number;
@@ -220,13 +223,19 @@ static __always_inline int awaits_answer(struct outgoing *g)
  */
 static __always_inline struct address *find_source(HOOK_CTX *ctx, struct outgoing *g)
 {
+	struct local_port *at;
+
 	if (!g->l4)
 		return local_of_datagram(&g->datagram);
 	if (g->event == EV_RELATED)
 		return 0;
 	g->server_port = port_of_server(ctx, g->l4);
 	read_numbers(ctx, g);
-	return find_port(g) ? AT(local_addresses, g->local) : 0;
+	at = find_port(g) ? AT(local_ports, g->place) : 0;
+	if (!at || !sees_client(g->real))
+		return at ? AT(local_addresses, g->local) : 0;
+	g->port = g->flow.key >> 32;
+	return &at->client;
 }
 
 /* Changes the address; the hook does the rest. */
@@ -280,6 +289,12 @@ static __always_inline struct local_port *find_owner_of_port(struct packet *p)
 			       at :
 			       0;
 	return real->address.word[0] == from && local->word[0] == to ? at : 0;
+}
+
+/* The same of any reply that these programs are for. */
+static __always_inline struct local_port *find_port_of_reply(struct packet *p)
+{
+	return find_owner_of_port(p) ?: find_noted_port(p);
 }
 
 /* Finds the client's connection: STAGE_OK or the verdict. The client is in nat_lookup_space(). */

@@ -15,6 +15,23 @@
 
 #include "table.h"
 
+/* Is it a NAT server behind a SYN proxy? Its ports are in no packet: proxied_nat.h. */
+static __always_inline int sees_client(__u32 number)
+{
+	struct real *real = AT(reals, number);
+	struct source *source = real && real->flags & REAL_FULL ? AT(sources, number) : 0;
+
+	return source && READ(source->tells) == TELLS_SOURCE;
+}
+
+/* Does the server see an address of ours? */
+static __always_inline int is_full_server(__u32 number)
+{
+	struct real *real = AT(reals, number);
+
+	return real && real->flags & REAL_FULL && !sees_client(number);
+}
+
 static __always_inline __u32 owner_of(__u64 hash, __u32 meta)
 {
 	return (meta & GENERATION_MASK) | (hash >> 8 & ~GENERATION_MASK);

@@ -56,7 +56,7 @@ static __always_inline void await_answer(struct local_port *at, struct outgoing 
  */
 static __always_inline void continue_numbers(struct local_port *at, struct outgoing *o)
 {
-	__u32 recent = o->flow.now - at->seen < PORT_RESTS && at->next_sequence;
+	__u32 recent = o->flow.now - at->seen < PORT_RESTS && at->next_sequence && !sees_client(o->real);
 
 	at->header = 0;
 	at->answer = 0;

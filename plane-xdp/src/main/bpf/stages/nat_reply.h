@@ -200,13 +200,6 @@ static __always_inline void describe_nat_reply(struct packet *p, struct opening 
 	make_flow(&o->flow, p->family, &a->key.client, p->destination_port, 0, clock_now());
 }
 
-static __always_inline int is_full_server(__u32 number)
-{
-	struct real *real = AT(reals, number);
-
-	return real && real->flags & REAL_FULL;
-}
-
 static __always_inline __u32 find_reply(struct packet *p)
 {
 	struct endpoint *e = source_endpoint(p);

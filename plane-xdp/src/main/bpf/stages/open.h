@@ -93,7 +93,7 @@ __noinline int collides(struct opening *o, __u32 number)
 		return 0;
 	real = AT(reals, number);
 	/* With full NAT the port tells whose reply it is. */
-	if (!real || real->method != METHOD_NAT || real->flags & REAL_FULL)
+	if (!real || real->method != METHOD_NAT || is_full_server(number))
 		return 0;
 	number = nat_first(real, o->protocol);
 	if (!number || !next_same(number))
@@ -158,6 +158,25 @@ static __always_inline int is_for_kernel(struct opening *o)
 	       o->event < EV_SCTP && !o->quoted && may_be_tracked(o->flow.key);
 }
 
+/* A handshake begins (1) or is completed (-1): Java switches the SYN proxy by how many are not. */
+static __always_inline void count_half_open(struct service *service, int by)
+{
+	if (!ASKS && service && service->flags & SERVICE_PROXIED)
+		__sync_fetch_and_add(&service->half_open, by);
+}
+
+/* Is the packet for the SYN proxy, before it may open a connection? */
+static __always_inline int needs_proof(struct opening *o, struct service *service)
+{
+	if (is_proven(&o->flow)) {
+		count_half_open(service, -1);
+		return 0;
+	}
+	if (o->event == EV_SYN)
+		count_half_open(service, 1);
+	return !(service->flags & SERVICE_CALM && (o->moved || opens(o->event)));
+}
+
 /* Is the client allowed to open it? 0, or -verdict. */
 static __always_inline int entrance(struct opening *o, struct service *service)
 {
@@ -176,7 +195,7 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 	if (service->flags & (SERVICE_LISTED | SERVICE_PROXIED)) {
 		if (service->flags & SERVICE_LISTED && !is_welcome(service, &o->flow))
 			return -VERDICT_DENIED;
-		if (!ASKS && service->flags & SERVICE_PROXIED && o->protocol == IPPROTO_TCP && !is_proven(&o->flow)) {
+		if (!ASKS && service->flags & SERVICE_PROXIED && o->protocol == IPPROTO_TCP && needs_proof(o, service)) {
 			ask_client(&o->flow);
 			return -VERDICT_PROXIED;
 		}
@@ -279,8 +298,10 @@ __noinline int promote(struct opening *o)
 			state = o->event >= EV_SCTP ? ST_SCTP_ESTABLISHED_NEW : ST_ESTABLISHED_NEW;
 			/* Counted twice for a moment, it could overload the server. */
 			if (claim_conn(&o->flow, number, state | COUNTED)) {
-				if (config.features & FEATURE_FULL)
+				if (config.features & FEATURE_FULL) {
 					take_port_along(&o->flow, 0);
+					count_half_open(AT(services, o->flow.service), -1);
+				}
 				meta = take_out(c, o->flow.key);
 				if (!meta)
 					enter_load(number, state);

@@ -13,6 +13,7 @@
 #include "headers.h"
 #include "parse.h"
 #include "nat_reply.h"
+#include "proxied_nat.h"
 #include "rewrite.h"
 #include "service.h"
 #include "trace.h"
@@ -89,6 +90,9 @@ static __always_inline __u32 find_owner(struct packet *p)
 		verdict = VERDICT_NO_SERVICE;
 	if (may_be_reply(p, verdict)) {
 		reply = find_reply(p);
+		if (reply == STAGE_OK && config.features & FEATURE_FULL &&
+		    is_proxied_reply(p->real_number, p->source_port))
+			return VERDICT_NO_SERVICE; /* on to PROGRAM_RETURN */
 		if (reply == STAGE_OK && is_first_fragment(p))
 			remember_fragment(p, NAT_SOURCE);
 		if (reply == STAGE_OK)

@@ -15,6 +15,7 @@ import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.RestartBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.SyncBench;
+import dev.sluice.bench.traffic.SynCookieBench;
 import dev.sluice.bench.traffic.TrafficBench;
 import dev.sluice.bench.vrrp.ManyBench;
 import dev.sluice.bench.vrrp.OutageBench;
@@ -49,6 +50,8 @@ public final class Main {
     ALL.put("plane-methods", PacketBench::methods);
     ALL.put("plane-fullnat", PacketBench::fullNat);
     ALL.put("plane-traffic", TrafficBench::run);
+    ALL.put("plane-connections", TrafficBench::connections);
+    ALL.put("plane-cookies", SynCookieBench::run);
     ALL.put("plane-apply", ApplyBench::run);
     ALL.put("plane-flood", FloodBench::run);
     ALL.put("plane-crowd", CrowdBench::run);

@@ -92,13 +92,14 @@ final class FullNatLintTest {
     FakeEnvironment machine = new FakeEnvironment();
     assertThat(codes(service("FNAT", "TCP", "syn_proxy\n proxy_protocol v2"))).isEmpty();
     assertThat(codes(service("NAT", "TCP", "syn_proxy off"))).isEmpty();
-    for (String kind : List.of("NAT", "DR", "TUN")) {
+    assertThat(codes(service("NAT", "TCP", "syn_proxy auto 500"))).isEmpty();
+    for (String kind : List.of("DR", "TUN")) {
       assertThat(read(machine, service(kind, "TCP", "syn_proxy")))
           .singleElement()
           .satisfies(d -> {
             assertThat(d.code()).isEqualTo("syn-proxy");
             assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
-            assertThat(d.remedy()).startsWith("lb_kind FNAT");
+            assertThat(d.remedy()).startsWith("lb_kind NAT or FNAT");
           });
     }
     assertThat(

@@ -4,6 +4,7 @@ import dev.sluice.config.model.Authentication;
 import dev.sluice.config.model.BfdCheck;
 import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.ConnectionLimits;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.FullNat;
 import dev.sluice.config.model.HmacAuthentication;
@@ -55,6 +56,7 @@ final class BlockComparison {
           Checker.Bytes.class,
           Checker.JsonMatch.class,
           ClientCertificate.class,
+          ConnectionLimits.SynProxy.class,
           HmacAuthentication.class,
           PoolPolicy.FailOpen.class,
           Regex.class,
@@ -240,6 +242,7 @@ final class BlockComparison {
       case InetAddress a -> Addresses.text(a);
       case ForwardingMethod m -> m.keyword();
       case FullNat.ClientAddress _ -> null; // two keywords set it
+      case ConnectionLimits.SynProxy p -> p.toString();
       case Enum<?> e -> e.name();
       case String s when s.length() <= LONGEST_VALUE -> s;
       case null, default -> null;

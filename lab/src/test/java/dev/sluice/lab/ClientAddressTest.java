@@ -1,6 +1,7 @@
 package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.linux.NetworkNamespace;
 import java.io.BufferedReader;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,6 +99,7 @@ class ClientAddressTest {
         server {
           listen 8080 proxy_protocol;
           listen [::]:8080 ipv6only=on proxy_protocol;
+          listen 8082 http2 proxy_protocol;
           root %s;
           client_max_body_size 0;
           dav_methods PUT;
@@ -108,6 +111,7 @@ class ClientAddressTest {
         net,
         service(VIP, 80, "10.93.1.11", 8080, "proxy_protocol v2")
             + service(VIP, 81, "10.93.1.11", 8080, "proxy_protocol v1")
+            + service(VIP, 82, "10.93.1.11", 8082, "proxy_protocol v2")
             + service(VIP6, 80, "fd00:93:1::11", 8080, "proxy_protocol v2")
             + service(VIP6, 81, "fd00:93:1::11", 8080, "proxy_protocol v1"));
     for (int port : new int[] {80, 81}) {
@@ -117,6 +121,12 @@ class ClientAddressTest {
       assertThat(net.curl("http://[%s]:%d/who".formatted(VIP6, port)))
           .isEqualTo(CLIENT6 + " " + VIP6);
     }
+    String http2 = "http://" + VIP + ":82/";
+    assertThat(net.curl("--http2-prior-knowledge", "-w", " %{http_version}", http2 + "who"))
+        .isEqualTo(CLIENT + " " + VIP + " 2");
+    Path streamed = lab.folder("streamed").resolve("big");
+    net.curl("--http2-prior-knowledge", "-o", streamed.toString(), http2 + "big");
+    assertThat(Site.sum(streamed)).isEqualTo(sum);
     for (String vip : List.of(VIP, "[" + VIP6 + "]")) {
       Path back = lab.folder("back").resolve("big");
       net.curl("-T", root.resolve("big").toString(), "http://" + vip + "/up");
@@ -166,6 +176,37 @@ class ClientAddressTest {
       String greeting =
           net.client.exec("bash", "-c", "exec 3<>/dev/tcp/%s/25; head -n 1 <&3".formatted(VIP));
       assertThat(greeting).startsWith("220 PROXY TCP4 %s %s ".formatted(CLIENT, VIP));
+    }
+  }
+
+  /** For longer than a closed connection's entry lives, or its port rests. */
+  @Test
+  @Tag("long")
+  void anIdleConnectionGoesOn(Lab lab) throws Exception {
+    Requirements.root();
+    Net net = new Net(lab);
+    try (ServerSocket socket =
+        NetworkNamespace.in(net.web.namespaceFile(), () -> new ServerSocket(2525))) {
+      String service = service(VIP, 25, "10.93.1.11", 2525, "proxy_protocol v1");
+      Director.sluice(net.director, Requirements.launcher(), service.replaceAll("TCP_CHECK.*", ""))
+          .start()
+          .process()
+          .awaitLog("1 service added", Lab.PATIENCE);
+      try (Socket client =
+              NetworkNamespace.in(net.client.namespaceFile(), () -> new Socket(VIP, 25));
+          Socket served = socket.accept()) {
+        client.setSoTimeout(150_000);
+        served.setSoTimeout(150_000);
+        assertThatThrownBy(client.getInputStream()::read)
+            .isInstanceOf(SocketTimeoutException.class);
+        served.getOutputStream().write('?');
+        assertThat(client.getInputStream().read()).isEqualTo('?');
+        client.getOutputStream().write('!');
+        client.shutdownOutput();
+        assertThat(served.getInputStream())
+            .asString(StandardCharsets.US_ASCII)
+            .matches("PROXY TCP4 %s %s \\d+ 25\r\n!".formatted(CLIENT, VIP));
+      }
     }
   }
 

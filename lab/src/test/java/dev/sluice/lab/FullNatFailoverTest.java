@@ -10,6 +10,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers see a virtual address, which moves to the other director with their connections. */
 @Tag("netns")
@@ -25,6 +27,7 @@ class FullNatFailoverTest {
   /** Clients and servers on segments of their own, with two directors between them. */
   private static final class Pair {
     final Lab lab;
+    final String kind;
     final Segment near;
     final Segment far;
     final Host client;
@@ -34,7 +37,12 @@ class FullNatFailoverTest {
     final Director b;
 
     Pair(Lab lab, boolean shares) {
+      this(lab, shares, "FNAT");
+    }
+
+    Pair(Lab lab, boolean shares, String kind) {
       this.lab = lab;
+      this.kind = kind;
       near = lab.segment("near");
       far = lab.segment("far");
       client = near.join(lab.host("client"), "10.96.1.9/24");
@@ -66,7 +74,7 @@ class FullNatFailoverTest {
       Host host = near.join(lab.host(name), "10.96.1." + number + "/24");
       far.join(host, "eth1", "10.96.2." + number + "/24");
       host.sysctl("net.ipv4.ip_forward", "1");
-      return Director.of(host, Requirements.sluice(), configuration(priority, "FNAT", "FNAT"));
+      return Director.of(host, Requirements.sluice(), configuration(priority, kind, kind));
     }
 
     /** The first service may have another kind than the others. */
@@ -118,11 +126,22 @@ class FullNatFailoverTest {
 
   @Test
   void aDownloadAndAnUploadGoOnWhenTheMastersPowerFails(Lab lab) throws IOException {
+    transferThroughATakeover(lab, "FNAT");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"FNAT", "NAT"})
+  @Tag("long")
+  void alsoBehindASynProxy(String kind, Lab lab) throws IOException {
+    transferThroughATakeover(lab, kind + "\n  syn_proxy");
+  }
+
+  private static void transferThroughATakeover(Lab lab, String kind) throws IOException {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
     Path files = lab.folder("files");
     String sum = Site.bigFile(files.resolve("big"), FILE_BYTES);
-    Pair pair = new Pair(lab, true).withSpare();
+    Pair pair = new Pair(lab, true, kind).withSpare();
     for (Host web : pair.webs) {
       Nginx _ =
           Nginx.start(

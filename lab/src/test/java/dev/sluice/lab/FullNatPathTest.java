@@ -18,6 +18,8 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Packets that are too long for the way, with full NAT: errors of routers, and fragments. */
 @Tag("netns")
@@ -33,6 +35,7 @@ class FullNatPathTest {
   private static final class Way {
     final Host client;
     final Host director;
+    final Host inner;
     final Host server;
     final Segment near;
 
@@ -44,7 +47,7 @@ class FullNatPathTest {
       Host edge = join(home, lab.host("edge"), "eth0", 0, 1);
       join(near, edge, "eth1", 1, 3);
       director = join(near, lab.host("director"), "eth0", 1, 1);
-      Host inner = join(near, lab.host("inner"), "eth0", 1, 2);
+      inner = join(near, lab.host("inner"), "eth0", 1, 2);
       join(far, inner, "eth1", 3, 1);
       server = join(far, lab.host("server"), "eth0", 3, 11);
       for (Host router : List.of(edge, director, inner)) {
@@ -123,10 +126,23 @@ class FullNatPathTest {
   /** A request and an answer that are both too long for the links behind the routers. */
   @Test
   void bothEndsLearnOfNarrowLinks(Lab lab) {
+    learnOfNarrowLinks(lab, "FNAT");
+  }
+
+  /** The errors quote numbers that the other end counts differently. */
+  @ParameterizedTest
+  @ValueSource(strings = {"FNAT", "NAT"})
+  @Tag("long")
+  void alsoBehindASynProxy(String kind, Lab lab) {
+    learnOfNarrowLinks(lab, kind + "\n syn_proxy");
+  }
+
+  private static void learnOfNarrowLinks(Lab lab, String kind) {
     Way way = new Way(lab);
     WebServer.start(way.server, 8080, 300_000);
-    Director director =
-        Director.of(way.director, Requirements.sluice(), services(SAME, "TCP", 80, 8080)).start();
+    Way.route(way.inner, "default", 1, 1); // only NAT needs it
+    String services = services(SAME, "TCP", 80, 8080).replace("FNAT", kind);
+    Director director = Director.of(way.director, Requirements.sluice(), services).start();
     director.awaitReal("fd94:3::11", "unchecked");
     for (String vip : List.of(IPV4, IPV6)) {
       String seen = transfer(way, director, vip).detail();
@@ -191,6 +207,20 @@ class FullNatPathTest {
                 Requirements.sluice(),
                 services(SAME, "TCP", 80, 8080)
                     + """
+                    virtual_server 10.94.1.100 83 {
+                        lb_kind FNAT
+                        protocol TCP
+                        syn_proxy
+                        real_server 10.94.3.11 8080 {
+                        }
+                    }
+                    virtual_server 10.94.1.100 84 {
+                        lb_kind FNAT
+                        protocol TCP
+                        syn_proxy
+                        real_server 10.94.1.1 8081 {
+                        }
+                    }
                     virtual_server 10.94.1.100 81 {
                         lb_kind FNAT
                         protocol TCP
@@ -219,6 +249,8 @@ class FullNatPathTest {
     all.put("a client here", ask(way.director, IPV4, 80));
     all.put("a client here, by IPv6", ask(way.director, IPV6, 80));
     all.put("a server here", ask(way.client, IPV4, 81));
+    all.put("a client here, of a SYN proxy", ask(way.director, IPV4, 83));
+    all.put("a server here, which has no SYN proxy", ask(way.client, IPV4, 84));
     all.put("all ports", ask(way.client, "10.94.1.101", 8080));
     all.put("a firewall mark", ask(way.client, "10.94.1.102", 82));
     Map<String, List<String>> failures = new TreeMap<>();

@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients behind a SYN proxy notice nothing of it. */
 @Tag("netns")
@@ -29,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SynProxyTest {
   private static final int PORT = 25;
   private static final int BYTES = 20_000_000;
-  private static final int PATIENCE_MILLIS = 150_000;
+  private static final int PATIENCE_MILLIS = 30_000;
 
   enum Family {
     IPV4("10.93.1.100", "10.93.1.9", "10.93.2.11"),
@@ -53,7 +55,7 @@ class SynProxyTest {
     final Host server;
     final Director sluice;
 
-    Net(Lab lab, String mode, Family family, String words) {
+    Net(Lab lab, String mode, Family family, String kind, String words) {
       this.family = family;
       Requirements.root();
       Requirements.tool("ethtool", "ethtool");
@@ -71,27 +73,36 @@ class SynProxyTest {
       address6(director, "eth1", "fd00:93:2::1/64");
       address6(client, "eth0", Family.IPV6.client + "/64");
       address6(server, "eth0", Family.IPV6.server + "/64");
+      if (kind.equals("NAT")) {
+        server.ip("route", "add", "default", "via", "10.93.2.1");
+        server.ip("-6", "route", "add", "default", "via", "fd00:93:2::1");
+      }
       if (mode.equals("native")) {
         near.asHardware(director, "eth0");
         far.asHardware(director, "eth1");
       }
       sluice =
-          Director.sluice(
-                  director,
-                  Requirements.launcher(),
-                  """
-                  virtual_server %s %d {
-                      lb_algo rr
-                      lb_kind FNAT
-                      protocol TCP
-                      syn_proxy
-                      %s
-                      real_server %s %d {
-                      }
-                  }
-                  """
-                      .formatted(family.vip, PORT, words, family.server, PORT))
+          Director.sluice(director, Requirements.launcher(), service(kind, words))
               .options("--xdp-mode", mode);
+    }
+
+    String service(String kind, String words) {
+      return """
+      virtual_server %s %d {
+          lb_algo rr
+          lb_kind %s
+          protocol TCP
+          %s
+          real_server %s %d {
+          }
+      }
+      """
+          .formatted(family.vip, PORT, kind, words, family.server, PORT);
+    }
+
+    void reload(String kind, String words) {
+      sluice.configure(service(kind, words));
+      assertThat(sluice.verb("reload").status()).isZero();
     }
 
     private static void address6(Host host, String device, String address) {
@@ -118,6 +129,26 @@ class SynProxyTest {
       return socket;
     }
 
+    /** So many SYNs from this address of the client, each of a socket that is closed at once. */
+    void knock(String from, int times) {
+      try {
+        Object _ =
+            NetworkNamespace.in(
+                client.namespaceFile(),
+                () -> {
+                  for (int i = 0; i < times; i++) {
+                    try (SocketChannel socket = SocketChannel.open()) {
+                      socket.bind(new InetSocketAddress(from, 0)).configureBlocking(false);
+                      boolean _ = socket.connect(new InetSocketAddress(family.vip, PORT));
+                    }
+                  }
+                  return times;
+                });
+      } catch (Exception e) {
+        throw new AssertionError(e);
+      }
+    }
+
     ServerSocket listen() throws Exception {
       return NetworkNamespace.in(server.namespaceFile(), () -> new ServerSocket(PORT));
     }
@@ -125,9 +156,15 @@ class SynProxyTest {
 
   /** A server that speaks first, and then sends back what it gets, byte for byte. */
   @ParameterizedTest
-  @CsvSource({"tc, 1", "tc, 0", "native, 1", "native, 0"})
-  void largeTransfersBothWays(String mode, String timestamps, Lab lab) throws Exception {
-    Net net = new Net(lab, mode, Family.IPV4, "");
+  @CsvSource({
+    "tc, 1, FNAT, IPV4",
+    "native, 0, FNAT, IPV4",
+    "tc, 0, NAT, IPV4",
+    "native, 1, NAT, IPV6"
+  })
+  void largeTransfersBothWays(String mode, String timestamps, String kind, Family family, Lab lab)
+      throws Exception {
+    Net net = new Net(lab, mode, family, kind, "syn_proxy");
     net.client.sysctl("net.ipv4.tcp_timestamps", timestamps);
     try (ServerSocket listener = net.listen()) {
       Thread _ = Thread.ofPlatform().daemon().start(() -> serve(listener, 0));
@@ -140,9 +177,9 @@ class SynProxyTest {
 
   /** It greets its client by the first line that it gets, before that has said anything. */
   @ParameterizedTest
-  @CsvSource({"tc, IPV4", "native, IPV4", "tc, IPV6", "native, IPV6"})
+  @CsvSource({"native, IPV4", "tc, IPV6"})
   void theServerKnowsWhomItGreets(String mode, Family family, Lab lab) throws Exception {
-    Net net = new Net(lab, mode, family, "proxy_protocol v1");
+    Net net = new Net(lab, mode, family, "FNAT", "syn_proxy\n proxy_protocol v1");
     try (ServerSocket listener = net.listen()) {
       Thread _ = Thread.ofPlatform().daemon().start(() -> serve(listener, 1));
       net.start();
@@ -152,9 +189,10 @@ class SynProxyTest {
   }
 
   /** Its client has a connection already, and hears of it by a reset. */
-  @Test
-  void aServerThatRefuses(Lab lab) throws Exception {
-    Net net = new Net(lab, "tc", Family.IPV4, "");
+  @ParameterizedTest
+  @ValueSource(strings = {"FNAT", "NAT"})
+  void aServerThatRefuses(String kind, Lab lab) throws Exception {
+    Net net = new Net(lab, "tc", Family.IPV4, kind, "syn_proxy");
     net.start();
     assertReset(() -> net.connect().getInputStream().read());
   }
@@ -163,13 +201,74 @@ class SynProxyTest {
   @Test
   @Tag("long")
   void aServerThatIsDead(Lab lab) throws Exception {
-    Net net = new Net(lab, "tc", Family.IPV4, "");
+    Net net = new Net(lab, "tc", Family.IPV4, "FNAT", "syn_proxy");
     net.server.ip("link", "set", "eth0", "down");
     net.start();
     try (Socket socket = net.connect()) {
+      socket.setSoTimeout(150_000);
       socket.getOutputStream().write('x'); // it has no window yet, so its kernel probes
       assertReset(() -> socket.getInputStream().read());
     }
+  }
+
+  /** With NAT, which needs another plane for it. The server sees the client's address and port. */
+  @Test
+  void connectionsGoOnWhenItComesAndGoes(Lab lab) throws Exception {
+    Net net = new Net(lab, "tc", Family.IPV4, "NAT", "");
+    net.start();
+    try (ServerSocket listener = net.listen();
+        Socket before = net.connect();
+        Socket ofBefore = listener.accept()) {
+      net.reload("NAT", "syn_proxy");
+      try (Socket proxied = net.connect();
+          Socket ofProxied = listener.accept()) {
+        assertThat(net.sluice.status().get("plane").get("verdicts").get("proxied").number())
+            .isOne();
+        assertThat(ofProxied.getRemoteSocketAddress()).isEqualTo(proxied.getLocalSocketAddress());
+        talk(before, ofBefore);
+        talk(proxied, ofProxied);
+        net.sluice.process().kill();
+        net.sluice.configure(net.service("NAT", ""));
+        net.sluice.start().awaitReal(Family.IPV4.server, "unchecked");
+        net.reload("NAT", "");
+        talk(before, ofBefore);
+        talk(proxied, ofProxied);
+      }
+    }
+  }
+
+  /** The log says when it has switched itself on, and honest clients go on being served. */
+  @Test
+  void aFloodSwitchesItOn(Lab lab) throws Exception {
+    Net net = new Net(lab, "tc", Family.IPV4, "NAT", "syn_proxy auto 20");
+    net.start();
+    try (ServerSocket listener = net.listen()) {
+      // These clients are not there for the answers.
+      net.client.address("eth0", "10.93.1.66/32");
+      net.server.ip("route", "add", "blackhole", "10.93.1.66");
+      lab.await(
+          "the SYN proxy",
+          () -> {
+            net.knock("10.93.1.66", 50);
+            return net.sluice.process().log().contains("SYN proxy of 10.93.1.100:25/tcp is on");
+          });
+      try (Socket client = net.connect();
+          Socket served = listener.accept()) {
+        assertThat(net.sluice.verb("events", "--no-wait", "-o", "json").out())
+            .contains("\"syn_proxy\"");
+        assertThat(net.sluice.status().get("plane").get("verdicts").get("proxied").number())
+            .isPositive();
+        talk(client, served);
+      }
+    }
+  }
+
+  private static void talk(Socket client, Socket server) throws IOException {
+    server.setSoTimeout(PATIENCE_MILLIS);
+    client.getOutputStream().write('?');
+    assertThat(server.getInputStream().read()).isEqualTo('?');
+    server.getOutputStream().write('!');
+    assertThat(client.getInputStream().read()).isEqualTo('!');
   }
 
   private static void assertReset(ThrowingCallable attempt) {

@@ -20,4 +20,12 @@ public sealed interface PlaneEvent {
    * @param over it was so, and is over
    */
   record Flood(VirtualServer.Key service, boolean over) implements PlaneEvent {}
+
+  /**
+   * A service's SYN proxy has switched itself on or off.
+   *
+   * @param halfOpen handshakes a second that were not completed, just before
+   */
+  record SynProxySwitched(VirtualServer.Key service, boolean on, long halfOpen)
+      implements PlaneEvent {}
 }

@@ -12,7 +12,7 @@ import java.util.List;
  * @param services how many there are, each entry of a group counted
  * @param reals real servers of all services together
  * @param slots that the schedules of all services take
- * @param fullNat whether there is a server with {@code lb_kind FNAT}
+ * @param fullNat whether there is a server with {@code lb_kind FNAT}, or a SYN proxy
  * @param virtualAddresses that this director takes over together with its peers
  */
 public record PlaneSpec(

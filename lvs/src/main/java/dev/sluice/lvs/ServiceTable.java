@@ -1,5 +1,6 @@
 package dev.sluice.lvs;
 
+import dev.sluice.config.model.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.FullNat;
 import dev.sluice.config.model.Protocol;
@@ -204,7 +205,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    * @param engine {@code sip}: clients are distinguished by their calls; null: by their addresses
    * @param timeouts 0: the plane's
    * @param newConnections the most in a second, further ones are dropped; 0: no limit
-   * @param synProxy a server hears of a client only when it has answered a cookie
+   * @param synProxy when a server hears of a client only after it has answered a cookie
    * @param force whether its packets are for it; else they pass as if there were no service
    */
   public record Features(
@@ -214,7 +215,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       LostServer lostServer,
       Access access,
       int newConnections,
-      boolean synProxy,
+      SynProxy synProxy,
       Force force) {
     /** Nothing. */
     public static final Features NONE =
@@ -225,7 +226,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
             LostServer.PLANE,
             Access.EVERYBODY,
             0,
-            false,
+            SynProxy.OFF,
             Force.ALWAYS);
 
     /** IPVS's flags: {@code -o}, {@code --pe}. */
@@ -237,7 +238,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           LostServer.PLANE,
           Access.EVERYBODY,
           0,
-          false,
+          SynProxy.OFF,
           Force.ALWAYS);
     }
 
@@ -258,11 +259,11 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         Access access,
         int newConnections,
         Force force) {
-      this(onePacket, engine, timeouts, lostServer, access, newConnections, false, force);
+      this(onePacket, engine, timeouts, lostServer, access, newConnections, SynProxy.OFF, force);
     }
 
     /** These features with a SYN proxy, or without. */
-    public Features withSynProxy(boolean wanted) {
+    public Features withSynProxy(SynProxy wanted) {
       return new Features(
           onePacket, engine, timeouts, lostServer, access, newConnections, wanted, force);
     }

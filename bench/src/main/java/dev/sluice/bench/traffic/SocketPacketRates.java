@@ -3,6 +3,7 @@ package dev.sluice.bench.traffic;
 import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.lab.Await;
+import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfLink;
@@ -25,11 +26,11 @@ import java.util.stream.IntStream;
  */
 final class SocketPacketRates {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final int CLIENTS = 1024;
+  static final int CLIENTS = 1024;
   private static final long SECOND = 1_000_000_000L;
 
-  /** The way from this device of the client to the device of that name at the server. */
-  private record Line(Triangle net, String device, List<byte[]> frames, Runnable tick) {}
+  /** The way from this device of the client to the device of that name at the receiver. */
+  record Line(Host client, Host receiver, String device, List<byte[]> frames, Runnable tick) {}
 
   private SocketPacketRates() {}
 
@@ -48,10 +49,10 @@ final class SocketPacketRates {
             lines.put(name, line(way.net(), "eth0", to, way.tick()));
           });
       for (Line line : lines.values()) {
-        int ifindex = line.net.server.ifindex(line.device);
+        int ifindex = line.receiver.ifindex(line.device);
         BpfLink _ =
             Forwarders.in(
-                line.net.server,
+                line.receiver,
                 () -> ways.keep(BpfLink.attachTcxIngress(references.reference("sink"), ifindex)));
       }
       Map<String, DoubleSupplier> rates = new LinkedHashMap<>();
@@ -63,19 +64,20 @@ final class SocketPacketRates {
   private static Line line(Triangle net, String device, MacAddress to, Runnable tick) {
     MacAddress from = Forwarders.mac(net.client, device);
     return new Line(
-        net,
+        net.client,
+        net.server,
         device,
         IntStream.range(0, CLIENTS).mapToObj(client -> Forwarders.frame(from, to, client)).toList(),
         tick);
   }
 
-  /** Packets a second that reached the server. */
-  private static double rate(String name, Line line) {
+  /** Packets a second that reached the receiver. */
+  static double rate(String name, Line line) {
     String port = line.device;
-    int ifindex = line.net.client.ifindex(port);
+    int ifindex = line.client.ifindex(port);
     line.tick.run();
     return Forwarders.in(
-        line.net.client,
+        line.client,
         () -> {
           RealTime.affinity(List.of(Runtime.getRuntime().availableProcessors() - 1));
           try (PacketRing ring = PacketRing.open(ifindex, line.frames)) {
@@ -83,19 +85,19 @@ final class SocketPacketRates {
                 "packets to reach the server: " + name,
                 PATIENCE,
                 () -> {
-                  long before = line.net.server.counters(port).rxPackets();
+                  long before = line.receiver.counters(port).rxPackets();
                   ring.send();
                   line.tick.run();
-                  return line.net.server.counters(port).rxPackets() - before > CLIENTS / 2;
+                  return line.receiver.counters(port).rxPackets() - before > CLIENTS / 2;
                 });
-            long before = line.net.server.counters(port).rxPackets();
+            long before = line.receiver.counters(port).rxPackets();
             long start = System.nanoTime();
             long now = start;
             while (now - start < SECOND) {
               ring.send();
               now = System.nanoTime();
             }
-            long arrived = line.net.server.counters(port).rxPackets() - before;
+            long arrived = line.receiver.counters(port).rxPackets() - before;
             return arrived / ((now - start) / 1e9);
           }
         });

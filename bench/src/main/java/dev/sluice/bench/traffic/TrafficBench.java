@@ -39,7 +39,11 @@ public final class TrafficBench {
     DriverPacketRates.run(run, rounds);
     run.text("Goals for sluice: 0.95 of R1, 1.5 of ip_forward.");
     bulk(run, rounds);
-    ConnectionRates.run(run, 3 * rounds);
+  }
+
+  /** Prints how many short connections a second go through each kind of director. */
+  public static void connections(Run run) {
+    ConnectionRates.run(run, run.number(15, 3));
   }
 
   private static void bulk(Run run, int rounds) {

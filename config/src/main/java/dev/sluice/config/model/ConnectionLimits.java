@@ -38,10 +38,26 @@ public record ConnectionLimits(
     return NONE;
   }
 
-  /** {@code syn_proxy}. */
-  public enum SynProxy {
-    OFF,
-    ON
+  /**
+   * {@code syn_proxy}.
+   *
+   * @param wanted always, or at times
+   * @param above only while more handshakes than these a second stay half open; 0: always
+   */
+  public record SynProxy(boolean wanted, int above) {
+    public static final SynProxy OFF = new SynProxy(false, 0);
+    public static final SynProxy ON = new SynProxy(true, 0);
+
+    /** {@code syn_proxy auto RATE}. */
+    public static SynProxy auto(int rate) {
+      return new SynProxy(true, rate);
+    }
+
+    /** As the file has it. */
+    @Override
+    public String toString() {
+      return !wanted ? "off" : above == 0 ? "on" : "auto " + above;
+    }
   }
 
   /** {@code lost_server}. */

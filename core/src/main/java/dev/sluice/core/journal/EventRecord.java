@@ -100,6 +100,8 @@ final class EventRecord {
       case JournalEvent.SignSeen e -> About.of(e.sign().subject(), e.sign().fact());
       case JournalEvent.SignGone e -> About.of(e.sign().subject());
       case JournalEvent.Flood e -> new About(null, e.service(), null, null, null);
+      case JournalEvent.SynProxy e ->
+          new About(null, e.service(), e.on() ? "off" : "on", e.on() ? "on" : "off", null);
       case JournalEvent.ConfigurationAccepted e ->
           About.change(e.file(), null, e.generation(), e.changes());
       case JournalEvent.ServicesChanged e ->

@@ -85,6 +85,13 @@ public sealed interface JournalEvent {
   record Flood(VirtualServer.Key service, boolean over) implements JournalEvent {}
 
   /**
+   * {@code syn_proxy auto} has switched a service's SYN proxy.
+   *
+   * @param halfOpen handshakes a second that were not completed, just before
+   */
+  record SynProxy(VirtualServer.Key service, boolean on, long halfOpen) implements JournalEvent {}
+
+  /**
    * The plane's connection table is full.
    *
    * @param over no longer

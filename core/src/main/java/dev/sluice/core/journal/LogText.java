@@ -74,6 +74,14 @@ final class LogText {
                   : "plane: a flood of SYNs to "
                       + e.service()
                       + ": they are forwarded, and connections remembered when clients answer");
+      case JournalEvent.SynProxy(var service, boolean on, long halfOpen) ->
+          say(
+              on ? Level.WARNING : Level.INFO,
+              "plane: the SYN proxy of "
+                  + service
+                  + (on
+                      ? " is on: " + halfOpen + " connections a second stay half open"
+                      : " is off again: the flood of SYNs is over"));
       case JournalEvent.TableFull e ->
           say(e.over() ? Level.INFO : Level.WARNING, "plane: " + e.text());
       case JournalEvent.LocalPortsScarce e ->

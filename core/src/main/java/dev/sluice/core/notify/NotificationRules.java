@@ -100,6 +100,7 @@ final class NotificationRules {
           JournalEvent.PlaneChanged _,
           JournalEvent.PlaneRepaired _,
           JournalEvent.Flood _,
+          JournalEvent.SynProxy _,
           JournalEvent.TableFull _,
           JournalEvent.LocalPortsScarce _,
           JournalEvent.PlaneFailed _,

@@ -129,7 +129,8 @@ public record ServicePlan(
 
   private static boolean hasFullNat(VirtualServer service) {
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
-    return (sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
+    return service.limits().synProxy().wanted()
+        || (sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
         || service.realServers().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT);
   }

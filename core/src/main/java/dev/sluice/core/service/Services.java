@@ -191,6 +191,8 @@ public final class Services {
       case PlaneEvent.Repaired(String text) -> journal.accept(new JournalEvent.PlaneRepaired(text));
       case PlaneEvent.Flood(VirtualServer.Key service, boolean over) ->
           journal.accept(new JournalEvent.Flood(service, over));
+      case PlaneEvent.SynProxySwitched e ->
+          journal.accept(new JournalEvent.SynProxy(e.service(), e.on(), e.halfOpen()));
     }
   }
 

@@ -158,7 +158,7 @@ final class DesiredService {
             },
             new ServiceTable.Access(prefixes(own.allow()), prefixes(own.deny())),
             own.newConnections(),
-            own.synProxy() == ConnectionLimits.SynProxy.ON,
+            own.synProxy(),
             ServiceTable.Force.ALWAYS);
     return features.equals(ServiceTable.Features.NONE) ? ServiceTable.Features.NONE : features;
   }

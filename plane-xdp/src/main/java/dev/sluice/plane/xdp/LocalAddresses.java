@@ -132,6 +132,12 @@ final class LocalAddresses {
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, number);
   }
 
+  /** Lets a server see its clients themselves: NAT behind a SYN proxy. */
+  void showClients(int real) {
+    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_ROOM, 0);
+    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, Layout.TELLS_SOURCE);
+  }
+
   /** The most bytes of a packet that this takes. */
   static int room(ClientAddress tells, boolean ipv6) {
     return switch (tells) {

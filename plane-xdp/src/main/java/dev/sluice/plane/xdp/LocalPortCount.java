@@ -42,7 +42,9 @@ final class LocalPortCount {
       }
       for (Plane.RealCounters r : c.reals()) {
         Service.Real real = service.reals.get(r.key());
-        if (real != null && real.method == ForwardingMethod.FULLNAT) {
+        if (real != null
+            && real.method == ForwardingMethod.FULLNAT
+            && !ProxiedNat.is(real.fullNat)) {
           Place place = new Place(r.key(), c.key().protocol());
           // A closed connection of TCP leaves its port to others.
           long closed = c.key().protocol() == Protocol.TCP ? 0 : r.inactive();

@@ -34,6 +34,7 @@ public final class PacketSender implements AutoCloseable {
   private static final int FRAME = 56;
   private static final int FRAME_AT_MOST = 80;
   private static final int ETHERNET_BYTES = 14;
+  private static final int REPLACED = 2;
 
   private final BpfObject object;
   private final BpfProgram sender;
@@ -130,6 +131,12 @@ public final class PacketSender implements AutoCloseable {
    */
   public void wrapped(byte[] bytes) {
     write(bytes, false, true);
+  }
+
+  /** From now on sends requests to a program at XDP that answers them itself. */
+  public void answered(byte[] bytes) {
+    write(bytes, false, false);
+    plan.set(JAVA_INT, TUNNEL, REPLACED);
   }
 
   /** From now on sends a server's answers to the frame's destination and those after it. */

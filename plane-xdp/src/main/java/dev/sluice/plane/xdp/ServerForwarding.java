@@ -72,6 +72,7 @@ final class ServerForwarding {
     real.tunnel = tunnels.read(real.number);
     if (real.method == ForwardingMethod.FULLNAT) {
       locals.adopt(real.number, AddressBytes.family(real.key.address()));
+      real.fullNat = ProxiedNat.adopted(locals.of(real.number));
     }
   }
 
@@ -179,13 +180,16 @@ final class ServerForwarding {
     real.tunnel = tunnel;
     tunnels.write(real.number, real.key.address(), tunnel);
     Endpoint endpoint = Endpoint.of(real.key, service.key);
-    if (real.method.translates()) {
+    if (real.method.translates() && !method.translates()) {
       nat.unlink(real.number, endpoint);
+    }
+    if (ProxiedNat.is(real.fullNat)) {
+      locals.showClients(real.number); // its connections go on as they are
     }
     SharedMemory.letProgramsPass(); // the method may only be seen with its tunnel
     lines.method(real.number, method);
     SharedMemory.letProgramsPass(); // nor a server that comes back without its method
-    if (method.translates()) {
+    if (method.translates() && !real.method.translates()) {
       nat.link(real.number, endpoint);
     }
     real.method = method;
@@ -296,7 +300,8 @@ final class ServerForwarding {
     };
   }
 
-  private boolean isHere(RealKey key) {
+  /** Whether the server is a program on this machine. */
+  boolean isHere(RealKey key) {
     boolean here = hops.use(key.address()).local();
     hops.release(key.address());
     return here;
@@ -354,7 +359,11 @@ final class ServerForwarding {
     if (from != null) {
       tunnels.source(real.number, from); // also what speaks to a NAT server for ourselves
     }
-    if (real.method == ForwardingMethod.FULLNAT) {
+    boolean proxied = ProxiedNat.is(real.fullNat);
+    if (proxied) {
+      locals.showClients(real.number);
+      locals.write(real.number, real.fullNat.localAddresses());
+    } else if (real.method == ForwardingMethod.FULLNAT) {
       locals.write(real.number, seenBy(real, hop));
       locals.write(real.number, real.fullNat.tells(), room(service, real));
     }
@@ -366,7 +375,7 @@ final class ServerForwarding {
         };
     // With full NAT a policy about clients' addresses is not for these packets.
     if (hop.local()
-        || real.method == ForwardingMethod.FULLNAT
+        || (real.method == ForwardingMethod.FULLNAT && !proxied)
         || !ipsec.mayEncrypt(service, real, from)) {
       return way;
     }

@@ -339,6 +339,11 @@ final class ServiceTables {
     return ipsec;
   }
 
+  /** Whether the server is a program on this machine. */
+  boolean isHere(RealKey server) {
+    return forwarding.isHere(server);
+  }
+
   /** Whether this machine is a server of its own services, with NAT. */
   boolean servesHere() {
     return forwarding.servesHere();

@@ -1,55 +1,134 @@
 package dev.sluice.plane.xdp;
 
+import dev.sluice.config.model.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.bpf.BpfException;
-import dev.sluice.lvs.ServiceTable.Service;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.plane.xdp.layout.AddressBytes;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** Which services can have a SYN proxy. */
+/** Which services can have a SYN proxy, and how the tables have them then. */
 final class SynProxies {
-  private static final System.Logger LOG = System.getLogger(SynProxies.class.getName());
+  private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 
-  private final Programs programs;
+  private final PlaneMaps maps;
+  private final ServiceTables tables;
+  private final TrafficCounters counting;
+
+  /** Why services have none, as the log has said. */
+  private Map<VirtualServer.Key, String> obstacles = Map.of();
+
   private boolean refused;
+  private boolean lacksRoom;
 
-  SynProxies(Programs programs) {
-    this.programs = programs;
+  SynProxies(PlaneMaps maps, ServiceTables tables, TrafficCounters counting) {
+    this.maps = maps;
+    this.tables = tables;
+    this.counting = counting;
   }
 
-  /** These services, without a SYN proxy where there can be none. */
-  List<Service> possible(List<Service> services) {
-    return services.stream()
-        .map(s ->
-            !s.features().synProxy() || (fits(s) && isThere())
-                ? s
-                : s.with(s.features().withSynProxy(false)))
-        .toList();
+  /** These services, without a SYN proxy where there can be none; the log says why. */
+  List<ServiceTable.Service> possible(List<ServiceTable.Service> services) {
+    Map<VirtualServer.Key, String> said = obstacles;
+    obstacles = new HashMap<>();
+    lacksRoom = false;
+    List<ServiceTable.Service> result = services.stream().map(this::possible).toList();
+    obstacles.forEach((service, why) -> {
+      if (!why.equals(said.get(service))) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "syn_proxy of {0} is off, and its servers hear of each SYN: {1}",
+            service,
+            why);
+      }
+    });
+    return result;
   }
 
-  /** Servers that were added since the file was read may be of another kind. */
-  private static boolean fits(Service service) {
+  /** Whether a SYN proxy waits for a plane that has full NAT's tables. */
+  boolean lacksRoom() {
+    return lacksRoom;
+  }
+
+  private ServiceTable.Service possible(ServiceTable.Service service) {
+    if (!service.features().synProxy().wanted()) {
+      return without(service);
+    }
+    ServiceTable.Service plain = service.with(service.features().withSynProxy(SynProxy.OFF));
+    if (!maps.hasFullNat()) {
+      lacksRoom = true;
+      return plain;
+    }
+    String obstacle = obstacle(service);
+    if (obstacle == null) {
+      return withEach(service, ProxiedNat::of);
+    }
+    obstacles.put(service.key(), obstacle);
+    return without(plain);
+  }
+
+  /** Connections that a SYN proxy has opened go on when it is gone. */
+  private ServiceTable.Service without(ServiceTable.Service service) {
+    Service known = tables.service(service.key());
+    if (known == null || !known.fullNat) {
+      return service;
+    }
+    return withEach(
+        service,
+        real -> {
+          Service.Real there = known.reals.getOrDefault(real.key(), known.trash.get(real.key()));
+          return there != null && ProxiedNat.is(there.fullNat) && counting.hasEntries(there.number)
+              ? ProxiedNat.of(real)
+              : real;
+        });
+  }
+
+  private static ServiceTable.Service withEach(ServiceTable.Service s, UnaryOperator<Real> change) {
+    return new ServiceTable.Service(
+        s.key(),
+        s.scheduling(),
+        s.persistence(),
+        s.features(),
+        s.reals().stream().map(change).toList());
+  }
+
+  /** Servers that were added since the file was read may be of any kind. */
+  private @Nullable String obstacle(ServiceTable.Service service) {
     int family = AddressBytes.family(service.key().address());
-    return service.reals().stream()
-        .allMatch(r ->
-            r.method() == ForwardingMethod.FULLNAT
-                && AddressBytes.family(r.key().address()) == family);
+    for (Real real : service.reals()) {
+      if (!real.method().translates()) {
+        return real.key() + " has neither NAT nor FNAT";
+      }
+      if (AddressBytes.family(real.key().address()) != family) {
+        return real.key() + " is of another IP version than its clients";
+      }
+      if (tables.isHere(real.key())) {
+        return real.key() + " is a program on this machine, which net.ipv4.tcp_syncookies protects";
+      }
+      if (real.method() == ForwardingMethod.NAT
+          && tables.ipsec().rules().mayDemand(null, real.key().address(), 0)) {
+        return "an IPsec policy demands encryption on the way to " + real.key();
+      }
+    }
+    return isLoaded() ? null : "this kernel makes no SYN cookies for it (Linux 6.0 and later do)";
   }
 
   /** Whether the kernel has taken the programs. */
-  private boolean isThere() {
-    if (refused) {
-      return false;
-    }
-    try {
-      programs.needSynProxy();
-    } catch (BpfException e) {
-      refused = true;
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "syn_proxy is off, as this kernel makes no SYN cookies for it (Linux 6.0 and later do);"
-              + " servers hear of each SYN");
-      LOG.log(System.Logger.Level.DEBUG, "no SYN proxy", e);
+  private boolean isLoaded() {
+    if (!refused) {
+      try {
+        maps.programs().needFullNat();
+        maps.programs().needSynProxy();
+      } catch (BpfException e) {
+        refused = true;
+        LOG.log(System.Logger.Level.DEBUG, "no SYN proxy", e);
+      }
     }
     return !refused;
   }

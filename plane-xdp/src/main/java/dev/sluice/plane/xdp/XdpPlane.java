@@ -21,6 +21,7 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.plane.xdp.Programs.Part;
 import dev.sluice.plane.xdp.layout.Event;
+import dev.sluice.plane.xdp.layout.ServiceRecords;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -67,6 +68,7 @@ public final class XdpPlane implements Plane {
   private final FloodMonitor floods;
   private final Migration migration;
   private final SynProxies synProxies;
+  private final SynProxySwitch synProxySwitch;
   private final SharedConnections shared;
   private final Tracer tracer;
   private final ServerQuestion question;
@@ -97,7 +99,6 @@ public final class XdpPlane implements Plane {
     this.options = options;
     this.pins = pins;
     this.maps = maps;
-    this.synProxies = new SynProxies(maps.programs());
     clock = new PlaneClock(maps, setting.testClock);
     settings = new PlaneSettings(maps.config, clock.perSecond(), options.compatibility().knobs());
     entriesOfReal = new int[maps.realLimit()];
@@ -117,6 +118,8 @@ public final class XdpPlane implements Plane {
     policies = setting.attached ? XfrmPolicies.open() : null;
     tables = new ServiceTables(maps, hops, counting, options, policies);
     tables.timesChanged();
+    synProxies = new SynProxies(maps, tables, counting);
+    synProxySwitch = new SynProxySwitch(new ServiceRecords(maps.services, maps.serviceLimit()));
     tracer = new Tracer(maps, tables::trace);
     question = new ServerQuestion(maps);
     readings.publish(tables.services());
@@ -271,12 +274,11 @@ public final class XdpPlane implements Plane {
     try {
       List<ServiceTable.Service> carried =
           desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
+      carried = synProxies.possible(carried);
       if (maps.hasFullNat() && carried.stream().anyMatch(XdpPlane::hasFullNat)) {
         maps.programs().needFullNat();
       }
-      ApplyResult result =
-          tables.apply(
-              new ServiceTable(synProxies.possible(carried), desired.rules()), clock.now());
+      ApplyResult result = tables.apply(new ServiceTable(carried, desired.rules()), clock.now());
       migration.enter(tables);
       try {
         if (devices != null) {
@@ -386,7 +388,7 @@ public final class XdpPlane implements Plane {
 
   /** Whether the last service table did not fit. */
   public boolean outgrown() {
-    return tables.outgrown();
+    return tables.outgrown() || synProxies.lacksRoom();
   }
 
   /**
@@ -418,6 +420,7 @@ public final class XdpPlane implements Plane {
     tracer.tick();
     int handshake = timeouts[ConnectionState.SYN_RECV.number()];
     floods.tick(tables.services(), now, CALM_SECONDS * clock.perSecond(), handshake);
+    synProxySwitch.tick(tables.services(), now, clock.perSecond());
     tables.tick(entriesOfReal, now, clock.perSecond());
     hops.tick();
     tables.refreshPorts();
@@ -456,6 +459,7 @@ public final class XdpPlane implements Plane {
   public void listen(Consumer<PlaneEvent> listener) {
     hops.onRepaired(text -> listener.accept(new PlaneEvent.Repaired(text)));
     floods.listener((service, on) -> listener.accept(new PlaneEvent.Flood(service, !on)));
+    synProxySwitch.listener(listener);
   }
 
   /**

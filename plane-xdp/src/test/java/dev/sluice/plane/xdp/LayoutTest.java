@@ -62,6 +62,7 @@ class LayoutTest {
             Map.entry("epoch", Layout.SERVICE_EPOCH),
             Map.entry("begun", Layout.SERVICE_BEGUN),
             Map.entry("own_time", Layout.SERVICE_OWN_TIME),
+            Map.entry("half_open", Layout.SERVICE_HALF_OPEN),
             Map.entry("guard", Layout.SERVICE_GUARD),
             Map.entry("hashed", Layout.SERVICE_HASHED),
             Map.entry("retired_out_packets", Layout.SERVICE_RETIRED_OUT_PACKETS),
@@ -136,6 +137,8 @@ class LayoutTest {
     put(e, "offsetof(struct proxied_port, state)", Layout.PROXIED_PORT_STATE);
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);
     put(e, "SERVICE_PROXIED", Layout.SERVICE_PROXIED);
+    put(e, "SERVICE_CALM", Layout.SERVICE_CALM);
+    put(e, "TELLS_SOURCE", Layout.TELLS_SOURCE);
     put(e, "REAL_FULL", Layout.REAL_FULL);
     put(e, "FEATURE_FULL", Layout.FEATURE_FULL);
     put(e, "POLICY_RR", Policy.RR);

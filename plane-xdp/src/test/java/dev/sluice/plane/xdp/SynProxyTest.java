@@ -2,19 +2,28 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The SYN proxy, packet by packet, as far as one packet comes of one. */
 @Tag("xdp")
@@ -22,19 +31,28 @@ class SynProxyTest {
   private static final String LOCAL = "10.2.0.254";
   private static final int FIRST = 0x01020304;
   private static final int STAMP = 5000;
+  private static final Real NAT =
+      new Real(new RealKey(Rig.ip("10.2.0.11"), 8080), 1, ForwardingMethod.NAT);
 
   private static Rig open() {
+    return open(SynProxy.ON, FullNatTest.real(11, LOCAL));
+  }
+
+  private static Rig open(SynProxy when, Real server) {
     Rig rig = Rig.open(Rig.options().withFullNat(true));
-    rig.apply(
-        new ServiceTable(
-            List.of(
-                new ServiceTable.Service(
-                    Rig.WEB,
-                    Scheduling.of("rr"),
-                    Persistence.NONE,
-                    Features.NONE.withSynProxy(true),
-                    List.of(FullNatTest.real(11, LOCAL))))));
+    rig.apply(table(when, server));
     return rig;
+  }
+
+  private static ServiceTable table(SynProxy when, Real server) {
+    return new ServiceTable(
+        List.of(
+            new ServiceTable.Service(
+                Rig.WEB,
+                Scheduling.of("rr"),
+                Persistence.NONE,
+                Features.NONE.withSynProxy(when),
+                List.of(server))));
   }
 
   /** A client's segment with these options, a multiple of four bytes. */
@@ -113,6 +131,103 @@ class SynProxyTest {
       assertThat(rig.send(hook, ack(1001, cookie)).passed(hook)).isTrue();
       assertThat(rig.verdict(Verdict.NO_CONNECTION)).isOne();
       assertThat(rig.verdict(Verdict.FORWARDED)).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void withNatTheServerHearsFromTheClientItself(Hook hook) {
+    try (Rig rig = open(SynProxy.ON, NAT)) {
+      ByteBuffer cookie = ByteBuffer.wrap(rig.send(hook, syn(1001)).bytes());
+      assertThat(rig.verdict(Verdict.FORWARDED)).isZero();
+      Outcome opens = rig.send(hook, ack(1001, cookie));
+      ByteBuffer call = ByteBuffer.wrap(opens.bytes());
+      assertThat(opens.forwarded(hook)).as(rig.plane.status().verdicts().toString()).isTrue();
+      assertThat(call.getInt(26)).isEqualTo(0xc6336401);
+      assertThat(call.getInt(30)).isEqualTo(0x0a02000b);
+      assertThat(call.getShort(34)).isEqualTo((short) 1001);
+      assertThat(call.getShort(36)).isEqualTo((short) 8080);
+      assertThat(call.get(47)).isEqualTo((byte) Frame.SYN);
+      assertThat(tcpSum(opens.bytes())).isEqualTo(0xffff);
+      assertThat(rig.plane.localPorts()).isEmpty();
+    }
+  }
+
+  /** After a takeover its connection may be on its way here, and the stack would reset it. */
+  @ParameterizedTest
+  @EnumSource
+  void whileConnectionsAreAwaitedNobodyIsReset(Hook hook) {
+    try (Rig rig = open()) {
+      rig.plane.awaitConnections(true);
+      assertThat(rig.send(hook, segment(1001, Frame.ACK, 1, 2)).passed(hook)).isFalse();
+      assertThat(rig.verdict(Verdict.CONTENDED)).isOne();
+    }
+  }
+
+  /** Whether the SYN reached the server. */
+  private static boolean passes(Rig rig, int client) {
+    return rig.send(Hook.XDP, syn(client)).bytes()[47] == Frame.SYN;
+  }
+
+  private static void nextSecond(Rig rig, int second) {
+    rig.plane.setClock(1000 + second);
+    rig.plane.tick();
+    rig.resolve();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void itSwitchesItselfByWhatStaysHalfOpen(boolean nat) {
+    try (Rig rig = open(SynProxy.auto(100), nat ? NAT : FullNatTest.real(11, LOCAL))) {
+      List<PlaneEvent> events = new ArrayList<>();
+      rig.plane.listen(events::add);
+      nextSecond(rig, 0);
+      for (int client = 2000; client < 2300; client++) {
+        assertThat(passes(rig, client)).isTrue();
+        Outcome _ = rig.send(Hook.XDP, segment(client, Frame.ACK, FIRST + 1, 1));
+      }
+      nextSecond(rig, 1);
+      assertThat(events).as("many clients are no flood").isEmpty();
+
+      IntStream.range(3000, 3150).forEach(client -> assertThat(passes(rig, client)).isTrue());
+      nextSecond(rig, 2);
+      assertThat(events).containsExactly(new PlaneEvent.SynProxySwitched(Rig.WEB, true, 150));
+      IntStream.range(4000, 4060).forEach(client -> assertThat(passes(rig, client)).isFalse());
+      Outcome old = rig.send(Hook.XDP, segment(2000, Frame.ACK, FIRST + 1, 1));
+      assertThat(old.forwarded(Hook.XDP)).as("a connection of before").isTrue();
+      assertThat(ByteBuffer.wrap(old.bytes()).getInt(42)).isOne();
+      nextSecond(rig, 3);
+
+      nextSecond(rig, 62);
+      ByteBuffer cookie = ByteBuffer.wrap(rig.send(Hook.XDP, syn(5000)).bytes());
+      assertThat(events).as("half of the rate keeps it on").hasSize(1);
+      nextSecond(rig, 63);
+      assertThat(events).last().isEqualTo(new PlaneEvent.SynProxySwitched(Rig.WEB, false, 1));
+      assertThat(passes(rig, 5001)).isTrue();
+      assertThat(rig.send(Hook.XDP, ack(5000, cookie)).bytes()[47])
+          .as("a cookie that was under way")
+          .isEqualTo((byte) Frame.SYN);
+    }
+  }
+
+  /** A second of a million SYNs, as fast as they can be sent, with honest clients between them. */
+  @Test
+  void honestClientsAreServedInAFloodOfWhichServersHearNothing() {
+    try (Rig rig = open();
+        PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+      flood.answered(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
+      flood.clients(1 << 20, true);
+      int served = 0;
+      for (int client = 2000; client < 2100; client++) {
+        ByteBuffer cookie = ByteBuffer.wrap(rig.send(Hook.XDP, syn(client)).bytes());
+        double _ = flood.send(rig.xdp, 10_000);
+        Outcome call = rig.send(Hook.XDP, ack(client, cookie));
+        served += call.forwarded(Hook.XDP) && call.bytes()[47] == Frame.SYN ? 1 : 0;
+      }
+      assertThat(served).isEqualTo(100);
+      assertThat(rig.verdict(Verdict.PROXIED)).isEqualTo(1_000_100);
+      assertThat(rig.verdict(Verdict.FORWARDED)).isEqualTo(100);
+      assertThat(rig.plane.connections(1000)).hasSize(100);
     }
   }
 

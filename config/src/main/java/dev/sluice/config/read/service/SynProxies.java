@@ -2,19 +2,19 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer.SorryServer;
+import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;
+import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Services whose clients answer the director before a server hears of them. */
@@ -26,9 +26,7 @@ final class SynProxies {
     table
         .rowAt(
             "syn_proxy",
-            Types.optional(
-                Types.oneOf(new TreeMap<>(Map.of("off", SynProxy.OFF, "on", SynProxy.ON))),
-                SynProxy.ON),
+            Types.optional(new When(), SynProxy.ON),
             (b, v, a) -> {
               b.synProxy = v;
               b.synProxyAt = a.at();
@@ -36,8 +34,43 @@ final class SynProxies {
         .since("sluice")
         .standard("off")
         .meaning(
-            "With lb_kind FNAT and TCP: the director answers a client's SYN with a cookie, and a"
-                + " server hears of the client when it has answered that.");
+            "With lb_kind NAT or FNAT and TCP: the director answers a client's SYN with a cookie,"
+                + " and a server hears of the client when it has answered that. auto: only while"
+                + " more than RATE connections a second (1000) stay half open.");
+  }
+
+  /** {@code on}, {@code off}, or {@code auto [RATE]}. */
+  private static final class When implements ValueType<SynProxy> {
+    private static final ValueType<SynProxy> WORD =
+        Types.oneOf(Map.of("off", SynProxy.OFF, "on", SynProxy.ON, "auto", SynProxy.auto(1000)));
+    private static final ValueType<Long> RATE = Types.integer(1, Integer.MAX_VALUE);
+
+    @Override
+    public String syntax() {
+      return "on|off|auto [RATE]";
+    }
+
+    @Override
+    public @Nullable SynProxy read(Args args) {
+      SynProxy when = WORD.read(args);
+      Long rate = when != null && when.above() > 0 && args.hasNext() ? RATE.read(args) : null;
+      return rate == null ? when : SynProxy.auto(rate.intValue());
+    }
+
+    @Override
+    public List<String> accepted() {
+      return List.of("on", "off", "auto", "auto 1");
+    }
+
+    @Override
+    public List<String> refused() {
+      return List.of("always", "auto 0", "auto often");
+    }
+
+    @Override
+    public List<String> words() {
+      return WORD.words();
+    }
   }
 
   /** What is written, unless the service cannot have it. */
@@ -47,7 +80,7 @@ final class SynProxies {
       @Nullable SorryServer sorry,
       boolean ipv4,
       Diagnostics diagnostics) {
-    if (b.synProxyAt == null || b.synProxy == SynProxy.OFF) {
+    if (b.synProxyAt == null || !b.synProxy.wanted()) {
       return SynProxy.OFF;
     }
     if (b.protocol != Protocol.TCP) {
@@ -75,8 +108,8 @@ final class SynProxies {
       Forwarding way,
       boolean ipv4,
       Diagnostics diagnostics) {
-    boolean full = way.method() == ForwardingMethod.FULLNAT;
-    if (full && server instanceof Inet4Address == ipv4) {
+    boolean answers = way.method().translates();
+    if (answers && server instanceof Inet4Address == ipv4) {
       return true;
     }
     diagnostics.lint(
@@ -84,16 +117,16 @@ final class SynProxies {
         "syn-proxy",
         "syn_proxy of virtual_server "
             + b.label()
-            + (full
+            + (answers
                 ? " needs servers of its clients' IP version, and "
-                : " needs lb_kind FNAT for each server, and ")
+                : " needs lb_kind NAT or FNAT for each server, and ")
             + Addresses.text(server)
             + " has "
-            + (full ? "the other" : way.method()),
+            + (answers ? "the other" : way.method()),
         "it stays off: servers hear of each SYN",
-        full
+        answers
             ? "an address of the same version, or remove the line"
-            : "lb_kind FNAT, or remove the line");
+            : "lb_kind NAT or FNAT, or remove the line");
     return false;
   }
 }

@@ -37,6 +37,7 @@ final class Growth {
     boolean fullNat = now.fullNat();
     for (ServiceTable.Service s : wanted.services()) {
       fullNat |= s.reals().stream().anyMatch(r -> r.method() == ForwardingMethod.FULLNAT);
+      fullNat |= s.features().synProxy().wanted();
       reals += s.reals().size();
       slots += PlaneSpec.slots(s.scheduler(), s.reals().size());
     }

@@ -48,6 +48,7 @@ public final class Layout {
   public static final int SERVICE_PORT = 146;
   public static final int SERVICE_CLIENT_PREFIX = 148;
   public static final int SERVICE_MARK = 152;
+  public static final int SERVICE_HALF_OPEN = 156;
   public static final int SERVICE_OWN_TIME = 160;
   public static final int SERVICE_GUARD = 176;
   public static final int SERVICE_HASHED = 188;
@@ -63,6 +64,8 @@ public final class Layout {
   public static final int SERVICE_SIP = 512;
   public static final int SERVICE_BY_ROUTE = 1024;
   public static final int SERVICE_PROXIED = 2048;
+  public static final int SERVICE_CALM = 4096;
+  public static final int TELLS_SOURCE = 4;
 
   /** A counter for each verdict. */
   public static final int DROPS_BYTES = 272;

@@ -145,7 +145,25 @@ public final class ServiceRecords {
           services, at + Layout.SERVICE_OWN_TIME + i * 4L, seconds[i] * jiffiesPerSecond);
     }
     SharedMemory.putInt(services, at + Layout.SERVICE_GUARD, features.newConnections());
-    flags(service, flags(features));
+    // A SYN proxy that is on stays so, also for another daemon, until the flood is over.
+    boolean calm = features.synProxy().above() > 0 && !isProxying(service);
+    flags(service, flags(features) | (calm ? Layout.SERVICE_CALM : 0));
+  }
+
+  /** Whether the service's SYNs are answered with cookies now. */
+  public boolean isProxying(int service) {
+    int both = Layout.SERVICE_PROXIED | Layout.SERVICE_CALM;
+    return (flags(service) & both) == Layout.SERVICE_PROXIED;
+  }
+
+  /** Switches the SYN proxy of a service that has one. */
+  public void proxying(int service, boolean on) {
+    flags(service, (flags(service) & ~Layout.SERVICE_CALM) | (on ? 0 : Layout.SERVICE_CALM));
+  }
+
+  /** With a SYN proxy: SYNs less completed handshakes. Only differences mean something. */
+  public int halfOpen(int service) {
+    return SharedMemory.getInt(services, line(service) + Layout.SERVICE_HALF_OPEN);
   }
 
   private static int flags(Features features) {
@@ -163,7 +181,7 @@ public final class ServiceRecords {
         | (features.onePacket() ? Layout.SERVICE_ONE_PACKET : 0)
         | (features.access().everybody() ? 0 : Layout.SERVICE_LISTED)
         | (features.access().allow().isEmpty() ? Layout.SERVICE_STRANGERS : 0)
-        | (features.synProxy() ? Layout.SERVICE_PROXIED : 0)
+        | (features.synProxy().wanted() ? Layout.SERVICE_PROXIED : 0)
         | (features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.SERVICE_OWN_TIMES);
   }
 }
