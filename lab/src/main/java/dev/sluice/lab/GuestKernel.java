@@ -3,8 +3,6 @@ package dev.sluice.lab;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
 import java.io.InputStreamReader;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A Linux kernel with IPVS, on machines whose own has none: Debian's user-mode-linux, a kernel that

@@ -1,8 +1,8 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.config.model.LvsSetting;
-import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;

@@ -1,6 +1,7 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Errno;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Service;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import dev.sluice.linux.Errno;
 
 /**
  * Makes our services in the kernel the wanted ones. It keeps no copy of the kernel's table, which

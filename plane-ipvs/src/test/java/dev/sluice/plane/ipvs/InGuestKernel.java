@@ -1,15 +1,15 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.lab.LabException;
-import java.util.Map;
-import java.util.HashMap;
 import dev.sluice.lab.GuestKernel;
 import dev.sluice.lab.JavaProgram;
 import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabException;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.extension.ExtensionContext;

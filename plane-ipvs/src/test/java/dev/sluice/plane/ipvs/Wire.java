@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
-import java.util.List;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
@@ -16,6 +15,7 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * The far end of the cable of a director with 192.0.2.10: sends single packets of the client
