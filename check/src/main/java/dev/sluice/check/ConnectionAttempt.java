@@ -2,6 +2,7 @@ package dev.sluice.check;
 
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
+import dev.sluice.check.protocol.ProxyHeader;
 import dev.sluice.config.model.Checker;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
@@ -9,7 +10,9 @@ import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.SourceAddress;
 import dev.sluice.linux.socket.ConnectedDatagram;
 import dev.sluice.linux.socket.StreamSocket;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +89,7 @@ final class ConnectionAttempt extends LoopAttempt {
     }
     silentSinceNanos = startedNanos();
     Conversation talk = conversation;
-    boolean speakFirst = talk != null && talk.speakFirst();
+    boolean speakFirst = talk != null && speaksAtOnce(talk);
     StreamSocket s;
     try {
       s =
@@ -123,6 +126,23 @@ final class ConnectionAttempt extends LoopAttempt {
       return;
     }
     arm();
+  }
+
+  /** Whether the request goes out with the handshake; a PROXY header has to come before it. */
+  private boolean speaksAtOnce(Conversation talk) {
+    return talk.speakFirst() && !target.tells().isHeader();
+  }
+
+  /** Sends the PROXY header, which a new socket has room for; false: the try has ended. */
+  private boolean introduce(StreamSocket s) {
+    var to = new InetSocketAddress(target.address(), target.port());
+    ByteBuffer header =
+        ProxyHeader.of(target.tells(), Objects.requireNonNullElse(s.localEnd(), to), to);
+    int n = s.write(scratch.memory(), 0, scratch.fill(header));
+    if (n < 0) {
+      end(false, "cannot send the PROXY header: " + Errno.text(-n));
+    }
+    return n >= 0;
   }
 
   private StreamSocket.Options options() {
@@ -165,11 +185,14 @@ final class ConnectionAttempt extends LoopAttempt {
         return;
       }
       stands();
+      if (target.tells().isHeader() && !introduce(s)) {
+        return;
+      }
       if (conversation == null) {
         end(true, "connected");
         return;
       }
-      if (!conversation.speakFirst()) {
+      if (!speaksAtOnce(conversation)) {
         conversation.begin();
       }
       if (flush(s, conversation)) {

@@ -47,7 +47,8 @@ final class SharedAnswers {
         to.bindInterface(),
         to.fwmark(),
         Duration.ZERO,
-        to.through());
+        to.through(),
+        to.tells());
   }
 
   /** Forgets servers that nobody has asked for a while. */

@@ -78,16 +78,6 @@ final class FullNatLintTest {
   }
 
   @Test
-  void aCheckThatTheServerRefuses() {
-    String words = "proxy_protocol v1";
-    String get = "HTTP_GET {\n url {\n path /\n status_code 200\n }\n %s\n";
-    String tcp = service("FNAT", "TCP", words);
-    assertThat(codes(tcp.replace("TCP_CHECK {", get.formatted(""))))
-        .containsExactly("check-without-proxy");
-    assertThat(codes(tcp.replace("TCP_CHECK {", get.formatted("connect_port 81")))).isEmpty();
-  }
-
-  @Test
   void aSynProxyNeedsAllAnswers() {
     FakeEnvironment machine = new FakeEnvironment();
     assertThat(codes(service("FNAT", "TCP", "syn_proxy\n proxy_protocol v2"))).isEmpty();

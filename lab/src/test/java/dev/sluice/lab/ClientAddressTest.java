@@ -152,13 +152,25 @@ class ClientAddressTest {
             timeout client 10s
         frontend web
             bind 10.93.1.11:8080 accept-proxy
+            bind [fd00:93:1::11]:8080 accept-proxy
             http-request return status 200 content-type text/plain lf-string "%[src] %[dst]"
         """);
     net.web.start("haproxy", List.of("haproxy", "-db", "-f", file.toString()));
-    serve(
-        net,
-        service(VIP, 80, "10.93.1.11", 8080, "proxy_protocol v2")
-            + service(VIP, 81, "10.93.1.11", 8080, "proxy_protocol v1"));
+    // It answers no check either that does not speak the protocol.
+    String services =
+        (service(VIP, 80, "10.93.1.11", 8080, "proxy_protocol v2")
+                + service(VIP, 81, "10.93.1.11", 8080, "proxy_protocol v1")
+                + service(VIP6, 80, "fd00:93:1::11", 8080, "proxy_protocol v2")
+                + service(VIP6, 81, "fd00:93:1::11", 8080, "proxy_protocol v1"))
+            .replaceAll("TCP_CHECK.*", "HTTP_GET {\n url {\n path /\n }\n }")
+            .replace("lb_algo rr", "lb_algo rr\n alpha");
+    Director director = Director.sluice(net.director, Requirements.launcher(), services).start();
+    lab.await(
+        "each check to pass",
+        () ->
+            director.process().log().lines().filter(line -> line.contains(":8080 is up")).count()
+                >= 4);
+    director.awaitHook("eth0", "tcx");
     for (int port : new int[] {80, 81}) {
       assertThat(net.curl("http://%s:%d/".formatted(VIP, port))).isEqualTo(CLIENT + " " + VIP);
     }

@@ -109,6 +109,11 @@ public final class Sockaddr {
     return Addresses.of(at.asSlice(v4 ? IN_ADDR : IN6_ADDR, v4 ? 4 : 16).toArray(JAVA_BYTE));
   }
 
+  /** The port of a {@code sockaddr_in} or {@code sockaddr_in6}, which have it at the same place. */
+  public static int port(MemorySegment at) {
+    return Short.toUnsignedInt(at.get(NET_SHORT, IN_PORT));
+  }
+
   /** IPv6: 16 bytes, and the interface of a link-local address or group. */
   public static int ipv6(MemorySegment at, byte[] address, int port, int scope) {
     clear(at, IN6);

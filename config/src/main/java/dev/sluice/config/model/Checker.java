@@ -58,6 +58,7 @@ public sealed interface Checker {
    * @param bindInterface null: the kernel's choice
    * @param fwmark 0: none
    * @param through the virtual address that the packets carry to that host; null: its own
+   * @param tells what that port expects in front of its clients' data
    */
   record Connection(
       InetAddress address,
@@ -67,7 +68,8 @@ public sealed interface Checker {
       @Nullable String bindInterface,
       int fwmark,
       Duration timeout,
-      @Nullable InetAddress through) {
+      @Nullable InetAddress through,
+      FullNat.ClientAddress tells) {
     /** To the host's own address. */
     public Connection(
         InetAddress address,
@@ -77,7 +79,16 @@ public sealed interface Checker {
         @Nullable String bindInterface,
         int fwmark,
         Duration timeout) {
-      this(address, port, bindAddress, bindPort, bindInterface, fwmark, timeout, null);
+      this(
+          address,
+          port,
+          bindAddress,
+          bindPort,
+          bindInterface,
+          fwmark,
+          timeout,
+          null,
+          FullNat.ClientAddress.HIDDEN);
     }
   }
 

@@ -69,6 +69,7 @@ final class CheckerCopy {
         c.bindInterface(),
         c.fwmark(),
         c.timeout(),
-        c.through());
+        c.through(),
+        c.tells());
   }
 }

@@ -35,6 +35,11 @@ public record FullNat(
     /** The PROXY protocol's line of text, in front of all data. */
     PROXY_V1,
     /** The PROXY protocol's binary header, in front of all data; with UDP of each datagram. */
-    PROXY_V2
+    PROXY_V2;
+
+    /** Whether it is one of the PROXY protocol's versions. */
+    public boolean isHeader() {
+      return this == PROXY_V1 || this == PROXY_V2;
+    }
   }
 }

@@ -4,11 +4,13 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Fd;
+import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.loop.EventLoop;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -111,6 +113,13 @@ public final class StreamSocket implements AutoCloseable {
     return startError != 0
         ? startError
         : Math.abs(Sockets.intOption(fd, Sockets.SOL_SOCKET, Sockets.SO_ERROR));
+  }
+
+  /** Our own end, as the kernel chose it; null: it has none. */
+  public @Nullable InetSocketAddress localEnd() {
+    MemorySegment name = ThreadBuffers.mine().address;
+    InetAddress address = Sockets.name(fd) < 0 ? null : Sockaddr.internet(name);
+    return address == null ? null : new InetSocketAddress(address, Sockaddr.port(name));
   }
 
   /** The call that a failure at the start came from: "bind"; else "connect". */

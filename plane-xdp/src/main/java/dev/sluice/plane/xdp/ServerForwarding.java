@@ -1,7 +1,6 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat.ClientAddress;
 import dev.sluice.config.model.Tunnel;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
@@ -247,9 +246,7 @@ final class ServerForwarding {
       return "net.ipv4.ip_local_port_range leaves no ports for full NAT; remedy: sysctl -w"
           + " net.ipv4.ip_local_port_range='32768 60999', and the same in /etc/sysctl.d";
     }
-    ClientAddress tells = real.fullNat().tells();
-    boolean header = tells == ClientAddress.PROXY_V1 || tells == ClientAddress.PROXY_V2;
-    if (header && isHere(real.key())) {
+    if (real.fullNat().tells().isHeader() && isHere(real.key())) {
       return "the server is a program on this machine, which gets its clients' packets without a"
           + " PROXY header; remedy: a service without proxy_protocol for it";
     }

@@ -3,6 +3,8 @@ package dev.sluice.config.read.check;
 import dev.sluice.config.model.BfdCheck;
 import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.Regex;
 import dev.sluice.config.model.Script;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -303,15 +305,31 @@ public final class CheckerCompletion {
           "");
       c.bindAddress = null;
     }
+    int port = c.connectPort != null ? c.connectPort : written.port();
     return new Checker.Connection(
         to,
-        c.connectPort != null ? c.connectPort : written.port(),
+        port,
         c.bindAddress,
         c.bindPort,
         c.bindInterface,
         c.fwmark,
         written.settings().connectTimeoutOrUsual(),
-        through(written.service(), written.real(), c));
+        through(written.service(), written.real(), c),
+        tells(written, to, port));
+  }
+
+  /** Where clients come with a PROXY header, the server takes nobody without one. */
+  private static ClientAddress tells(Written written, InetAddress to, int port) {
+    VirtualServerBuilder b = written.service();
+    RealServerBuilder r = written.real();
+    boolean full = (r.method != null ? r.method : b.method) == ForwardingMethod.FULLNAT;
+    return full
+            && b.protocol == Protocol.TCP
+            && b.tells.isHeader()
+            && to.equals(r.address)
+            && port == written.port()
+        ? b.tells
+        : ClientAddress.HIDDEN;
   }
 
   private @Nullable Checker http(Written written, Checker.Pace pace) {

@@ -1,6 +1,5 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.Forwarding;
 import dev.sluice.config.model.ForwardingMethod;
@@ -72,10 +71,6 @@ final class FullNatLint {
           "lb_kind DR, NAT or TUN");
       return;
     }
-    service.realServers().stream()
-        .filter(FullNatLint::refusesItsCheck)
-        .findFirst()
-        .ifPresent(real -> refused(b, real));
     if (b.toldOtherwise != null) {
       diagnostics.lint(
           b.tellsAt,
@@ -93,30 +88,6 @@ final class FullNatLint {
         .filter(a -> !context.environment().isOwn(a))
         .findFirst()
         .ifPresent(a -> absent(b, a));
-  }
-
-  /** Whether a check sends something to a port that expects the PROXY protocol first. */
-  private static boolean refusesItsCheck(RealServer real) {
-    ClientAddress tells = real.forwarding().fullNat().tells();
-    return (tells == ClientAddress.PROXY_V1 || tells == ClientAddress.PROXY_V2)
-        && real.checkers().stream()
-            .anyMatch(c ->
-                c instanceof Checker.Http http
-                    && http.connection().port() == real.port()
-                    && http.connection().address().equals(real.address()));
-  }
-
-  private void refused(VirtualServerBuilder b, RealServer real) {
-    diagnostics.lint(
-        b.at,
-        "check-without-proxy",
-        "real_server "
-            + Addresses.endpoint(real.address(), real.port())
-            + " of virtual_server "
-            + b.label()
-            + " expects the PROXY protocol, and its check does not speak it",
-        "the server refuses the check, and gets no clients",
-        "TCP_CHECK, or connect_port with a port of the server without the PROXY protocol");
   }
 
   private void unused(VirtualServerBuilder b) {

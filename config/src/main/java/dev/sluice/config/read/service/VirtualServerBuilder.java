@@ -35,7 +35,7 @@ public final class VirtualServerBuilder {
   final TextSpan at;
   @Nullable String scheduler;
   public @Nullable ForwardingMethod method;
-  @Nullable Protocol protocol;
+  public @Nullable Protocol protocol;
   @Nullable TextSpan protocolAt;
   Duration persistenceTimeout = Duration.ZERO;
   boolean ops;
@@ -54,7 +54,7 @@ public final class VirtualServerBuilder {
   final List<InetAddress> localAddresses = new ArrayList<>();
   final List<Word> localAddressGroups = new ArrayList<>();
 
-  ClientAddress tells = ClientAddress.HIDDEN;
+  public ClientAddress tells = ClientAddress.HIDDEN;
   @Nullable TextSpan tellsAt;
 
   /** What an earlier line said, which the last one overrides. */
