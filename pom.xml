@@ -28,6 +28,7 @@
     <module>http</module>
     <module>snmp</module>
     <module>dbus</module>
+    <module>announce</module>
     <module>core</module>
     <module>lab</module>
     <module>cli</module>
@@ -86,6 +87,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-bfd</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-announce</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -1,5 +1,6 @@
 /** The command line: one class per verb. */
 module dev.sluice.cli {
+  requires dev.sluice.announce;
   requires dev.sluice.api;
   requires dev.sluice.core;
   requires dev.sluice.check;

@@ -4,6 +4,7 @@ module dev.sluice.core {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.lvs;
   requires transitive dev.sluice.vrrp;
+  requires dev.sluice.announce;
   requires dev.sluice.bfd;
   requires dev.sluice.check;
   requires dev.sluice.http;

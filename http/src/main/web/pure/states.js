@@ -82,6 +82,8 @@ export function elsewhere(serving) {
     case "standby":
     case "elsewhere":
       return "served by another director";
+    case "withdrawn":
+      return "not announced by this director";
     case "absent":
     case "unrouted":
       return "this director does not have the address";

@@ -13,17 +13,43 @@ import org.jspecify.annotations.Nullable;
  *     all addresses are where they were
  * @param moves one for each instance or sync group with addresses here, with the same words; of a
  *     refusal only those that cannot go
- * @param reason why it was refused as a whole; null: each move has its own, or it was not
+ * @param reason why it was refused as a whole, or why clients still come; null: each move has its
+ *     own, or it was not
  * @param connections what happens to those that the other directors do not know, in a sentence;
  *     null: there are none
+ * @param announced the addresses that routers are told of; of a refusal only those that cannot go
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorAnswer(
     String result,
     List<SwitchoverAnswer> moves,
     @Nullable String reason,
-    @Nullable String connections) {
+    @Nullable String connections,
+    List<Announced> announced) {
   public DirectorAnswer {
     moves = List.copyOf(moves);
+    // A daemon may be older than the command.
+    announced = announced == null ? List.of() : List.copyOf(announced);
   }
+
+  /** Of VRRP instances alone. */
+  public DirectorAnswer(
+      String result,
+      List<SwitchoverAnswer> moves,
+      @Nullable String reason,
+      @Nullable String connections) {
+    this(result, moves, reason, connections, List.of());
+  }
+
+  /**
+   * An announced address.
+   *
+   * @param state its class after the order, or {@code withdrawn}; of an undrain that is only tried,
+   *     the present one
+   * @param others the directors that announce it as up or backup
+   * @param obstacle why its clients may suffer, with the remedy; null: they do not
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Announced(
+      String address, String state, List<String> others, @Nullable String obstacle) {}
 }

@@ -3,7 +3,7 @@ package dev.sluice.api;
 import io.avaje.jsonb.Json;
 
 /**
- * An order to give the addresses of all VRRP instances to other directors.
+ * An order to give the addresses of all VRRP instances, and the announced ones, to other directors.
  *
  * @param back ends the state that the order leaves behind
  * @param force also the addresses of instances that the others are not ready for

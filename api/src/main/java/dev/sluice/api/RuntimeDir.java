@@ -57,6 +57,11 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve("standing-back");
   }
 
+  /** Since when {@code sluice drain director} holds for announced addresses. */
+  public Path drained() {
+    return directory.resolve("drained");
+  }
+
   /** The file with the notify scripts that run, for the successor of a killed daemon. */
   public Path standingScripts() {
     return directory.resolve("scripts");

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param fileFaults what the file in force has and the daemon does not run, in sentences that
  *     {@code warnings} have, too
  * @param overrides what was changed while the daemon ran, and holds over the file
+ * @param announce the addresses that are announced to routers; null: there are none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -43,7 +44,8 @@ public record StatusReport(
     List<Peer> peers,
     @Nullable String refusal,
     List<String> fileFaults,
-    List<ServiceOverride> overrides) {
+    List<ServiceOverride> overrides,
+    @Nullable AnnounceReport announce) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -92,7 +94,8 @@ public record StatusReport(
         peers,
         refusal,
         fileFaults,
-        List.of());
+        List.of(),
+        null);
   }
 
   /**
@@ -305,7 +308,8 @@ public record StatusReport(
    * @param serving whether clients come to this director, and why: {@code master}, {@code held},
    *     {@code local}, {@code by_mark}; {@code standby}, {@code elsewhere}: an instance has the
    *     address and is not MASTER; {@code absent}, {@code unrouted}: nobody has it here; {@code
-   *     unknown}; null: an older daemon does not say
+   *     withdrawn}: it is not announced at present; {@code unknown}; null: an older daemon does not
+   *     say
    * @param persistence seconds for which a client stays with its server; 0: each connection is
    *     scheduled
    * @param clientPrefix with persistence: clients that agree in so many leading bits are one

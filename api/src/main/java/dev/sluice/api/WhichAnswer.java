@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param method how the server is reached: {@code DR}, {@code NAT}, {@code TUN}; null: there is
  *     none
  * @param reason of a server: {@code connection}, {@code persistence}, {@code scheduler}, {@code
- *     sorry_server}. Without one: {@code no_service}, {@code no_server}; {@code standby}, {@code
- *     elsewhere}, {@code absent}, {@code unrouted}: clients do not come to this director, as in the
- *     status; or the plane's verdict
+ *     sorry_server}. Without one: {@code no_service}, {@code no_server}; {@code withdrawn}, {@code
+ *     standby}, {@code elsewhere}, {@code absent}, {@code unrouted}: clients do not come to this
+ *     director, as in the status; or the plane's verdict
  * @param expiresSeconds until the connection, or persistence, is forgotten without another packet;
  *     null: it is neither
  * @param explanation in words

@@ -7,12 +7,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The answer to {@code why}: one object, and what decided on its state. */
-public sealed interface WhyAnswer permits Why, WhyReal, WhyService {
-  /** The kinds of objects. A {@code vip} is that of an instance; without one, its services. */
+public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService {
+  /**
+   * The kinds of objects. A {@code vip} is an announced one, or that of an instance; else its
+   * services.
+   */
   List<String> KINDS = List.of("instance", "vip", "real", "service");
 
   /** The answer of a line of JSON. */
   static WhyAnswer from(String json) {
+    if (json.startsWith("{\"announced\":")) {
+      return Api.from(WhyAnnounced.class, json);
+    }
     Class<? extends WhyAnswer> type =
         json.startsWith("{\"places\":")
             ? WhyReal.class

@@ -1,5 +1,6 @@
 package dev.sluice.bench;
 
+import dev.sluice.bench.sync.FabricBench;
 import dev.sluice.bench.bfd.BfdBench;
 import dev.sluice.bench.checks.CheckBench;
 import dev.sluice.bench.checks.RemovalBench;
@@ -64,6 +65,7 @@ public final class Main {
     ALL.put("control-changes", ControlBench::changes);
     ALL.put("control-moves", ControlBench::moves);
     ALL.put("sync", SyncBench::run);
+    ALL.put("fabric", FabricBench::run);
     ALL.put("bfd-detection", BfdBench::detection);
     ALL.put("bfd-cpu", BfdBench::cost);
     ALL.put("bfd-steady", BfdBench::steady);

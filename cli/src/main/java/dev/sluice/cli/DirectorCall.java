@@ -102,19 +102,44 @@ final class DirectorCall {
   /** The answer, a line for each instance or group. */
   static String text(DirectorAnswer answer, boolean back) {
     String moves =
-        answer.moves().stream().map(move -> text(move, back)).collect(Collectors.joining("\n"));
+        Stream.concat(
+                answer.moves().stream().map(move -> text(move, back)),
+                answer.announced().stream().map(one -> text(one, answer.result(), back)))
+            .collect(Collectors.joining("\n"));
     String end =
         switch (answer.result()) {
           case "refused" -> answer.reason() == null ? "nothing has changed" : answer.reason();
           case "done", "begun" ->
               back
                   ? ""
-                  : (answer.moves().isEmpty() ? "no address was here; " : "")
+                  : (moves.isEmpty() ? "no address was here; " : "")
                       + "this director stands back until 'sluice undrain director'";
-          default -> "";
+          default -> answer.reason() == null ? "" : answer.reason();
         };
     String connections = answer.connections() == null ? "" : answer.connections();
     return String.join("\n", Stream.of(moves, connections, end).filter(s -> !s.isEmpty()).toList());
+  }
+
+  private static String text(DirectorAnswer.Announced one, String result, boolean back) {
+    if (result.equals("refused")) {
+      return one.address() + " cannot go: " + one.obstacle();
+    }
+    if (one.state().equals("withdrawn")) {
+      return one.address() + " is not announced here; sluice why vip " + one.address();
+    }
+    boolean tried = result.equals("possible");
+    if (tried && back) {
+      return one.address() + " would no longer be drained";
+    }
+    return one.address()
+        + (tried ? " would be" : " is")
+        + " announced as "
+        + one.state()
+        + (back
+            ? ""
+            : one.others().isEmpty()
+                ? "; its clients stay unless routers hear of another director"
+                : "; its clients go to " + String.join(", ", one.others()));
   }
 
   private static String text(SwitchoverAnswer move, boolean back) {

@@ -30,7 +30,8 @@ final class DrainVerb implements Verb {
         "'drain director' gives the addresses of all VRRP instances to the other directors, as"
             + " 'sluice switchover' does for one. It asks them first: if one instance cannot go,"
             + " none does, and the exit status is 3. It stands back until 'sluice undrain director',"
-            + " or until nobody else is MASTER.");
+            + " or until nobody else is MASTER. Announced addresses get the class drain: routers"
+            + " send their clients to other directors, as long as there is one.");
     ServiceChangeCall.option(
         spec,
         "TIME",
@@ -47,7 +48,7 @@ final class DrainVerb implements Verb {
             .type(boolean.class)
             .description(
                 "end when no connection is left, or at the deadline; director: when the others have"
-                    + " all addresses")
+                    + " all addresses, and no client of an announced one comes any more")
             .build());
   }
 

@@ -73,6 +73,9 @@ final class StatusJson {
         found.add(one);
       }
     }
+    if (status.get("announce") instanceof Map<?, ?> announce) {
+      found.addAll(list(announce, "addresses"));
+    }
     return found;
   }
 

@@ -56,7 +56,12 @@ public final class StatusText {
     var out = new StringBuilder();
     out.append(head());
     TroubleText.write(report, out);
-    section(out, "VRRP", vrrpTold());
+    if (report.announce() == null || !report.vrrp().isEmpty()) {
+      section(out, "VRRP", vrrpTold());
+    }
+    if (report.announce() != null) {
+      section(out, "Announced", AnnounceText.status(report.announce(), now));
+    }
     if (!report.bfd().isEmpty()) {
       section(out, "BFD", bfd());
     }
@@ -234,7 +239,7 @@ public final class StatusText {
             wide && v.interfaceName() != null ? "on " + v.interfaceName() : "");
       }
     }
-    return table.text();
+    return table.text() + AnnounceText.addresses(report.announce(), now);
   }
 
   /** The BFD sessions, a line each. */

@@ -45,6 +45,7 @@ final class Verbs {
                   new Entry("simulate", "FILE FILE...", "play a failure before it happens"),
                   new Entry("genhash", "-s ADDRESS", "the digest of a page, for a check"),
                   new Entry("sync-key", "FILE", "make the key that directors share"),
+                  new Entry("announce-config", "bird|frr", "the routing daemon's part of announce"),
                   new Entry("token", "make NAME", "let a program ask the daemon by HTTP"),
                   new Entry("doctor", "[-f FILE]", "what this machine lacks, and how to mend it"))),
           new Group(
@@ -117,6 +118,7 @@ final class Verbs {
       case "simulate" -> new SimulateVerb();
       case "genhash" -> new GenhashVerb();
       case "sync-key" -> new SyncKeyVerb();
+      case "announce-config" -> new AnnounceConfigVerb();
       case "token" -> new TokenVerb();
       case "doctor" -> new DoctorVerb();
       case "realserver" -> new RealServerVerb();

@@ -61,6 +61,8 @@ final class WhyServiceText {
           "  its clients go to another director: the VRRP instance with "
               + s.vip()
               + " is not MASTER here\n";
+      case "withdrawn" ->
+          "  no client comes here: the address is not announced; sluice why vip " + s.vip() + "\n";
       case "absent", "unrouted" ->
           "  no client comes here: neither a device nor a VRRP instance has "
               + s.vip()

@@ -1,5 +1,8 @@
 package dev.sluice.cli;
 
+import java.util.stream.Stream;
+import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.Api;
 import dev.sluice.api.Request;
 import dev.sluice.api.StatusReport;
@@ -25,6 +28,7 @@ final class WhyVerb implements Verb {
         .description(
             "Asks the running daemon who is master of an instance, or of a virtual address, and"
                 + " why: every term of the decision, the one that decided marked with '>'.",
+            "For an announced address: each condition, and the routers that are told.",
             "For a real server: whether it takes traffic, what each check saw, and its history.",
             "For a service: whether its clients are served, and if not, what proves and mends it.");
     positional(spec, "0", "KIND", "instance, vip, real or service");
@@ -72,6 +76,7 @@ final class WhyVerb implements Verb {
   private static String text(WhyAnswer answer) {
     return switch (answer) {
       case Why why -> new WhyText(why, Instant.now()).text();
+      case WhyAnnounced why -> AnnounceText.why(why, Instant.now());
       case WhyReal real -> new WhyRealText(real, Instant.now()).text();
       case WhyService services -> WhyServiceText.of(services);
     };
@@ -123,7 +128,12 @@ final class WhyVerb implements Verb {
   static List<String> names(StatusReport report, String kind) {
     return switch (kind) {
       case "instance" -> report.vrrp().stream().map(Vrrp::name).toList();
-      case "vip" -> report.vrrp().stream().flatMap(v -> v.vips().stream()).toList();
+      case "vip" ->
+          Stream.concat(
+                  report.vrrp().stream().flatMap(v -> v.vips().stream()),
+                  Stream.ofNullable(report.announce())
+                      .flatMap(of -> of.addresses().stream().map(AnnounceReport.Address::address)))
+              .toList();
       case "real" -> WhyReal.known(report);
       case "service" -> WhyService.known(report);
       default -> List.of();

@@ -40,6 +40,7 @@ class ArchitectureTest {
               Map.entry("dbus", Set.of("config")),
               Map.entry("vrrp", Set.of("config", "linux")),
               Map.entry("bfd", Set.of("linux")),
+              Map.entry("announce", Set.of("config", "linux")),
               Map.entry("check", Set.of("config", "linux")),
               Map.entry("lvs", Set.of("config", "linux")),
               Map.entry("sync", Set.of("lvs", "config", "linux")),
@@ -54,6 +55,7 @@ class ArchitectureTest {
                       "dbus",
                       "vrrp",
                       "bfd",
+                      "announce",
                       "check",
                       "lvs",
                       "sync",
@@ -63,7 +65,17 @@ class ArchitectureTest {
               Map.entry("lab", Set.of("linux")),
               Map.entry(
                   "cli",
-                  Set.of("api", "core", "check", "lab", "vrrp", "lvs", "sync", "config", "linux")),
+                  Set.of(
+                      "announce",
+                      "api",
+                      "core",
+                      "check",
+                      "lab",
+                      "vrrp",
+                      "lvs",
+                      "sync",
+                      "config",
+                      "linux")),
               Map.entry(
                   "bench",
                   Set.of(

@@ -107,48 +107,49 @@ class MainTest {
                    sluice -n -l -D -f FILE    keepalived's own options
 
             On a director:
-              run          [-f FILE]           run the daemon in the foreground
-              reload       [--force]           have the daemon read its configuration again
-              diff         [FILE]              what a configuration file would change
-              apply        FILE [--confirm T]  run another one, also on trial
-              rollback                         the configuration before, again
-              stop                             have the daemon stop, and wait until it has
-              switchover   INSTANCE [--back]   give addresses to the other director
-              check        FILE                test a configuration file, as keepalived -t does
-              fmt          FILE                lay a configuration file out
-              status       [--json]            what the daemon does now, and why
-              top                              services and servers by load, live
-              get          OBJECT...           list instances, groups, scripts, services, ...
-              metrics                          the same in numbers, for Prometheus
-              ipvsadm      [OPTION...]         list and change services by hand
-              why          KIND NAME           who is master, who is down, and why
-              which        CLIENT VIP:PORT     the server that a client would get, and why
-              events       [--since ID]        what happened, and what happens
-              trace        [--host ADDRESS]    packets, verdicts and servers, live
-              simulate     FILE FILE...        play a failure before it happens
-              genhash      -s ADDRESS          the digest of a page, for a check
-              sync-key     FILE                make the key that directors share
-              token        make NAME           let a program ask the daemon by HTTP
-              doctor       [-f FILE]           what this machine lacks, and how to mend it
+              run              [-f FILE]           run the daemon in the foreground
+              reload           [--force]           have the daemon read its configuration again
+              diff             [FILE]              what a configuration file would change
+              apply            FILE [--confirm T]  run another one, also on trial
+              rollback                             the configuration before, again
+              stop                                 have the daemon stop, and wait until it has
+              switchover       INSTANCE [--back]   give addresses to the other director
+              check            FILE                test a configuration file, as keepalived -t does
+              fmt              FILE                lay a configuration file out
+              status           [--json]            what the daemon does now, and why
+              top                                  services and servers by load, live
+              get              OBJECT...           list instances, groups, scripts, services, ...
+              metrics                              the same in numbers, for Prometheus
+              ipvsadm          [OPTION...]         list and change services by hand
+              why              KIND NAME           who is master, who is down, and why
+              which            CLIENT VIP:PORT     the server that a client would get, and why
+              events           [--since ID]        what happened, and what happens
+              trace            [--host ADDRESS]    packets, verdicts and servers, live
+              simulate         FILE FILE...        play a failure before it happens
+              genhash          -s ADDRESS          the digest of a page, for a check
+              sync-key         FILE                make the key that directors share
+              announce-config  bird|frr            the routing daemon's part of announce
+              token            make NAME           let a program ask the daemon by HTTP
+              doctor           [-f FILE]           what this machine lacks, and how to mend it
 
             To change services while it runs:
-              drain        KIND [NAME]         no new clients for a server, or for this director
-              maintenance  KIND NAME           the same, and no checks
-              undrain      KIND [NAME]         the end of both
-              set          real NAME weight N  another weight, at once
-              add          KIND NAME           a server or a service, at once
-              remove       KIND NAME           no such server or service, at once
-              reset        KIND [NAME]         as the configuration file says
+              drain            KIND [NAME]         no new clients for a server, or for this director
+              maintenance      KIND NAME           the same, and no checks
+              undrain          KIND [NAME]         the end of both
+              set              real NAME weight N  another weight, at once
+              add              KIND NAME           a server or a service, at once
+              remove           KIND NAME           no such server or service, at once
+              reset            KIND [NAME]         as the configuration file says
 
             On a real server:
-              realserver   add|remove VIP...   hold a VIP on lo, hidden from ARP
+              realserver       add|remove VIP...   hold a VIP on lo, hidden from ARP
 
             To see it work:
-              demo         [nginx]             a whole cluster on this machine, with a failover
+              demo             [nginx]             a whole cluster on this machine, with a failover
 
             About sluice:
-              help         [VERB]              this page, or one verb's
-              version                          which sluice this is
+              help             [VERB]              this page, or one verb's
+              version                              which sluice this is
 
             Every verb takes --runtime-dir DIR (or SLUICE_RUNTIME_DIR): which daemon.
             Exit codes: 0 ok, 1 failed, 2 bad usage, 3 the answer is no.

@@ -93,6 +93,8 @@ final class BlockKeywords {
           Map.entry("lowerPrioDelay", "garp_lower_prio_delay"),
           Map.entry("lowerPrioRepeat", "garp_lower_prio_repeat"),
           Map.entry("GarpSettings.interval", "vrrp_garp_interval"),
+          // announce
+          Map.entry("quorumOfAll", "quorum_of"),
           // tracking and notifications
           Map.entry("interfaces", "track_interface"),
           Map.entry("scripts", "track_script"),

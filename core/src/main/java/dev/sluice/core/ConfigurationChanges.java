@@ -185,6 +185,9 @@ final class ConfigurationChanges {
     if (c.connectionSync() != null) {
       blocks.put("connection_sync", c.connectionSync());
     }
+    if (c.announce() != null) {
+      blocks.put("announce", c.announce());
+    }
     if (c.api() != null) {
       blocks.put("api", c.api());
     }

@@ -1,5 +1,6 @@
 package dev.sluice.core;
 
+import dev.sluice.core.announce.AnnounceService;
 import dev.sluice.api.DaemonApi;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.ReloadAnswer;
@@ -102,6 +103,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final BfdService bfd;
   private final SyncService sync;
   private final ForwardingPlane plane;
+  private final AnnounceService announced;
   private final SyncDaemons daemons;
   private final HttpService http;
   private final SnmpService snmp;
@@ -163,6 +165,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             services::doubtsDown,
             vrrp::awaitConnections);
     this.plane = new ForwardingPlane(options, services, vrrp, core::soon, planes, this::prepare);
+    this.announced =
+        new AnnounceService(services, sync, plane::absence, runtime.drained(), this::append);
     this.daemons = new SyncDaemons(services, sync.access());
     this.http = new HttpService(api, new Tokens(runtime), options.api());
     this.rivals = new RivalWatch(vrrp, services, core::soon, this::append);
@@ -198,6 +202,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
                 bfd,
                 sync,
                 plane,
+                announced,
                 ipvs,
                 firewall,
                 events,
@@ -309,6 +314,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       overridesChanged("a deadline", overrides.expire(ofFile, this::apply));
     }
     plane.tick();
+    announced.look();
     Plane forwards = services.plane();
     traffic.tick(forwards, Instant.now());
     rows.tick(forwards);
@@ -472,6 +478,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       vrrp.withoutBfd(next);
     }
     sync.apply(next);
+    announced.configure(options.checkers() ? next : Configuration.empty());
     http.apply(next);
     snmp.apply(next);
     if (options.vrrp()) {
@@ -491,6 +498,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     if (!planeLater) {
       vrrp(next, plan);
     }
+    announced.look();
     followers.followMasters();
     followers.tellRouters();
     running = next;
@@ -619,6 +627,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   @Override
   public void close() {
     vrrp.close();
+    announced.close();
     bfd.close();
     sync.close();
     http.close();

@@ -1,5 +1,7 @@
 package dev.sluice.core;
 
+import dev.sluice.core.announce.AnnouncedDrain;
+import dev.sluice.core.announce.AnnounceService;
 import dev.sluice.api.Answer;
 import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
@@ -88,6 +90,7 @@ final class EngineAnswers implements CommandTexts.Subject {
       BfdService bfd,
       SyncService sync,
       ForwardingPlane plane,
+      AnnounceService announced,
       Ipvs ipvs,
       FirewallWatch firewall,
       EventMemory events,
@@ -181,7 +184,12 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.sync.runs(),
             now.global().lvs().syncDaemon() != null,
             now.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1)));
-    return new DirectorDrain(parts.switchover, parts.vrrp).answer(order, connections);
+    return new AnnouncedDrain(parts.announced, parts.switchover, core)
+        .answer(
+            order,
+            connections,
+            options.vrrp() && !now.vrrpInstances().isEmpty(),
+            () -> new DirectorDrain(parts.switchover, parts.vrrp).answer(order, connections));
   }
 
   /** The fate of the packets that somebody watches, or the reason why it is not known. */
@@ -236,6 +244,7 @@ final class EngineAnswers implements CommandTexts.Subject {
                     .of(
                         kind,
                         name,
+                        parts.announced.reports(),
                         parts.services.plane() == null
                             ? parts.plane.note(inForce.get().configuration())
                             : null))
@@ -305,7 +314,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             Stream.of(parts.ipvs.warnings(), parts.http.faults(), now.overrideFaults)
                 .flatMap(List::stream)
                 .toList(),
-            now.overrides);
+            now.overrides,
+            parts.announced.reports());
   }
 
   /** Parts of the file in force that do not run, and keys that expire soon. */

@@ -172,6 +172,11 @@ final class ForwardingPlane {
     return failure;
   }
 
+  /** Why there is no plane; null: the first attempt to load it is under way. */
+  @Nullable String absence(Configuration running) {
+    return failure.isEmpty() && opening.underWay() ? null : note(running);
+  }
+
   /** Why the plane does not forward; null: it does. */
   @Nullable String note(Configuration running) {
     if (!services.planeFault().isEmpty()) {

@@ -1,5 +1,6 @@
 package dev.sluice.sync;
 
+import java.util.Set;
 import java.net.InetAddress;
 import java.util.List;
 
@@ -11,14 +12,25 @@ import java.util.List;
  *     as it says so, both share even connections of this moment
  * @param follows it does its part of that for another one
  * @param routers its VRRP instances
+ * @param announced the addresses that it announces to routers, and not as a last resort
  */
 public record DirectorSummary(
-    String name, boolean handsOver, boolean follows, List<Router> routers) {
+    String name,
+    boolean handsOver,
+    boolean follows,
+    List<Router> routers,
+    Set<InetAddress> announced) {
   /** The most virtual addresses of an instance that are named. */
   public static final int MOST_ADDRESSES = 8;
 
   public DirectorSummary {
     routers = List.copyOf(routers);
+    announced = Set.copyOf(announced);
+  }
+
+  /** Of a director that has VRRP instances alone to tell of. */
+  public DirectorSummary(String name, boolean handsOver, boolean follows, List<Router> routers) {
+    this(name, handsOver, follows, routers, Set.of());
   }
 
   /** The state of an instance. */

@@ -228,6 +228,7 @@ final class Answers {
                 Then.RESET,
                 false,
                 false,
-                null)));
+                null)),
+        null);
   }
 }

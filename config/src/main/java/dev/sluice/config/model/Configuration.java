@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param statics addresses, routes and rules that exist in every VRRP state
  * @param selectedServices virtual servers by firewall mark or group
  * @param connectionSync null: connections are not shared with other directors
+ * @param announce null: no address is announced to routers
  * @param api null: nothing is answered by HTTP
  */
 public record Configuration(
@@ -26,6 +27,7 @@ public record Configuration(
     List<SelectedService> selectedServices,
     LvsDefs lvs,
     @Nullable ConnectionSync connectionSync,
+    @Nullable Announce announce,
     @Nullable ApiSettings api) {
 
   public Configuration {
@@ -69,6 +71,7 @@ public record Configuration(
         selectedServices,
         lvs,
         connectionSync,
+        announce,
         api);
   }
 
@@ -85,6 +88,7 @@ public record Configuration(
         List.of(),
         List.of(),
         LvsDefs.none(),
+        null,
         null,
         null);
   }

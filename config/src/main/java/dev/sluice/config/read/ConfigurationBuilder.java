@@ -1,5 +1,6 @@
 package dev.sluice.config.read;
 
+import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.model.ClientCertificate;
 import dev.sluice.config.model.LvsSetting;
 import dev.sluice.config.model.ProcessSettings.CarrierDelay;
@@ -70,5 +71,6 @@ public final class ConfigurationBuilder {
   final List<CarrierDelay> delays = new ArrayList<>();
   public @Nullable ClientCertificate certificate;
   public @Nullable ConnectionSyncBuilder connectionSync;
+  public @Nullable AnnounceBuilder announce;
   public final List<ApiBuilder> apis = new ArrayList<>();
 }

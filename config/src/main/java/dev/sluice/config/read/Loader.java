@@ -87,10 +87,14 @@ public final class Loader {
                 config.lvsSettings,
                 config.certificate),
             config.connectionSync == null ? null : config.connectionSync.build(instances, context),
+            config.announce == null ? null : config.announce.build(context),
             ApiBuilder.build(config.apis, context));
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
     new ServiceLint(config, configuration, context).run();
+    if (config.announce != null) {
+      config.announce.lint(configuration, context.diagnostics());
+    }
     return new Loaded(configuration, UnchangedServices.of(config));
   }
 

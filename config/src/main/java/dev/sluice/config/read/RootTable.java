@@ -1,5 +1,6 @@
 package dev.sluice.config.read;
 
+import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.model.ProcessSettings.CarrierDelay;
 import dev.sluice.config.model.ProcessSettings.PolledInterface;
 import dev.sluice.config.model.TrackGroup;
@@ -197,6 +198,7 @@ final class RootTable {
     TrackerDefinitions.add(TABLE);
     VrrpBlocks.add(TABLE);
     ServiceBlocks.add(TABLE);
+    AnnounceBuilder.add(TABLE);
     ApiBuilder.add(TABLE);
     dialects();
   }

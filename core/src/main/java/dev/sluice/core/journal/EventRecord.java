@@ -1,5 +1,7 @@
 package dev.sluice.core.journal;
 
+import dev.sluice.announce.RouteClass;
+import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.api.Event;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
@@ -68,6 +70,7 @@ final class EventRecord {
       case JournalEvent.Vrrp(VrrpEvent e) -> "vrrp_" + word(e.getClass());
       case JournalEvent.Bfd(BfdEvent e) -> "bfd_" + word(e.getClass());
       case JournalEvent.Sync(SyncEvent e) -> "sync_" + word(e.getClass());
+      case JournalEvent.Announce(AnnounceEvent e) -> "announce_" + word(e.getClass());
       case JournalEvent.Pool(PoolEvent e) -> word(e.getClass());
       case JournalEvent.Passive e -> "passive_" + word(e.finding().getClass());
       default -> word(event.getClass());
@@ -84,6 +87,7 @@ final class EventRecord {
       case JournalEvent.Vrrp(VrrpEvent e) -> about(e);
       case JournalEvent.Bfd(BfdEvent e) -> about(e);
       case JournalEvent.Sync(SyncEvent e) -> about(e);
+      case JournalEvent.Announce(AnnounceEvent e) -> about(e);
       case JournalEvent.Pool(PoolEvent e) -> about(e);
       case JournalEvent.CheckFailed e ->
           new About(e.real().toString(), e.service(), null, null, e.evidence());
@@ -175,6 +179,18 @@ final class EventRecord {
       case SyncEvent.PeerLost e -> About.of(Addresses.text(e.peer()), e.reason());
       case SyncEvent.PeerRefused e -> About.of(Addresses.text(e.peer()), e.reason());
       case SyncEvent.Warning _ -> About.DAEMON;
+    };
+  }
+
+  private static About about(AnnounceEvent event) {
+    return switch (event) {
+      case AnnounceEvent.Changed e ->
+          About.change(
+              Addresses.text(e.address()),
+              RouteClass.word(e.from()),
+              RouteClass.word(e.to()),
+              e.cause());
+      case AnnounceEvent.RouterTrouble _, AnnounceEvent.RouterRecovered _ -> About.DAEMON;
     };
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.core.journal;
 
+import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.symptom.Explanation;
@@ -48,6 +49,9 @@ public sealed interface JournalEvent {
 
   /** Something about the other directors that know our connections. */
   record Sync(SyncEvent event) implements JournalEvent {}
+
+  /** Something about announced addresses, or the routing daemon. */
+  record Announce(AnnounceEvent event) implements JournalEvent {}
 
   /** Something about a virtual service. */
   record Pool(PoolEvent event) implements JournalEvent {}

@@ -105,6 +105,8 @@ final class LogText {
           say(Level.DEBUG, "mail to " + e.recipients() + " sent: " + e.subject());
       case JournalEvent.Vrrp(VrrpEvent vrrp) -> vrrp(vrrp);
       case JournalEvent.Bfd(BfdEvent bfd) -> say(BfdLogText.level(bfd), BfdLogText.sentence(bfd));
+      case JournalEvent.Announce(var e) ->
+          say(AnnounceLogText.level(e), AnnounceLogText.sentence(e));
       case JournalEvent.Sync(SyncEvent sync) ->
           say(SyncLogText.level(sync), SyncLogText.sentence(sync));
       case JournalEvent.CheckFailed e ->

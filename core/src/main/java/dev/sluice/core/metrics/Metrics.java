@@ -1,5 +1,6 @@
 package dev.sluice.core.metrics;
 
+import dev.sluice.api.AnnounceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
 import dev.sluice.check.CheckSnapshot;
@@ -24,6 +25,7 @@ import java.util.Map;
 public final class Metrics {
   private static final List<String> VRRP_STATES = List.of("INIT", "BACKUP", "MASTER", "FAULT");
   private static final List<String> BFD_STATES = List.of("admin_down", "down", "init", "up");
+  private static final List<String> ANNOUNCE_STATES = List.of("withdrawn", "drain", "backup", "up");
   private static final String DROPPED = "dropped_";
 
   private final PrometheusText out;
@@ -52,6 +54,9 @@ public final class Metrics {
     metrics.scripts(report.scripts().stream().filter(s -> !s.result().equals("running")).toList());
     metrics.bfd(report);
     metrics.peers(report.peers());
+    if (report.announce() != null) {
+      metrics.announce(report.announce());
+    }
     metrics.services(services);
     metrics.durations(durations);
     metrics.signs(report.signs());
@@ -142,6 +147,19 @@ public final class Metrics {
         family.add(
             e.getValue(), "session", session, "reason", e.getKey().substring(DROPPED.length()));
       }
+    }
+  }
+
+  private void announce(AnnounceReport report) throws IOException {
+    var states = gauge("announce_state", "1 for the class that the address has, or withdrawn.");
+    for (AnnounceReport.Address a : report.addresses()) {
+      for (String state : ANNOUNCE_STATES) {
+        states.add(state.equals(a.state()) ? 1 : 0, "address", a.address(), "state", state);
+      }
+    }
+    var exports = gauge("announce_exports", "BGP sessions that the address is exported by.");
+    for (AnnounceReport.Address a : report.addresses()) {
+      exports.add(a.exportedTo().size(), "address", a.address());
     }
   }
 

@@ -1,5 +1,7 @@
 package dev.sluice.core.service;
 
+import org.jspecify.annotations.Nullable;
+import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.VirtualAddress;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
@@ -18,12 +20,14 @@ import java.util.stream.Collectors;
  * @param byAddress names of instances
  * @param instances the names of all instances
  * @param ofVirtualMacs addresses with a virtual MAC
+ * @param announced the addresses that routers are to be told of
  */
 record AddressOwners(
     Map<InetAddress, Set<String>> byAddress,
     Set<String> instances,
-    Set<InetAddress> ofVirtualMacs) {
-  static final AddressOwners NONE = new AddressOwners(Map.of(), Set.of(), Set.of());
+    Set<InetAddress> ofVirtualMacs,
+    Set<InetAddress> announced) {
+  static final AddressOwners NONE = new AddressOwners(Map.of(), Set.of(), Set.of(), Set.of());
 
   AddressOwners {
     byAddress = Map.copyOf(byAddress);
@@ -48,7 +52,28 @@ record AddressOwners(
     return new AddressOwners(
         owners,
         instances.stream().map(VrrpInstance::name).collect(Collectors.toSet()),
-        ofVirtualMacs);
+        ofVirtualMacs,
+        Set.of());
+  }
+
+  /** These owners, and the addresses of this block; null: there is none. */
+  AddressOwners with(@Nullable Announce announce) {
+    return announce == null
+        ? this
+        : new AddressOwners(
+            byAddress,
+            instances,
+            ofVirtualMacs,
+            announce.addresses().stream()
+                .map(Announce.Address::address)
+                .collect(Collectors.toUnmodifiableSet()));
+  }
+
+  /** The addresses that other directors have, too. */
+  Set<InetAddress> shared() {
+    Set<InetAddress> all = new HashSet<>(byAddress.keySet());
+    all.addAll(announced);
+    return all;
   }
 
   /** The instances that have a service's address; a firewall mark has none. */

@@ -17,6 +17,8 @@ final class PlaneFeed {
   private final Consumer<JournalEvent> journal;
   private final Set<String> faults = new LinkedHashSet<>();
   private Shortage shortage = Shortage.NONE;
+  private Set<VirtualServer.Key> unsupportedServices = Set.of();
+  private String refusal = "";
 
   PlaneFeed(Consumer<JournalEvent> journal) {
     this.journal = journal;
@@ -32,7 +34,8 @@ final class PlaneFeed {
     }
     List<String> unsupported = List.copyOf(found);
     Shortage before = shortage;
-    String refusal = apply(to, out.isEmpty() ? table : table.without(out));
+    unsupportedServices = out;
+    refusal = apply(to, out.isEmpty() ? table : table.without(out));
     found.addAll(shortage.lines());
     if (!refusal.isEmpty()) {
       found.add(refusal);
@@ -57,6 +60,17 @@ final class PlaneFeed {
     } catch (PlaneException e) {
       return String.valueOf(e.getMessage());
     }
+  }
+
+  /** Whether a service of the last table was supported, and had room. */
+  boolean took(VirtualServer.Key service) {
+    return !unsupportedServices.contains(service)
+        && !shortage.reasons().containsKey(service.toString());
+  }
+
+  /** Why the kernel refused the last table; empty: it did not. */
+  String refusal() {
+    return refusal;
   }
 
   /** Reports a fault once, and keeps it until the plane takes a table without it. */

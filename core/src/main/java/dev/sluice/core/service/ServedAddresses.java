@@ -87,6 +87,9 @@ final class ServedAddresses {
       return Serving.HELD;
     }
     boolean local = known.local().contains(address);
+    if (of.isEmpty() && !local && owners.announced().contains(address)) {
+      return Serving.WITHDRAWN;
+    }
     if (!of.isEmpty()) {
       return local || owners.ofVirtualMacs().contains(address)
           ? Serving.ELSEWHERE
@@ -109,9 +112,15 @@ final class ServedAddresses {
             .filter(vip ->
                 switch (serving(vip)) {
                   case ABSENT, UNROUTED -> true;
-                  case BY_MARK, MASTER, HELD, LOCAL, STANDBY, ELSEWHERE, UNKNOWN -> false;
+                  case BY_MARK, MASTER, HELD, LOCAL, STANDBY, ELSEWHERE, WITHDRAWN, UNKNOWN ->
+                      false;
                 })
             .toList();
+  }
+
+  /** Whether the block {@code announce} has an address. */
+  boolean isAnnounced(InetAddress address) {
+    return owners.announced().contains(address);
   }
 
   /** The VRRP instances that have an address. */
@@ -147,7 +156,7 @@ final class ServedAddresses {
    */
   ServiceTable.Service applied(ServiceTable.Service service) {
     return switch (serving(service.key())) {
-      case BY_MARK, MASTER, HELD, LOCAL, STANDBY, UNKNOWN -> service.in(Force.ALWAYS);
+      case BY_MARK, MASTER, HELD, LOCAL, STANDBY, WITHDRAWN, UNKNOWN -> service.in(Force.ALWAYS);
       case ELSEWHERE -> service.in(Force.NEVER);
       case ABSENT -> service.in(Force.BY_ROUTE);
       case UNROUTED -> closed(service);

@@ -68,7 +68,7 @@ public record ServicePlan(
         pools,
         groups,
         services ? rules(from) : List.of(),
-        AddressOwners.of(vrrp ? from.vrrpInstances() : List.of()),
+        AddressOwners.of(vrrp ? from.vrrpInstances() : List.of()).with(from.announce()),
         new Scripts(
             ScriptUsers.standard(from.global()), from.global().scripts().supplementaryGroups()),
         from.global().lvs().notifyInitialState(),

@@ -86,6 +86,7 @@ public final class Services {
   private ServicePlan checked = ServicePlan.of(Configuration.empty(), false, false);
 
   private boolean changed;
+  private Runnable afterTable = () -> {};
 
   /** The moment from which the plane may get a table for further results of checks. */
   private long nextTableNanos = System.nanoTime();
@@ -115,7 +116,7 @@ public final class Services {
   /** Applies the services of a configuration; unchanged ones keep their state. */
   public TableResult apply(ServicePlan plan) {
     addresses.owners(plan.owners());
-    SourceAddress.avoid(plan.owners().byAddress().keySet());
+    SourceAddress.avoid(plan.owners().shared());
     ServiceGroups before = groups;
     groups = plan.groups();
     rules = plan.rules();
@@ -359,6 +360,7 @@ public final class Services {
       given = table();
     }
     TableResult result = feed.give(to, given);
+    afterTable.run();
     lookForObstacles();
     long now = System.nanoTime();
     long took = now - begun;
@@ -450,6 +452,21 @@ public final class Services {
     return feed.faults();
   }
 
+  /** Has a task run each time that the plane has got a table. */
+  public void afterEachTable(Runnable task) {
+    afterTable = task;
+  }
+
+  /** Whether the plane took a service of {@link #inForce}. */
+  public boolean inPlane(VirtualServer.Key service) {
+    return feed.took(service);
+  }
+
+  /** Why the plane runs by an older table; empty: it does not. */
+  public String tableRefusal() {
+    return feed.refusal();
+  }
+
   /** Missing settings of this machine that services need, in sentences with the remedy. */
   public List<String> obstacles() {
     return obstacles.known();
@@ -500,7 +517,7 @@ public final class Services {
         .map(ServiceTable.Service::key)
         .filter(key ->
             switch (addresses.serving(key)) {
-              case BY_MARK, MASTER, HELD, LOCAL, UNKNOWN -> false;
+              case BY_MARK, MASTER, HELD, LOCAL, WITHDRAWN, UNKNOWN -> false;
               case STANDBY, ELSEWHERE, ABSENT, UNROUTED -> true;
             })
         .collect(Collectors.toSet());

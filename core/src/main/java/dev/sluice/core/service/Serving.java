@@ -27,6 +27,11 @@ public enum Serving {
    * virtual MAC, whose frames a switch may flood.
    */
   ELSEWHERE(false, false),
+  /**
+   * It is an address of {@code announce} that is not announced. Its packets are forwarded: routers
+   * may not know yet, and must find the service there the moment they hear of it.
+   */
+  WITHDRAWN(true, false),
   /** Neither instance nor device has it; it may appear at any moment. */
   ABSENT(false, false),
   /**

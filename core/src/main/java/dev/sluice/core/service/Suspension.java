@@ -57,6 +57,8 @@ final class Suspension {
   private Set<VirtualServer.Key> now() {
     return concerned.stream()
         .filter(service -> !served.serving(service).isHere())
+        // Only its checks can bring a withdrawn address back.
+        .filter(service -> !served.isAnnounced(service.address()))
         .collect(Collectors.toSet());
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.core.status;
 
+import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.api.PagedList;
 import dev.sluice.api.ServerTrouble;
 import dev.sluice.api.ServiceOverride;
@@ -71,6 +72,7 @@ public final class StatusReports {
    * @param notifying notify scripts that have not ended for a while
    * @param otherFaults of the daemons that speak IPVS's protocol, and of HTTP
    * @param overrides what holds over the configuration file
+   * @param announced null: nothing is announced to routers
    */
   public StatusReport report(
       @Nullable String name,
@@ -83,13 +85,16 @@ public final class StatusReports {
       List<String> fileFaults,
       List<LongRunningScript> notifying,
       List<String> otherFaults,
-      List<ServiceOverride> overrides) {
+      List<ServiceOverride> overrides,
+      @Nullable AnnounceReports announced) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
     var words = new ServiceReports(CalendarTime.now());
     List<ActiveSymptom> signs = services.signs();
     List<Trouble> troubles = rivals.troubles(snapshot);
+    List<String> faults = new ArrayList<>(announced == null ? List.of() : announced.warnings());
+    faults.addAll(otherFaults);
     return new StatusReport(
         version,
         ProcessHandle.current().pid(),
@@ -106,15 +111,15 @@ public final class StatusReports {
             !services.planeFault().isEmpty(),
             services.localPorts().reports()),
         BfdReports.of(sessions),
-        warnings(
-            refusal, fileFaults, otherFaults, snapshot, sessions, readings, words, signs, troubles),
+        warnings(refusal, fileFaults, faults, snapshot, sessions, readings, words, signs, troubles),
         VrrpReports.loop(snapshot),
         SymptomReports.of(troubles, signs, readings, words),
         BfdReports.counters(sessions.unmatched()),
         PeerReports.of(sync.snapshot()),
         refusal,
         fileFaults,
-        overrides);
+        overrides,
+        announced == null ? null : announced.report());
   }
 
   private List<String> warnings(

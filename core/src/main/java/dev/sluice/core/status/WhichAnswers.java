@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /** Puts into words which server a client would get. */
 public final class WhichAnswers {
   /** Clients do not come to this director. */
-  private static final Set<String> NOT_HERE = Set.of("standby", "elsewhere", "absent", "unrouted");
+  private static final Set<String> NOT_HERE =
+      Set.of("standby", "elsewhere", "absent", "unrouted", "withdrawn");
 
   private static final Set<String> DOWN = Set.of("down", "below_quorum");
 
@@ -232,6 +233,9 @@ public final class WhichAnswers {
             + (instance.master() == null ? "" : ", and " + instance.master() + " is MASTER")
             + here;
       }
+    }
+    if (state != null && "withdrawn".equals(state.serving())) {
+      return "no client comes here: " + vip + " is not announced" + here;
     }
     return "no client comes here: neither a device nor a VRRP instance has " + vip + here;
   }

@@ -1,5 +1,7 @@
 package dev.sluice.core.status;
 
+import dev.sluice.api.WhyAnnounced;
+import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.api.Failure;
 import dev.sluice.api.StatusReport.Service;
 import dev.sluice.api.StatusReport.Symptom;
@@ -39,15 +41,24 @@ public final class WhyReports {
    * The explanation of an object; to be asked on the core thread, and completed on any other one.
    *
    * @param kind one of {@link WhyAnswer#KINDS}
+   * @param announced null: nothing is announced to routers
    * @param planeNote why nothing is forwarded; null: it is
    * @return a {@link WhyAnswer}, or a {@link Failure}: there is no such object
    */
-  public Supplier<Object> of(String kind, String name, @Nullable String planeNote) {
+  public Supplier<Object> of(
+      String kind, String name, @Nullable AnnounceReports announced, @Nullable String planeNote) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     var words = new ServiceReports(CalendarTime.now());
     var readings = new ServiceSnapshots(services, core);
     List<Symptom> signs =
         SymptomReports.of(rivals.troubles(snapshot), services.signs(), readings, words);
+    if (announced != null && kind.equals("vip")) {
+      WhyAnnounced why =
+          announced.why(ObjectName.of(name.replaceFirst("/.*", "")).address(), signs);
+      if (why != null) {
+        return () -> why;
+      }
+    }
     var all = VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(bfd.snapshot()));
     var instance = WhyAnswer.instance(kind, name, all);
     if (instance.isPresent()) {

@@ -17,7 +17,7 @@ public record ConnectionFate(long open, boolean shared, boolean sharedLikeIpvs, 
    *
    * @param known whether the next directors are known to have all connections
    */
-  @Nullable String text(boolean known) {
+  public @Nullable String text(boolean known) {
     if (open == 0 || known) {
       return null;
     }

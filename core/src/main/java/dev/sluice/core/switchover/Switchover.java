@@ -120,7 +120,7 @@ public final class Switchover {
   }
 
   /** Has successors prepare for the addresses; the reason why one did not, or null. */
-  @Nullable String prepare(Set<InetAddress> successors) {
+  public @Nullable String prepare(Set<InetAddress> successors) {
     begin();
     for (InetAddress successor : successors) {
       if (!await(PREPARES_NANOS, isPrepared(successor))) {
@@ -247,7 +247,7 @@ public final class Switchover {
   }
 
   /** Has the others prepare for our return; the reason why it would break connections, or null. */
-  @Nullable String prepareReturn() {
+  public @Nullable String prepareReturn() {
     if (!sync.runs()) {
       return null;
     }
@@ -330,7 +330,8 @@ public final class Switchover {
     sync.handover().begin(false);
   }
 
-  private void endLater() {
+  /** Ends what {@link #prepare} began, when all clients have moved. */
+  public void endLater() {
     goOn();
     end = timers.schedule(() -> sync.handover().begin(false), AFTERWARDS_SECONDS, TimeUnit.SECONDS);
   }

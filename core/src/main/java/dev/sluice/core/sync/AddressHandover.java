@@ -1,5 +1,7 @@
 package dev.sluice.core.sync;
 
+import java.net.InetAddress;
+import java.util.Set;
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -19,6 +21,7 @@ public final class AddressHandover {
   private final Consumer<Boolean> change;
   private final Consumer<DirectorSummary> tell;
   private List<DirectorSummary.Router> routers = List.of();
+  private Set<InetAddress> announced = Set.of();
   private boolean begun;
   private boolean othersBegan;
 
@@ -45,9 +48,17 @@ public final class AddressHandover {
     }
   }
 
+  /** Sets the addresses that the others hear we announce. */
+  public synchronized void announced(Set<InetAddress> now) {
+    if (!now.equals(announced)) {
+      announced = Set.copyOf(now);
+      tell();
+    }
+  }
+
   /** Tells the others how it stands. */
   synchronized void tell() {
-    tell.accept(new DirectorSummary(HostName.ofKernel(), begun, follows, routers));
+    tell.accept(new DirectorSummary(HostName.ofKernel(), begun, follows, routers, announced));
   }
 
   /** Begins or ends a change that this director was told to make. */

@@ -91,6 +91,11 @@ public final class SyncService implements AutoCloseable {
     return driver != null;
   }
 
+  /** Whether the connections of the other directors are not all known here. */
+  public boolean awaitsConnections() {
+    return runs() && awaits;
+  }
+
   /** Another director serves these services, and tells of their connections. */
   public void elsewhere(Set<VirtualServer.Key> services) {
     connections.elsewhere(services);

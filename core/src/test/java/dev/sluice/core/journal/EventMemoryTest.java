@@ -1,5 +1,6 @@
 package dev.sluice.core.journal;
 
+import dev.sluice.announce.AnnounceEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Event;
@@ -129,9 +130,10 @@ class EventMemoryTest {
     add(types, "vrrp_", VrrpEvent.class);
     add(types, "bfd_", BfdEvent.class);
     add(types, "sync_", SyncEvent.class);
+    add(types, "announce_", AnnounceEvent.class);
     add(types, "", PoolEvent.class);
     add(types, "passive_", PassiveCheck.Finding.class);
-    types.removeAll(Set.of("vrrp", "bfd", "sync", "pool", "passive"));
+    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "pool", "passive"));
     types.removeAll(NEVER_TOLD);
     String page = Files.readString(Path.of("..", "docs", "events.md"));
     var told = new TreeSet<String>();

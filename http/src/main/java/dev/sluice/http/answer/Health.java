@@ -1,5 +1,7 @@
 package dev.sluice.http.answer;
 
+import dev.sluice.api.AnnounceReport;
+import java.util.List;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
@@ -15,7 +17,11 @@ final class Health {
   private static final Set<String> UP = Set.of("up", "degraded");
 
   /** Clients do not come to this director. */
-  private static final Set<String> ELSEWHERE = Set.of("standby", "elsewhere", "absent", "unrouted");
+  private static final Set<String> ELSEWHERE =
+      Set.of("standby", "elsewhere", "absent", "unrouted", "withdrawn");
+
+  /** The classes of an announced address whose clients are wanted here. */
+  private static final Set<String> WANTED = Set.of("up", "backup");
 
   private static final int UNAVAILABLE = 503;
 
@@ -31,7 +37,14 @@ final class Health {
     if (report.plane().failed()) {
       return "packets are not forwarded: " + report.plane().note();
     }
-    if (!report.vrrp().isEmpty()
+    List<AnnounceReport.Address> announced =
+        report.announce() == null ? List.of() : report.announce().addresses();
+    boolean wanted = announced.stream().anyMatch(a -> WANTED.contains(a.state()));
+    if (!wanted && !announced.isEmpty() && report.vrrp().isEmpty()) {
+      return "no address is announced as up or backup: " + announced.getFirst().reason();
+    }
+    if (!wanted
+        && !report.vrrp().isEmpty()
         && report.vrrp().stream().noneMatch(i -> i.state().equals("MASTER"))) {
       StatusReport.Vrrp first = report.vrrp().getFirst();
       return "this director is not MASTER: "

@@ -1,5 +1,6 @@
 package dev.sluice.http.answer;
 
+import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.Api;
 import dev.sluice.api.DiffAnswer;
 import dev.sluice.api.EventList;
@@ -169,13 +170,15 @@ final class OpenApiDocument {
             true,
             "404",
             "409"));
-    var reasons = List.of(Why.class, WhyService.class, WhyReal.class);
+    var reasons = List.of(Why.class, WhyAnnounced.class, WhyService.class, WhyReal.class);
     paths.put(
         "/api/v1/why/{kind}/{name}",
         get(
             "What decided on the state of an object, and what proves it",
             List.of(
-                path("kind", "instance or vip (answered by Why), service, real"),
+                path(
+                    "kind",
+                    "instance or vip (answered by Why; an announced vip by WhyAnnounced), service, real"),
                 path("name", "the instance's name, or the address")),
             map("oneOf", reasons.stream().map(this::schema).toList()),
             true,

@@ -94,6 +94,25 @@ public final class LinkNetlink implements AutoCloseable {
     return create(name, attempt, "ipvlan");
   }
 
+  /**
+   * Makes a device that only holds addresses, not yet up: a dummy, or a bridge without members
+   * where the kernel has no such module.
+   */
+  public Link createHolder(String name) {
+    try {
+      return createPlain(name, "dummy");
+    } catch (UnsupportedKernelException _) {
+      return createPlain(name, "bridge");
+    }
+  }
+
+  private Link createPlain(String name, String kind) {
+    NetlinkWriter out = begin(name, 0, 0);
+    int info = out.nest(Rtnetlink.IFLA_LINKINFO);
+    NetlinkWriter _ = out.attributeString(Rtnetlink.IFLA_INFO_KIND, kind).end(info);
+    return create(name, "make the device " + name, kind);
+  }
+
   private NetlinkWriter begin(String name, int lower, int group) {
     NetlinkWriter out =
         header(

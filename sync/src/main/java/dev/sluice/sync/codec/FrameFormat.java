@@ -60,6 +60,15 @@ final class FrameFormat {
    */
   static final int ROUTER = 12;
 
+  /**
+   * An address that the director announces; it belongs to the next {@link #DIRECTOR}. Releases
+   * without {@code announce} skip it.
+   */
+  static final int ANNOUNCED = 13;
+
+  /** The most announced addresses that a director tells of. */
+  static final int MAX_ANNOUNCED = 1 << 14;
+
   /** The most VRRP instances that a director tells of. */
   static final int MAX_ROUTERS = 1 << 12;
 

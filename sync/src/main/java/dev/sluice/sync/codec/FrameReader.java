@@ -37,8 +37,8 @@ public final class FrameReader {
   /** Servers by their numbers; null: a kind that is not known here. */
   private final List<@Nullable Server> servers = new ArrayList<>();
 
-  /** The newest summary, perhaps not complete; null: none has begun. */
-  private @Nullable SummaryReader summary;
+  /** The newest summary, perhaps not complete. */
+  private SummaryReader summary = new SummaryReader();
 
   /** Creates a reader without input. */
   public FrameReader() {}
@@ -121,22 +121,31 @@ public final class FrameReader {
       case FrameFormat.DIRECTOR -> {
         int flags = need(type, body, 3).get();
         int count = body.getShort() & 0xffff;
-        var begun = new SummaryReader(flags, count, oneLine(body, FrameFormat.MAX_NAME));
-        summary = begun;
-        yield begun.complete();
+        nextSummary().begin(flags, count, oneLine(body, FrameFormat.MAX_NAME));
+        yield summary.complete();
+      }
+      case FrameFormat.ANNOUNCED -> {
+        nextSummary().announced(body);
+        yield null;
       }
       case FrameFormat.ROUTER -> {
-        SummaryReader begun = summary;
-        if (begun == null) {
+        if (!summary.hasBegun()) {
           throw new ProtocolException("it told of a VRRP instance out of turn");
         }
-        begun.add(need(type, body, 3));
-        yield begun.complete();
+        summary.add(need(type, body, 3));
+        yield summary.complete();
       }
       case FrameFormat.END -> new Message.End();
       case FrameFormat.BYE -> new Message.Bye(oneLine(body, FrameFormat.MAX_REASON));
       default -> null;
     };
+  }
+
+  private SummaryReader nextSummary() {
+    if (summary.hasBegun()) {
+      summary = new SummaryReader();
+    }
+    return summary;
   }
 
   private static ByteBuffer need(int type, ByteBuffer body, int length) throws ProtocolException {

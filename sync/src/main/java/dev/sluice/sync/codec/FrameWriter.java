@@ -78,6 +78,11 @@ public final class FrameWriter {
   }
 
   private void summary(DirectorSummary director) throws IOException {
+    for (InetAddress address :
+        director.announced().stream().limit(FrameFormat.MAX_ANNOUNCED).toList()) {
+      byte[] bytes = address.getAddress();
+      begin(FrameFormat.ANNOUNCED, bytes.length).put(bytes);
+    }
     String name = director.name();
     byte[] text =
         name.substring(0, Math.min(name.length(), FrameFormat.MAX_NAME))

@@ -1,5 +1,7 @@
 package dev.sluice.sync.codec;
 
+import java.util.HashSet;
+import java.util.Set;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
@@ -12,21 +14,37 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts a {@link Message.Summary} together, whose frames come one by one. */
 final class SummaryReader {
-  private final int flags;
-  private final int count;
-  private final String name;
+  private final Set<InetAddress> announced = new HashSet<>();
+  private boolean begun;
+  private int flags;
+  private int count;
+  private String name = "";
   private final List<Router> routers = new ArrayList<>();
   private int seen;
 
+  /** Whether the director's own frame has come: what precedes one belongs to the next summary. */
+  boolean hasBegun() {
+    return begun;
+  }
+
+  /** Reads an announced address; one of a later version's family is passed over. */
+  void announced(ByteBuffer body) throws ProtocolException {
+    InetAddress address = FrameReader.address(body, body.remaining());
+    if (address != null && announced.size() < FrameFormat.MAX_ANNOUNCED) {
+      announced.add(address);
+    }
+  }
+
   /**
-   * Begins one.
+   * Takes the director's own frame.
    *
    * @param count the instances that follow
    */
-  SummaryReader(int flags, int count, String name) throws ProtocolException {
+  void begin(int flags, int count, String name) throws ProtocolException {
     if (count > FrameFormat.MAX_ROUTERS) {
       throw new ProtocolException("it tells of " + count + " VRRP instances");
     }
+    this.begun = true;
     this.flags = flags;
     this.count = count;
     this.name = name;
@@ -66,6 +84,7 @@ final class SummaryReader {
                 name,
                 (flags & FrameFormat.HANDS_OVER) != 0,
                 (flags & FrameFormat.FOLLOWS) != 0,
-                routers));
+                routers,
+                announced));
   }
 }

@@ -218,7 +218,7 @@ public final class VirtualServerTable {
   }
 
   /** Schedulers with flags of their own names. */
-  private static final Set<String> HASHING = Set.of("sh", "mh");
+  private static final Set<String> HASHING = Set.of("sh", "mh", "maglev");
 
   private static void granularity(VirtualServerBuilder b, String text, Args args) {
     InetAddress mask = AddressLiterals.parse(text);

@@ -1,0 +1,113 @@
+package dev.sluice.announce;
+
+import dev.sluice.announce.Condition.Effect;
+import dev.sluice.config.model.Announce;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** One address: what was decided, what the kernel made of it, and the words for both. */
+final class AnnouncedAddress {
+  /** The name of the condition that is the operator's order. */
+  static final String DRAIN = "drain";
+
+  private static final int HISTORY = 10;
+
+  private Standing standing;
+  private List<Condition> conditions = List.of();
+  private Announcement told;
+
+  /**
+   * Begins with what the kernel has.
+   *
+   * @param found null: nothing
+   */
+  AnnouncedAddress(Announce.Address address, @Nullable RouteClass found, long now) {
+    standing = found == null ? Standing.WITHDRAWN : Standing.adopted(found, now);
+    told = new Announcement(address.address(), found, Instant.now(), List.of(), null, List.of());
+  }
+
+  /** Decides on the class; null: none. */
+  @Nullable RouteClass decide(
+      Announce.Address address, List<Condition> given, boolean drained, Duration holdUp, long now) {
+    RouteClass own = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
+    standing = standing.next(given, own, drained, holdUp, now);
+    conditions = new ArrayList<>(given);
+    conditions.add(
+        drained
+            ? new Condition(
+                DRAIN, Effect.WEAKENS, "an operator drains this director, until 'undrain director'")
+            : new Condition(DRAIN, Effect.HOLDS, "no operator drains this director"));
+    conditions.add(steady(holdUp, holdsFor(now)));
+    return standing.announced();
+  }
+
+  private Condition steady(Duration holdUp, long left) {
+    String text = "steady for " + seconds(holdUp.toNanos());
+    return left > 0
+        ? new Condition("hold_up", Effect.WAITS, "not yet " + text + ": " + seconds(left) + " left")
+        : new Condition(
+            "hold_up",
+            Effect.HOLDS,
+            standing.soundAt() == null ? "begins when the conditions above hold" : text);
+  }
+
+  private static String seconds(long nanos) {
+    return String.format(Locale.ROOT, "%.1f s", nanos / 1e9);
+  }
+
+  /** Nanoseconds until {@code hold_up} next ends; 0: it does not run. */
+  long holdsFor(long now) {
+    return standing.holdsFor(now);
+  }
+
+  /**
+   * Takes what came of the decision, and reports a change.
+   *
+   * @param refusal why the kernel does not have the address; null: it is as decided
+   */
+  Announcement settled(@Nullable String refusal, Consumer<AnnounceEvent> events) {
+    RouteClass is = refusal == null ? standing.announced() : null;
+    if (refusal != null) {
+      conditions.add(new Condition("kernel", Effect.FAILS, refusal));
+    }
+    var now =
+        new Announcement(
+            told.address(), is, told.since(), conditions, decisive(is), told.history());
+    if (is != told.announced()) {
+      var change =
+          new AnnounceEvent.Changed(
+              now.address(), told.announced(), is, now.reason(), now.troubled());
+      Instant at = Instant.now();
+      var history = new ArrayList<>(List.of(new Announcement.Change(at, change)));
+      told.history().stream().limit(HISTORY - 1).forEach(history::add);
+      now = new Announcement(now.address(), is, at, conditions, now.decisive(), history);
+      events.accept(change);
+    }
+    told = now;
+    return now;
+  }
+
+  /** Reports that the address is given up. */
+  void ended(String cause, Consumer<AnnounceEvent> events) {
+    if (told.announced() != null) {
+      events.accept(
+          new AnnounceEvent.Changed(told.address(), told.announced(), null, cause, false));
+    }
+  }
+
+  private @Nullable Condition decisive(@Nullable RouteClass is) {
+    List<Effect> causes =
+        is == null
+            ? List.of(Effect.FAILS, Effect.WAITS)
+            : is == RouteClass.DRAIN ? List.of(Effect.WEAKENS, Effect.WAITS) : List.of();
+    return causes.stream()
+        .flatMap(effect -> conditions.stream().filter(c -> c.effect() == effect))
+        .findFirst()
+        .orElse(null);
+  }
+}

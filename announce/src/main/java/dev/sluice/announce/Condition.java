@@ -1,0 +1,21 @@
+package dev.sluice.announce;
+
+/**
+ * Something that has to be true of an announced address, as it stands.
+ *
+ * @param name {@code plane}, {@code table}, {@code quorum}, {@code connections}
+ * @param text the evidence, with the remedy where there is one
+ */
+public record Condition(String name, Effect effect, String text) {
+  /** What a condition means for the address; the mildest first. */
+  public enum Effect {
+    /** It is true. */
+    HOLDS,
+    /** It is not known yet: no announcement begins, and none ends. */
+    WAITS,
+    /** Clients are served here, and others may serve them better: {@link RouteClass#DRAIN}. */
+    WEAKENS,
+    /** No client is served here: the address is withdrawn at once. */
+    FAILS
+  }
+}

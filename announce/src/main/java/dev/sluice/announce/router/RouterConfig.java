@@ -1,0 +1,101 @@
+package dev.sluice.announce.router;
+
+import dev.sluice.announce.RouteClass;
+
+/**
+ * The part of a routing daemon's configuration that exports announced addresses. It names devices
+ * and no address, so it stays the same whatever is announced. The class becomes the metric; drain
+ * also has the community GRACEFUL_SHUTDOWN (RFC 8326). BIRD and FRR give the same origin and
+ * metric, without which routers would not spread clients over directors of both kinds.
+ */
+public final class RouterConfig {
+  private RouterConfig() {}
+
+  /** For BIRD 2. */
+  public static String bird() {
+    var rules = new StringBuilder();
+    for (RouteClass of : RouteClass.values()) {
+      rules.append(
+          "  if ifname = \"%s\" then { bgp_med = %d; %saccept; }\n"
+              .formatted(
+                  of.device(),
+                  of.metric(),
+                  of == RouteClass.DRAIN ? "bgp_community.add((65535, 0)); " : ""));
+    }
+    return """
+    # The addresses that sluice announces. For bird.conf, above the BGP sessions;
+    # it needs 'protocol device {}', which most files have.
+    protocol direct sluice {
+      ipv4;
+      ipv6;
+      interface "sluice-*";
+    }
+
+    filter sluice_export {
+      if proto != "sluice" then reject;
+    %s  reject;
+    }
+
+    # A session for each router, with your addresses and numbers:
+    #
+    # protocol bfd { interface "*" { interval 100 ms; multiplier 3; }; }
+    # protocol bgp router1 {
+    #   local as 65010;
+    #   neighbor 192.0.2.1 as 65000;
+    #   bfd on;
+    #   graceful restart off;
+    #   ipv4 { import none; export filter sluice_export; };
+    # }
+    """
+        .formatted(rules);
+  }
+
+  /**
+   * For FRR.
+   *
+   * @param as the number of the directors' autonomous system
+   */
+  public static String frr(long as) {
+    var entries = new StringBuilder();
+    for (RouteClass of : RouteClass.values()) {
+      entries.append(
+          """
+          route-map SLUICE permit %d
+           match interface %s
+           set origin igp
+           set metric %d
+          %sexit
+          """
+              .formatted(
+                  of.metric() + 10,
+                  of.device(),
+                  of.metric(),
+                  of == RouteClass.DRAIN ? " set community graceful-shutdown\n" : ""));
+    }
+    return """
+    ! The addresses that sluice announces. For frr.conf.
+    %s!
+    router bgp %d
+     address-family ipv4 unicast
+      redistribute connected route-map SLUICE
+     exit-address-family
+     address-family ipv6 unicast
+      redistribute connected route-map SLUICE
+     exit-address-family
+    exit
+    !
+    ! A session for each router, with your addresses and numbers:
+    !
+    ! route-map NOTHING deny 10
+    ! route-map OURS permit 10
+    ! router bgp %d
+    !  bgp graceful-restart-disable
+    !  neighbor 192.0.2.1 remote-as 65000
+    !  neighbor 192.0.2.1 bfd
+    !  address-family ipv4 unicast
+    !   neighbor 192.0.2.1 route-map NOTHING in
+    !   neighbor 192.0.2.1 route-map OURS out
+    """
+        .formatted(entries, as, as);
+  }
+}

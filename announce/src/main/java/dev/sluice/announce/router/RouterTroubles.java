@@ -1,0 +1,135 @@
+package dev.sluice.announce.router;
+
+import dev.sluice.announce.router.RouterView.Session;
+import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.linux.Addresses;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Puts into words what a routing daemon fails to do. Without side effects but on itself. */
+final class RouterTroubles {
+  /** A new address, or a new session, may take this many looks to show. */
+  private static final int LOOKS_OF_GRACE = 3;
+
+  private static final int NAMED = 5;
+
+  /** For how many looks in a row no session has exported an announced address. */
+  private Map<InetAddress, Integer> missed = Map.of();
+
+  /**
+   * A trouble.
+   *
+   * @param text with the remedy
+   * @param end what is said when it is over
+   */
+  record Trouble(String text, String end) {}
+
+  /** Of a daemon that could not be asked; by a key that stays while the trouble lasts. */
+  Map<String, Trouble> unanswered(Announce settings, IOException failure) {
+    missed = Map.of();
+    RoutingDaemon daemon = settings.routingDaemon();
+    String reason = String.valueOf(failure.getMessage());
+    String remedy;
+    if (failure instanceof SocketTimeoutException) {
+      remedy = "systemctl restart " + daemon.word() + ", if routing_daemon names the right program";
+    } else if (reason.contains("Permission denied")) {
+      remedy = "put the daemon's user into the group of that socket";
+    } else {
+      remedy =
+          "systemctl start "
+              + daemon.word()
+              + (daemon == RoutingDaemon.FRR ? ", with bgpd=yes in /etc/frr/daemons" : "")
+              + "; if it runs, correct routing_daemon or control_socket";
+    }
+    return Map.of(
+        "",
+        new Trouble(
+            daemon
+                + " does not answer at "
+                + settings.controlSocket()
+                + " ("
+                + reason
+                + "), and without it routers send no client here; remedy: "
+                + remedy,
+            daemon + " answers again"));
+  }
+
+  /** Of a daemon that has answered. */
+  Map<String, Trouble> of(
+      RoutingDaemon daemon, List<Session> sessions, Set<InetAddress> announced) {
+    Map<String, Trouble> troubles = new LinkedHashMap<>();
+    String print = "'sluice announce-config " + daemon.word() + "'";
+    if (sessions.isEmpty()) {
+      troubles.put(
+          "sessions",
+          new Trouble(
+              daemon
+                  + " has no BGP session, so no router hears of an address; remedy: add one for each"
+                  + " router, as "
+                  + print
+                  + " shows",
+              daemon + " has a BGP session"));
+    }
+    for (Session session : sessions) {
+      if (!session.established()) {
+        troubles.put("session " + session.name(), down(daemon, session));
+      }
+    }
+    List<String> refused = refused(sessions, announced);
+    if (!refused.isEmpty()) {
+      int more = refused.size() - NAMED;
+      troubles.put(
+          "export",
+          new Trouble(
+              daemon
+                  + " exports "
+                  + String.join(", ", more > 0 ? refused.subList(0, NAMED) : refused)
+                  + (more > 0 ? " and " + more + " more" : "")
+                  + " to no router; remedy: give it what "
+                  + print
+                  + " prints, and a session of that address family whose filter lets it out",
+              daemon + " keeps no address back"));
+    }
+    return troubles;
+  }
+
+  private static Trouble down(RoutingDaemon daemon, Session session) {
+    String subject = daemon + "'s session " + session.name();
+    String details =
+        switch (daemon) {
+          case BIRD -> "birdc show protocols all " + session.name();
+          case FRR -> "vtysh -c 'show bgp neighbors " + session.name() + "'";
+        };
+    return new Trouble(
+        subject
+            + " is not established ("
+            + session.state()
+            + "); remedy: compare address, AS and password with the router's; see "
+            + details,
+        subject + " is no longer down");
+  }
+
+  private List<String> refused(List<Session> sessions, Set<InetAddress> announced) {
+    Map<InetAddress, Integer> now = new HashMap<>();
+    if (sessions.stream().anyMatch(Session::established)) {
+      for (InetAddress address : announced) {
+        if (sessions.stream().noneMatch(s -> s.exported().contains(address))) {
+          now.put(address, Math.min(missed.getOrDefault(address, 0), LOOKS_OF_GRACE) + 1);
+        }
+      }
+    }
+    missed = now;
+    return now.entrySet().stream()
+        .filter(e -> e.getValue() > LOOKS_OF_GRACE)
+        .map(e -> Addresses.text(e.getKey()))
+        .sorted()
+        .toList();
+  }
+}

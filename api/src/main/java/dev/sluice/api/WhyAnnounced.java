@@ -1,0 +1,31 @@
+package dev.sluice.api;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+
+/**
+ * The answer to {@code why vip} for an address that routers are to be told of.
+ *
+ * @param announced the address, and how it stands
+ * @param chain the conditions: {@code plane}, {@code table}, {@code quorum}, {@code connections},
+ *     {@code drain}, {@code hold_up}, and {@code kernel} if that refuses; then {@code export} and
+ *     {@code others}, which decide nothing
+ * @param history the last changes, the newest first
+ * @param signs that its clients are not served
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record WhyAnnounced(
+    AnnounceReport.Address announced,
+    List<Why.Term> chain,
+    List<Change> history,
+    List<StatusReport.Symptom> signs)
+    implements WhyAnswer {
+
+  /**
+   * A change of an announced address's state.
+   *
+   * @param at ISO-8601, UTC
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Change(String at, String from, String to, String cause) {}
+}

@@ -1,0 +1,219 @@
+package dev.sluice.config.read.announce;
+
+import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.table.AddressLiterals;
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.Word;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** {@code announce} while it is read, its table, and its warnings. */
+public final class AnnounceBuilder {
+  private static final Block<AnnounceBuilder> TABLE = Block.named("announce");
+
+  /** The room for a path in {@code sockaddr_un}, without its NUL. */
+  private static final int LONGEST_SOCKET = 107;
+
+  private final TextSpan at;
+  private final Map<InetAddress, Line> lines = new LinkedHashMap<>();
+  private RoutingDaemon daemon = RoutingDaemon.BIRD;
+  private @Nullable Path socket;
+  private Duration holdUp = Duration.ofSeconds(3);
+  private int lease = 10;
+  private boolean quorumOfAll;
+
+  private record Line(Announce.Address address, TextSpan at) {}
+
+  private AnnounceBuilder(TextSpan at) {
+    this.at = at;
+  }
+
+  /** Adds the block to those of the outermost level; several of them count as one. */
+  public static void add(Block<ConfigurationBuilder> root) {
+    root.block(
+            "announce",
+            "",
+            TABLE,
+            (b, args) -> {
+              if (b.announce == null) {
+                b.announce = new AnnounceBuilder(args.at());
+              }
+              return b.announce;
+            },
+            (b, child, context) -> {})
+        .since("sluice")
+        .meaning(
+            "Virtual addresses that BIRD or FRR announce to the routers, so that several directors"
+                + " carry them at once.");
+  }
+
+  /** What it says; null, with a warning, when it has no address. */
+  public @Nullable Announce build(Context context) {
+    if (lines.isEmpty()) {
+      context
+          .diagnostics()
+          .lint(
+              at,
+              "nothing-announced",
+              "announce has no address",
+              "nothing is announced",
+              "virtual_ipaddress { ADDRESS }");
+      return null;
+    }
+    return new Announce(
+        lines.values().stream().map(Line::address).toList(),
+        daemon,
+        socket == null ? daemon.usualSocket() : socket,
+        holdUp,
+        lease,
+        quorumOfAll);
+  }
+
+  /** Warns of what the rest of the file means for these addresses. */
+  public void lint(Configuration in, Diagnostics diagnostics) {
+    Set<InetAddress> served = new HashSet<>();
+    for (VirtualServer service : in.virtualServers()) {
+      Line line = lines.get(service.address());
+      if (line != null && served.add(service.address()) && usesNat(service)) {
+        diagnostics.lint(
+            line.at,
+            "announced-nat",
+            "virtual_server " + service.key() + " has lb_kind NAT, and its address is announced",
+            "a server answers through one director, whichever the client came through",
+            "lb_kind DR or TUN; FNAT where connections may end with their director");
+      }
+    }
+    // Groups and marks have their addresses elsewhere: the daemon judges those.
+    if (in.selectedServices().isEmpty()) {
+      lines.forEach((address, line) -> {
+        if (!served.contains(address)) {
+          diagnostics.lint(
+              line.at,
+              "announced-without-service",
+              "no virtual_server has " + Addresses.text(address),
+              "it is not announced until one does",
+              "correct the address, or add its virtual_server");
+        }
+      });
+    }
+    if (!lines.isEmpty()
+        && in.connectionSync() == null
+        && !in.lvs().settings().contains(new LvsSetting("sloppy_tcp", 1))) {
+      diagnostics.lint(
+          at,
+          "announced-connections",
+          "addresses are announced with neither sloppy_tcp nor connection_sync",
+          "each time a director comes or goes, routers move connections to one that resets them",
+          "lb_algo maglev with lvs_settings { sloppy_tcp 1 }, or connection_sync; best both");
+    }
+  }
+
+  private static boolean usesNat(VirtualServer service) {
+    return service.realServers().stream()
+        .anyMatch(real -> real.forwarding().method() == ForwardingMethod.NAT);
+  }
+
+  private static void address(AnnounceBuilder b, Args args) {
+    Word word = args.poll();
+    if (word == null) {
+      return;
+    }
+    String[] parts = word.text().split("/", 2);
+    InetAddress address = AddressLiterals.parse(parts[0]);
+    boolean backup = args.take("backup");
+    List<Word> rest = args.rest();
+    if (address == null || !isRoutable(address)) {
+      args.invalid(
+          word,
+          "not-an-address",
+          "'" + word.text() + "' is no address that routers could be told of",
+          "the address of a virtual_server, such as 192.0.2.10");
+    } else if (parts.length == 2 && !parts[1].equals(String.valueOf(Addresses.width(address)))) {
+      args.invalid(
+          word,
+          "announced-network",
+          "'" + word.text() + "' has a network's length, and addresses are announced one by one",
+          "write " + Addresses.text(address));
+    } else if (!rest.isEmpty()) {
+      args.invalid(
+          rest.getFirst(),
+          "unknown-value",
+          "an announced address has no option '" + rest.getFirst().text() + "'",
+          "ADDRESS, or ADDRESS backup");
+    } else {
+      b.lines.put(address, new Line(new Announce.Address(address, backup), word.at()));
+    }
+  }
+
+  private static boolean isRoutable(InetAddress address) {
+    return !address.isAnyLocalAddress()
+        && !address.isMulticastAddress()
+        && !address.isLoopbackAddress()
+        && !address.isLinkLocalAddress();
+  }
+
+  static {
+    TABLE
+        .lines("virtual_ipaddress", "ADDRESS [backup]", _ -> {}, AnnounceBuilder::address)
+        .since("sluice")
+        .meaning(
+            "The addresses. With backup, routers use this director only while no other one"
+                + " announces the address without it.");
+    TABLE
+        .row(
+            "routing_daemon",
+            Types.oneOf(Map.of("bird", RoutingDaemon.BIRD, "frr", RoutingDaemon.FRR)),
+            (b, v) -> b.daemon = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("bird")
+        .meaning("Who speaks BGP; sluice announce-config prints its part of the configuration.");
+    TABLE
+        .row("control_socket", Types.text("FILE", LONGEST_SOCKET), (b, v) -> b.socket = Path.of(v))
+        .absentIsError()
+        .since("sluice")
+        .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
+        .meaning("Where the routing daemon is asked what it exports; it gets no orders.");
+    TABLE
+        .row("hold_up", Types.seconds("0", "3600"), (b, v) -> b.holdUp = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("3")
+        .meaning(
+            "Seconds for which plane, table and quorum must have held before an announcement.");
+    TABLE
+        .row("vip_lease", Types.integer(3, 3600), (b, v) -> b.lease = v.intValue())
+        .absentIsError()
+        .since("sluice")
+        .standard("10")
+        .meaning("Seconds after which the kernel takes back the addresses of a dead daemon.");
+    TABLE
+        .row(
+            "quorum_of",
+            Types.oneOf(Map.of("any", false, "all", true)),
+            (b, v) -> b.quorumOfAll = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("any")
+        .meaning("Whether one service of an address must have its quorum, or each of them.");
+  }
+}

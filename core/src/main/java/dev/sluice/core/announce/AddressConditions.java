@@ -1,0 +1,116 @@
+package dev.sluice.core.announce;
+
+import dev.sluice.announce.Condition;
+import dev.sluice.announce.Condition.Effect;
+import dev.sluice.announce.RouteClass;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Judges plane, table and quorum for an address. Pure. A director that still serves somebody is
+ * only weakened: the same fault may be on all directors, and then routers keep using them.
+ */
+final class AddressConditions {
+  private AddressConditions() {}
+
+  /**
+   * A service of the address.
+   *
+   * @param inPlane whether the plane has it
+   * @param serves whether a server has clients, or gets them: the sorry server counts, too
+   */
+  record Service(VirtualServer.Key key, boolean inPlane, boolean quorate, boolean serves) {
+    static Service of(ServiceTable.Service service, boolean inPlane, boolean quorate) {
+      boolean serves =
+          service.reals().stream()
+              .anyMatch(real -> real.weight() > 0 || real.lost() == ServiceTable.Lost.DRAINED);
+      return new Service(service.key(), inPlane, quorate && serves, serves);
+    }
+  }
+
+  /** Of a plane that is there. */
+  static Condition plane(Plane.Status status) {
+    List<Plane.Attachment> outward = status.interfaces().stream().filter(a -> !isInner(a)).toList();
+    List<String> attached =
+        outward.stream().filter(a -> a.hook() != null).map(Plane.Attachment::name).toList();
+    if (attached.isEmpty() && !outward.isEmpty()) {
+      Plane.Attachment first = outward.getFirst();
+      return new Condition(
+          "plane",
+          Effect.FAILS,
+          "the plane is on no interface; " + first.name() + ": " + first.reason());
+    }
+    return new Condition(
+        "plane",
+        Effect.HOLDS,
+        status.kind() + " forwards" + (attached.isEmpty() ? "" : " on " + some(attached)));
+  }
+
+  private static boolean isInner(Plane.Attachment a) {
+    return a.name().equals("lo")
+        || Arrays.stream(RouteClass.values()).anyMatch(of -> of.device().equals(a.name()));
+  }
+
+  /**
+   * Of the plane's table.
+   *
+   * @param refusal why the plane runs by an older table; empty: it does not
+   */
+  static Condition table(List<Service> services, String refusal) {
+    List<String> out = names(services, s -> !s.inPlane);
+    if (services.isEmpty()) {
+      return new Condition(
+          "table",
+          Effect.FAILS,
+          "no service has this address; remedy: correct it, or add its virtual_server");
+    }
+    if (!out.isEmpty()) {
+      return new Condition(
+          "table",
+          out.size() == services.size() ? Effect.FAILS : Effect.WEAKENS,
+          "the plane does not have " + some(out) + "; remedy: see why by 'sluice status'");
+    }
+    return refusal.isEmpty()
+        ? new Condition("table", Effect.HOLDS, "in force for " + some(names(services, _ -> true)))
+        : new Condition("table", Effect.WEAKENS, "the plane runs by an older table: " + refusal);
+  }
+
+  /**
+   * Of the servers.
+   *
+   * @param ofAll {@code quorum_of all}
+   */
+  static Condition quorum(List<Service> services, boolean ofAll) {
+    List<String> without = names(services, s -> !s.quorate);
+    if (without.isEmpty()) {
+      return new Condition(
+          "quorum", Effect.HOLDS, services.isEmpty() ? "no service" : "every service has it");
+    }
+    String fact = "no quorum in " + some(without);
+    if (!ofAll && without.size() < services.size()) {
+      return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it");
+    }
+    String remedy = "; remedy: see why by 'sluice why service " + quoted(without.getFirst()) + "'";
+    return services.stream().anyMatch(Service::serves)
+        ? new Condition("quorum", Effect.WEAKENS, fact + ", but some clients are served" + remedy)
+        : new Condition("quorum", Effect.FAILS, fact + ", and no server takes clients" + remedy);
+  }
+
+  private static String quoted(String name) {
+    return name.contains(" ") || name.contains("[") ? '"' + name + '"' : name;
+  }
+
+  private static List<String> names(List<Service> services, Predicate<Service> which) {
+    return services.stream().filter(which).map(s -> s.key.toString()).toList();
+  }
+
+  private static String some(List<String> names) {
+    return names.size() <= 3
+        ? String.join(", ", names)
+        : String.join(", ", names.subList(0, 3)) + " and " + (names.size() - 3) + " more";
+  }
+}

@@ -1,0 +1,249 @@
+package dev.sluice.core.announce;
+
+import dev.sluice.announce.Announcement;
+import dev.sluice.announce.Announcer;
+import dev.sluice.announce.Condition;
+import dev.sluice.announce.Condition.Effect;
+import dev.sluice.announce.RouteClass;
+import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.StateFile;
+import dev.sluice.core.journal.JournalEvent;
+import dev.sluice.core.service.Services;
+import dev.sluice.core.sync.SyncService;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.lvs.pool.ServiceState;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The block {@code announce}: tells the {@link Announcer} how the conditions of each address stand,
+ * and the other directors what is announced here. On the core thread, but for {@link #close}.
+ */
+public final class AnnounceService implements AutoCloseable {
+  private final Services services;
+  private final SyncService sync;
+  private final Function<Configuration, @Nullable String> noPlane;
+  private final Consumer<JournalEvent> journal;
+  private final StateFile drainFile;
+  private Configuration running = Configuration.empty();
+  private @Nullable Announcer announcer;
+  private @Nullable Instant drainedSince;
+  private boolean closed;
+
+  /** Since when the connections of the others are awaited; null: they are not. */
+  private @Nullable Long awaitedSince;
+
+  /**
+   * Nothing is announced until {@link #look}.
+   *
+   * @param noPlane why there is no plane under a configuration; null: it is being loaded
+   * @param drained the file by which the next daemon knows of {@code drain director}
+   */
+  public AnnounceService(
+      Services services,
+      SyncService sync,
+      Function<Configuration, @Nullable String> noPlane,
+      Path drained,
+      Consumer<JournalEvent> journal) {
+    this.services = services;
+    this.sync = sync;
+    this.noPlane = noPlane;
+    this.journal = journal;
+    this.drainFile = new StateFile(drained, "orders to drain", "rw-r--r--", StateFile.thread());
+    this.drainedSince = read(drained);
+    services.afterEachTable(this::look);
+  }
+
+  private static @Nullable Instant read(Path drained) {
+    try {
+      return Files.isRegularFile(drained) ? Instant.parse(Files.readString(drained).strip()) : null;
+    } catch (IOException | DateTimeException _) {
+      return null; // it is not ours
+    }
+  }
+
+  /** Takes the configuration that counts from the next {@link #look} on. */
+  public void configure(Configuration next) {
+    running = next;
+  }
+
+  /** Judges all addresses; the kernel has the result when it returns. */
+  public synchronized void look() {
+    Announce settings = running.announce();
+    Announcer of = announcer;
+    drainFile.tick();
+    if (settings == null || closed) {
+      if (of != null) {
+        announcer = null;
+        of.close();
+      }
+      return;
+    }
+    var desired = new Announcer.Desired(settings, conditions(settings), drainedSince != null);
+    if (of == null) {
+      announcer =
+          Announcer.start(
+              desired, event -> journal.accept(new JournalEvent.Announce(event)), this::tellPeers);
+    } else {
+      of.want(desired);
+    }
+  }
+
+  private void tellPeers(List<Announcement> all) {
+    sync.handover()
+        .announced(
+            all.stream()
+                .filter(a -> a.announced() != null && a.announced() != RouteClass.DRAIN)
+                .map(Announcement::address)
+                .collect(Collectors.toSet()));
+  }
+
+  private Map<InetAddress, List<Condition>> conditions(Announce settings) {
+    Plane plane = services.plane();
+    Map<InetAddress, List<Condition>> all = new HashMap<>();
+    if (plane == null) {
+      String why = noPlane.apply(running);
+      var missing =
+          why == null
+              ? new Condition("plane", Effect.WAITS, "the plane is being loaded")
+              : new Condition("plane", Effect.FAILS, why);
+      settings.addresses().forEach(a -> all.put(a.address(), List.of(missing)));
+      return all;
+    }
+    Condition forwards = AddressConditions.plane(plane.status());
+    Condition connections = connections();
+    servicesOf(settings)
+        .forEach((address, its) ->
+            all.put(
+                address,
+                List.of(
+                    forwards,
+                    AddressConditions.table(its, services.tableRefusal()),
+                    AddressConditions.quorum(its, settings.quorumOfAll()),
+                    connections)));
+    return all;
+  }
+
+  private Condition connections() {
+    ConnectionSync shared = running.connectionSync();
+    if (shared == null || !sync.awaitsConnections()) {
+      awaitedSince = null;
+      return new Condition(
+          "connections",
+          Effect.HOLDS,
+          shared == null
+              ? "not shared: there is no connection_sync"
+              : "those of the peers are known");
+    }
+    long now = System.nanoTime();
+    long since = awaitedSince == null ? now : awaitedSince;
+    awaitedSince = since;
+    return now - since < shared.syncWait().toNanos()
+        ? new Condition(
+            "connections", Effect.WAITS, "those of the peers are awaited, at most for sync_wait")
+        : new Condition(
+            "connections", Effect.HOLDS, "not in step with the peers, but sync_wait is over");
+  }
+
+  /** The services of each address; one by firewall mark belongs to those that its rules match. */
+  private Map<InetAddress, List<AddressConditions.Service>> servicesOf(Announce settings) {
+    Map<InetAddress, List<AddressConditions.Service>> found = new HashMap<>();
+    settings.addresses().forEach(a -> found.put(a.address(), new ArrayList<>()));
+    Set<VirtualServer.Key> below = new HashSet<>();
+    for (ServicePool pool : services.all()) {
+      if (pool.state() == ServiceState.BELOW_QUORUM || pool.state() == ServiceState.DOWN) {
+        below.addAll(services.members(pool.key()));
+      }
+    }
+    ServiceTable table = services.inForce();
+    for (ServiceTable.Service service : table.services()) {
+      VirtualServer.Key key = service.key();
+      for (InetAddress address : key.mark() == 0 ? Set.of(key.address()) : found.keySet()) {
+        List<AddressConditions.Service> its = found.get(address);
+        if (its != null && isFor(key, address)) {
+          its.add(
+              AddressConditions.Service.of(service, services.inPlane(key), !below.contains(key)));
+        }
+      }
+    }
+    return found;
+  }
+
+  private boolean isFor(VirtualServer.Key service, InetAddress address) {
+    if (service.mark() == 0) {
+      return service.address().equals(address);
+    }
+    boolean ipv6 = Addresses.width(address) == 128;
+    return service.ipv6() == ipv6
+        && services.markRules().stream()
+            .filter(rule -> rule.mark() == service.mark() && (rule.ipVersion() == 6) == ipv6)
+            .map(ServiceTable.MarkRule::destination)
+            .anyMatch(to -> to == null || to.contains(address));
+  }
+
+  /** The packets that clients have sent to the services of announced addresses. */
+  long packets() {
+    Announce settings = running.announce();
+    Plane plane = services.plane();
+    if (settings == null || plane == null) {
+      return 0;
+    }
+    Set<VirtualServer.Key> keys =
+        servicesOf(settings).values().stream()
+            .flatMap(List::stream)
+            .map(AddressConditions.Service::key)
+            .collect(Collectors.toSet());
+    return plane.counters(keys).stream().mapToLong(of -> of.counters().inPackets()).sum();
+  }
+
+  /** Gives all addresses the class drain, or ends that. */
+  void drain(boolean now) {
+    if (now != (drainedSince != null)) {
+      drainedSince = now ? Instant.now() : null;
+      look();
+      drainFile.keep(now ? drainedSince + "\n" : null);
+    }
+  }
+
+  /** Waits until the next daemon would know of the last order; from any thread. */
+  void awaitStored(long millis) {
+    drainFile.await(millis);
+  }
+
+  /** How everything stands; null: the configuration announces nothing. */
+  public synchronized @Nullable AnnounceReports reports() {
+    Announce settings = running.announce();
+    Announcer of = announcer;
+    return settings == null || of == null
+        ? null
+        : new AnnounceReports(
+            settings, of.announcements(), of.router(), drainedSince, sync.snapshot());
+  }
+
+  /** Withdraws all addresses; from any thread. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    look();
+  }
+}

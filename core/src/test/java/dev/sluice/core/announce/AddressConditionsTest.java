@@ -1,0 +1,56 @@
+package dev.sluice.core.announce;
+
+import static dev.sluice.announce.Condition.Effect.FAILS;
+import static dev.sluice.announce.Condition.Effect.HOLDS;
+import static dev.sluice.announce.Condition.Effect.WEAKENS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.announce.AddressConditions.Service;
+import dev.sluice.lvs.Plane;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** An address is withdrawn only where nobody is served. */
+class AddressConditionsTest {
+  private static final Service GOOD = new Service(key(80), true, true, true);
+  private static final Service SORRY = new Service(key(81), true, false, true);
+  private static final Service DEAD = new Service(key(82), true, false, false);
+  private static final Service LEFT_OUT = new Service(key(83), false, true, true);
+
+  private static VirtualServer.Key key(int port) {
+    return new VirtualServer.Key(InetAddress.ofLiteral("198.51.100.10"), port, Protocol.TCP);
+  }
+
+  @Test
+  void quorum() {
+    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), false).effect()).isEqualTo(HOLDS);
+    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), true).effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false).effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(DEAD), false).effect()).isEqualTo(FAILS);
+  }
+
+  @Test
+  void table() {
+    assertThat(AddressConditions.table(List.of(GOOD), "").effect()).isEqualTo(HOLDS);
+    assertThat(AddressConditions.table(List.of(GOOD), "no memory").effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.table(List.of(GOOD, LEFT_OUT), "").effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.table(List.of(LEFT_OUT), "").effect()).isEqualTo(FAILS);
+    assertThat(AddressConditions.table(List.of(), "").effect()).isEqualTo(FAILS);
+  }
+
+  @Test
+  void noClientComesByOurOwnDevices() {
+    var interfaces =
+        List.of(
+            new Plane.Attachment("sluice-up", 3, "tcx", ""),
+            new Plane.Attachment("eth0", 2, null, "another program"));
+    var plane =
+        AddressConditions.plane(new Plane.Status("xdp", "auto", false, interfaces, Map.of()));
+    assertThat(plane.effect()).isEqualTo(FAILS);
+    assertThat(plane.text()).contains("eth0: another program");
+  }
+}

@@ -1,0 +1,172 @@
+package dev.sluice.lab;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Directors side by side behind a router that runs BIRD without any rule for their classes.
+ *
+ * <pre>
+ * client ── router ──┬─ directors 192.0.2.11 …
+ *         192.0.2.1  └─ servers   192.0.2.21 …
+ * </pre>
+ */
+public final class Fabric {
+  /** The addresses that the router accepts routes for. */
+  public static final String VIP = "198.51.100.10";
+
+  public static final String VIP6 = "2001:db8:100::10";
+
+  private static final Pattern NEXT_HOP =
+      Pattern.compile("via (?:192\\.0\\.2\\.|2001:db8::)(\\d+)");
+
+  private final Lab lab;
+  private final Path launcher;
+  private final int bfdMillis;
+  private final Segment inside;
+  private final Host router;
+  private final Host client;
+
+  /**
+   * Builds it with its router, which expects directors 11 to 13.
+   *
+   * @param bfdMillis between BFD's packets; three lost ones are a failure
+   */
+  public Fabric(Lab lab, Path launcher, int bfdMillis) {
+    this.lab = lab;
+    this.launcher = launcher;
+    this.bfdMillis = bfdMillis;
+    inside = lab.segment("inside");
+    router = join("router", 1);
+    Segment outside = lab.segment("outside");
+    outside.join(router, "eth1", "203.0.113.1/24");
+    client = outside.join(lab.host("client"), "203.0.113.9/24");
+    client.ip("route", "add", "default", "via", "203.0.113.1");
+    router.sysctl("net.ipv4.ip_forward", "1");
+    // By ports, and computed here: the hash that a client's socket gives its packets may change.
+    router.sysctl("net.ipv4.fib_multipath_hash_policy", "3");
+    router.sysctl("net.ipv4.fib_multipath_hash_fields", "55");
+    for (String device : List.of("all", "eth0")) {
+      router.sysctl("net.ipv4.conf." + device + ".rp_filter", "0");
+    }
+    var configuration = new StringBuilder(routerFile(bfdMillis));
+    for (int number = 11; number <= 13; number++) {
+      configuration.append(sessionsWith(number));
+    }
+    LabProcess _ = new Bird(router).start(configuration.toString());
+  }
+
+  private static String routerFile(int bfdMillis) {
+    return """
+    log stderr all;
+    router id 192.0.2.1;
+    protocol device {}
+    protocol kernel { merge paths on; ipv4 { export all; }; }
+    protocol kernel { merge paths on; ipv6 { export all; }; }
+    protocol bfd { interface "*" { interval %d ms; multiplier 3; }; }
+    template bgp director { local as 65000; passive on; error wait time 1, 1; }
+    """
+        .formatted(bfdMillis);
+  }
+
+  private static String sessionsWith(int director) {
+    return """
+    protocol bgp from director {
+      neighbor 192.0.2.%1$d as 65010; bfd on; ipv4 { import all; export none; };
+    }
+    protocol bgp from director {
+      neighbor 2001:db8::%1$d as 65010; ipv6 { import all; export none; };
+    }
+    """
+        .formatted(director);
+  }
+
+  /** A host on the router's inner side, with this last number of its addresses. */
+  public Host join(String name, int number) {
+    Host host = inside.join(lab.host(name), "192.0.2." + number + "/24");
+    host.ip("address", "add", "2001:db8::" + number + "/64", "dev", "eth0", "nodad");
+    if (number != 1) {
+      host.ip("route", "add", "default", "via", "192.0.2.1");
+    }
+    return host;
+  }
+
+  /** The segment of directors and servers. */
+  public Segment inside() {
+    return inside;
+  }
+
+  /** The router. */
+  public Host router() {
+    return router;
+  }
+
+  /** The client, on the router's other side. */
+  public Host client() {
+    return client;
+  }
+
+  /** A director's bird.conf: what {@code announce-config} prints, with its example in force. */
+  public String birdOf(Host director, int number) {
+    return "log stderr all;\nrouter id 192.0.2.%d;\nprotocol device {}\n".formatted(number)
+        + printed(director, "#", "bird")
+            .replace("100 ms", bfdMillis + " ms")
+            .replace("bfd on;", "bfd on; connect delay time 1; error wait time 1, 1;")
+        + """
+        protocol bgp router6 {
+          local as 65010; neighbor 2001:db8::1 as 65000;
+          connect delay time 1; error wait time 1, 1;
+          ipv6 { import none; export filter sluice_export; };
+        }
+        """;
+  }
+
+  /** The same as frr.conf. */
+  public String frrOf(Host director, int number) {
+    return printed(director, "!", "frr", "--as", "65010")
+        + """
+         exit-address-family
+         bgp router-id 192.0.2.%d
+         neighbor 192.0.2.1 timers connect 1
+         neighbor 2001:db8::1 remote-as 65000
+         neighbor 2001:db8::1 timers connect 1
+         address-family ipv4 unicast
+          no neighbor 2001:db8::1 activate
+         exit-address-family
+         address-family ipv6 unicast
+          neighbor 2001:db8::1 activate
+          neighbor 2001:db8::1 route-map OURS out
+         exit-address-family
+        """
+            .formatted(number);
+  }
+
+  private String printed(Host on, String comment, String... words) {
+    var command = new ArrayList<>(List.of(launcher.toString(), "announce-config"));
+    command.addAll(List.of(words));
+    String[] parts = on.exec(command.toArray(String[]::new)).split("numbers:\n", 2);
+    return parts[0] + "\n" + parts[1].replaceAll("(?m)^" + comment + " ?", "") + "\n";
+  }
+
+  /** The numbers of the directors that the router's kernel sends an address's packets to. */
+  public Set<Integer> nextHops(String address) {
+    String routes = router.ip(address.contains(":") ? "-6" : "-4", "route", "show", address);
+    return NEXT_HOP
+        .matcher(routes)
+        .results()
+        .map(hop -> Integer.valueOf(hop.group(1)))
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Waits until these directors, and no others, get an address's packets. */
+  public void awaitNextHops(String address, Integer... directors) {
+    lab.await(
+        "the router to send " + address + " to " + List.of(directors),
+        () -> nextHops(address).equals(Set.of(directors)));
+  }
+}

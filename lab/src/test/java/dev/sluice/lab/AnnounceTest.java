@@ -1,0 +1,345 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.Fabric.VIP;
+import static dev.sluice.lab.Fabric.VIP6;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Announced addresses, as a router with BIRD sees them: docs/fabric.md. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class AnnounceTest {
+  /** A busy machine must not look like a dead director. */
+  private static final int BFD_MILLIS = 2000;
+
+  private static final String SLOPPY = "lvs_settings {\n sloppy_tcp 1\n}\n";
+  private static final String CHECK = "TCP_CHECK {\n connect_timeout 10\n retry 0\n}";
+
+  @BeforeEach
+  void needsBird() {
+    Requirements.tool("bird", "bird2");
+  }
+
+  private static Fabric fabric(Lab lab) {
+    return new Fabric(lab, Requirements.launcher(), BFD_MILLIS);
+  }
+
+  private static String announce(Path socket, String lines, String... addresses) {
+    return "announce {\n virtual_ipaddress {\n %s\n}\n control_socket %s\n hold_up 0.5\n %s\n}\n"
+        .formatted(String.join("\n", addresses), socket, lines);
+  }
+
+  private static String maglev(String check, String... servers) {
+    return ConfigBlocks.service(VIP, "DR", check, servers)
+        .replace("lb_algo rr", "lb_algo maglev\n  mh-port");
+  }
+
+  private static String bothFamilies() {
+    return SLOPPY
+        + maglev(CHECK, "192.0.2.21")
+        + ConfigBlocks.service(VIP6, "DR", "", "2001:db8::21");
+  }
+
+  private static void awaitWarning(Lab lab, Director of, String text) {
+    lab.await("the warning '" + text + "'", () -> warnings(of).contains(text));
+  }
+
+  private static void awaitCalm(Director of) {
+    Await.until(
+        "the address to be exported, without a warning",
+        Lab.PATIENCE,
+        () ->
+            of.verb("why", "vip", VIP).out().contains(" exports it to ") && warnings(of).isEmpty(),
+        () -> of.verb("status").out());
+  }
+
+  private static String warnings(Director of) {
+    return String.join("\n", of.status().get("warnings").items().stream().map(Json::text).toList());
+  }
+
+  private static void succeeds(Director on, String... words) {
+    Command.Result result = on.verb(words);
+    assertThat(result.status()).as(result.err()).isZero();
+  }
+
+  /** Records the router's routes from the moment when it returns. */
+  private static LabProcess watchRoutes(Lab lab, Fabric fabric) {
+    LabProcess monitor = fabric.router().start("monitor", List.of("ip", "monitor", "route"));
+    lab.await(
+        "the monitor",
+        () -> {
+          fabric.router().ip("route", "add", "blackhole", "192.0.2.255");
+          fabric.router().ip("route", "del", "blackhole", "192.0.2.255");
+          return monitor.log().contains("blackhole");
+        });
+    return monitor;
+  }
+
+  /** Drains the only director and ends that: the router hears of each class, and has no gap. */
+  private static void changesClassWithoutGap(Lab lab, Fabric fabric, Director only) {
+    LabProcess routes = watchRoutes(lab, fabric);
+    var router = new Bird(fabric.router());
+    for (String order : List.of("drain", "undrain", "drain", "undrain")) {
+      succeeds(only, order, "director", "--force");
+      String metric = order.equals("drain") ? "BGP.med: 200" : "BGP.med: 0";
+      for (String address : List.of(VIP + "/32", VIP6 + "/128")) {
+        lab.await(metric, () -> router.ask("show route all " + address).contains(metric));
+        assertThat(router.ask("show route all " + address).contains("(65535,0)"))
+            .isEqualTo(order.equals("drain"));
+      }
+    }
+    assertThat(routes.log()).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
+  }
+
+  @Test
+  void anAddressIsAnnouncedWhileItsClientsCanBeServed(Lab lab) {
+    Fabric fabric = fabric(lab);
+    Host server = fabric.join("server", 21).hideVip(VIP);
+    Host host = fabric.join("a", 11);
+    var bird = new Bird(host);
+    String file = announce(bird.socket(), "", VIP, VIP6) + bothFamilies();
+    Director a = Director.of(host, Requirements.sluice(), file).start();
+    awaitWarning(lab, a, "BIRD does not answer at " + bird.socket());
+    awaitWarning(lab, a, VIP + " is withdrawn: no quorum in " + VIP + ":80/tcp");
+    assertThat(a.verb("why", "vip", VIP).out())
+        .contains(VIP + " is withdrawn since", "> quorum", "remedy: systemctl start bird");
+
+    LabProcess _ = bird.start(fabric.birdOf(host, 11));
+    fabric.awaitNextHops(VIP6, 11);
+    assertThat(fabric.nextHops(VIP)).isEmpty();
+    LabProcess web = HeldConnections.serve(server, 80, 1);
+    fabric.awaitNextHops(VIP, 11);
+    assertThat(
+            HeldConnections.kept(
+                HeldConnections.hold(fabric.client(), VIP, 80, 1, 1, lab.folder("open"))))
+        .isEqualTo(Map.of(80, 1));
+    awaitCalm(a);
+    assertThat(a.verb("metrics").out())
+        .contains("sluice_announce_state{address=\"" + VIP + "\",state=\"up\"} 1")
+        .contains("sluice_announce_exports{address=\"" + VIP6 + "\"} 1");
+
+    changesClassWithoutGap(lab, fabric, a);
+
+    web.kill();
+    fabric.awaitNextHops(VIP);
+    assertThat(a.process().log()).contains(VIP + " up -> withdrawn: no quorum");
+    succeeds(a, "stop");
+    fabric.awaitNextHops(VIP6);
+    assertThat(host.ip("link")).doesNotContain("sluice-");
+  }
+
+  @Test
+  void frrExportsTheClassesToo(Lab lab) {
+    Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
+    Fabric fabric = fabric(lab);
+    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    Host host = fabric.join("a", 11);
+    var frr = new Frr(host, fabric.frrOf(host, 11));
+    LabProcess _ = frr.start("bgpd");
+    String file =
+        announce(frr.folder().resolve("bgpd.vty"), "routing_daemon frr", VIP, VIP6)
+            + bothFamilies();
+    Director a = Director.of(host, Requirements.sluice(), file).start();
+    fabric.awaitNextHops(VIP, 11);
+    fabric.awaitNextHops(VIP6, 11);
+    awaitCalm(a);
+    assertThat(a.verb("status").out()).contains("frr session 192.0.2.1", "to 2001:db8::1");
+
+    changesClassWithoutGap(lab, fabric, a);
+
+    frr.kill();
+    awaitWarning(lab, a, "remedy: systemctl start frr");
+    fabric.awaitNextHops(VIP);
+    LabProcess _ = frr.start("bgpd");
+    fabric.awaitNextHops(VIP, 11);
+  }
+
+  @Test
+  @Tag("long")
+  void aRoutingDaemonThatFailsIsNamed(Lab lab) {
+    Fabric fabric = fabric(lab);
+    Host host = fabric.join("a", 11);
+    var bird = new Bird(host);
+    String good = fabric.birdOf(host, 11);
+    LabProcess process = bird.start("router id 192.0.2.11;\nprotocol device {}\n");
+    String file = announce(bird.socket(), "", VIP) + SLOPPY + maglev("", "192.0.2.21");
+    Director a = Director.of(host, Requirements.sluice(), file).start();
+    awaitWarning(lab, a, "BIRD has no BGP session");
+    bird.configure(good.replace("192.0.2.1 as 65000", "192.0.2.1 as 65001"));
+    awaitWarning(lab, a, "BIRD's session router1 is not established");
+    bird.configure(good.replace("export filter sluice_export", "export none"));
+    awaitWarning(lab, a, "BIRD exports " + VIP + " to no router");
+    bird.configure(good);
+    awaitCalm(a);
+
+    process.signal("STOP");
+    awaitWarning(lab, a, "no answer within 5 s");
+    process.kill();
+    fabric.awaitNextHops(VIP);
+    LabProcess _ = bird.start(good);
+    fabric.awaitNextHops(VIP, 11);
+    awaitCalm(a);
+    assertThat(a.process().log()).contains("BIRD answers again").doesNotContain("-> withdrawn");
+  }
+
+  @Test
+  @Tag("long")
+  void theLeaseOutlastsARestartAndNotADeath(Lab lab) {
+    Fabric fabric = fabric(lab);
+    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    Host host = fabric.join("a", 11);
+    var bird = new Bird(host);
+    LabProcess _ = bird.start(fabric.birdOf(host, 11));
+    String file = announce(bird.socket(), "vip_lease 120", VIP, VIP6) + bothFamilies();
+    Director a = Director.of(host, Requirements.sluice(), file).start();
+    awaitCalm(a);
+    succeeds(a, "drain", "director", "--force");
+
+    LabProcess routes = watchRoutes(lab, fabric);
+    a.process().kill();
+    a.start();
+    lab.await("the plane", () -> a.verb("why", "vip", VIP).out().contains("xdp forwards on"));
+    assertThat(a.verb("why", "vip", VIP).out()).contains("is announced as drain", "> drain");
+    succeeds(a, "undrain", "director");
+    lab.await("the class up", () -> host.hasAddress("sluice-up", VIP));
+    assertThat(routes.log()).doesNotContain("Deleted " + VIP);
+
+    host.ip("link", "delete", "sluice-up");
+    lab.await("the repair", () -> host.ip("-4", "address").contains(VIP));
+    fabric.awaitNextHops(VIP, 11);
+    fabric.awaitNextHops(VIP6, 11);
+
+    a.configure(file.replace("vip_lease 120", "vip_lease 3"));
+    succeeds(a, "reload");
+    a.process().kill();
+    fabric.awaitNextHops(VIP);
+    fabric.awaitNextHops(VIP6);
+  }
+
+  @Test
+  @Tag("long")
+  void clientsGoOnWhenDirectorsAreDrainedAndDie(Lab lab) throws IOException {
+    Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
+    Fabric fabric = fabric(lab);
+    for (int number = 21; number <= 22; number++) {
+      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
+    }
+    Path key = lab.folder("key").resolve("sync.key");
+    // In turn, and without sloppy_tcp: only shared connections survive.
+    String rest =
+        ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12", "192.0.2.13")
+            + ConfigBlocks.service(VIP, "DR", "", "192.0.2.21", "192.0.2.22");
+    Director a = withBird(fabric, 11, VIP, rest);
+    Director c = withBird(fabric, 13, VIP + " backup", rest);
+    Host hostB = fabric.join("d12", 12);
+    var frr = new Frr(hostB, fabric.frrOf(hostB, 12));
+    LabProcess _ = frr.start("bgpd");
+    String ofB = announce(frr.folder().resolve("bgpd.vty"), "routing_daemon frr", VIP) + rest;
+    Director b = Director.of(hostB, Requirements.sluice(), ofB);
+    succeeds(a, "sync-key", key.toString());
+
+    a.start();
+    fabric.awaitNextHops(VIP, 11);
+    Command.Result alone = a.verb("drain", "director");
+    assertThat(alone.status()).isEqualTo(3);
+    assertThat(alone.err()).contains(VIP + " cannot go: no other director announces it");
+    b.start();
+    c.start();
+    fabric.awaitNextHops(VIP, 11, 12);
+    lab.await("c to announce", () -> c.verb("get", "vips").out().contains("BACKUP"));
+
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
+    Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
+    assertThat(drained.out())
+        .as(drained.err())
+        .contains(VIP + " is announced as drain; its clients go to 192.0.2.12");
+    assertThat(fabric.nextHops(VIP)).containsExactly(12);
+    succeeds(a, "undrain", "director");
+    fabric.awaitNextHops(VIP, 11, 12);
+
+    fabric.inside().isolate(a.host());
+    fabric.awaitNextHops(VIP, 12);
+    succeeds(b, "stop");
+    fabric.awaitNextHops(VIP, 13);
+    Files.createFile(gate);
+    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+  }
+
+  @Test
+  @Tag("long")
+  void aDrainThatRoutersDoNotFollowIsNoSuccess(Lab lab) {
+    Fabric fabric = fabric(lab);
+    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    Director a = withBird(fabric, 11, VIP, SLOPPY + maglev("", "192.0.2.21")).start();
+    fabric.awaitNextHops(VIP, 11);
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 80, 1, 20, gate);
+    Command.Result drained = a.verb("drain", "director", "--wait", "--force");
+    assertThat(drained.status()).isEqualTo(1);
+    assertThat(drained.err()).contains("clients still come here after 15 s, and are served");
+  }
+
+  @Test
+  @Tag("long")
+  void aPairBecomesAFabricWithoutLosingConnections(Lab lab) throws IOException {
+    Fabric fabric = fabric(lab);
+    // The router reaches the pair's address by ARP.
+    fabric.router().ip("route", "add", "198.51.100.0/24", "dev", "eth0");
+    for (int number = 21; number <= 22; number++) {
+      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
+    }
+    String services = SLOPPY + maglev("", "192.0.2.21", "192.0.2.22");
+    List<Director> pair =
+        List.of(withBird(fabric, 11, VIP, services), withBird(fabric, 12, VIP, services));
+    List<String> announcing =
+        List.of(
+            Files.readString(pair.get(0).configurationFile()),
+            Files.readString(pair.get(1).configurationFile()));
+    List<String> instances =
+        List.of(
+            ConfigBlocks.instance(150, "1", VIP + "/32"),
+            ConfigBlocks.instance(100, "1", VIP + "/32"));
+    for (int i = 0; i < 2; i++) {
+      pair.get(i).configure(instances.get(i) + services);
+      pair.get(i).start();
+    }
+    pair.getFirst().awaitMaster("web", VIP);
+    lab.await("the backup", () -> pair.getLast().vrrpState("web").equals("BACKUP"));
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
+
+    for (int i = 0; i < 2; i++) {
+      pair.get(i).configure(instances.get(i) + announcing.get(i));
+      succeeds(pair.get(i), "reload");
+    }
+    fabric.awaitNextHops(VIP, 11, 12);
+    for (int i = 1; i >= 0; i--) {
+      awaitCalm(pair.get(i));
+      pair.get(i).configure(announcing.get(i));
+      succeeds(pair.get(i), "reload");
+    }
+    pair.forEach(director -> awaitCalm(director));
+    assertThat(fabric.nextHops(VIP)).containsExactly(11, 12);
+    Files.createFile(gate);
+    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+  }
+
+  private static Director withBird(Fabric fabric, int number, String address, String rest) {
+    Host host = fabric.join("d" + number, number);
+    var bird = new Bird(host);
+    LabProcess _ = bird.start(fabric.birdOf(host, number));
+    return Director.of(host, Requirements.sluice(), announce(bird.socket(), "", address) + rest);
+  }
+}
