@@ -308,6 +308,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     services.tick();
     followers.tellServed();
     followers.tellDropped();
+    sync.compareTables(services);
     rivals.tick();
     ipvs.tick();
     if (overrides.isDue()) {

@@ -1,5 +1,6 @@
 package dev.sluice.sync;
 
+import org.jspecify.annotations.Nullable;
 import java.util.Set;
 import java.net.InetAddress;
 import java.util.List;
@@ -13,25 +14,45 @@ import java.util.List;
  * @param follows it does its part of that for another one
  * @param routers its VRRP instances
  * @param announced the addresses that it announces to routers, and not as a last resort
+ * @param tables its services with {@code maglev}; null: it does not say, or has no table yet
  */
 public record DirectorSummary(
     String name,
     boolean handsOver,
     boolean follows,
     List<Router> routers,
-    Set<InetAddress> announced) {
+    Set<InetAddress> announced,
+    @Nullable List<Table> tables) {
+  /** The most tables that are told of. */
+  public static final int MOST_TABLES = 1 << 14;
+
   /** The most virtual addresses of an instance that are named. */
   public static final int MOST_ADDRESSES = 8;
 
   public DirectorSummary {
     routers = List.copyOf(routers);
     announced = Set.copyOf(announced);
+    tables = tables == null ? null : List.copyOf(tables);
   }
 
   /** Of a director that has VRRP instances alone to tell of. */
   public DirectorSummary(String name, boolean handsOver, boolean follows, List<Router> routers) {
-    this(name, handsOver, follows, routers, Set.of());
+    this(name, handsOver, follows, routers, Set.of(), null);
   }
+
+  /**
+   * Digests of what {@code maglev} chooses a service's servers by.
+   *
+   * @param service as {@code 192.0.2.10:80/tcp}
+   * @param table of the servers that take clients, their weights and the flags: where this is
+   *     equal, each client gets the same server
+   * @param configured the same of all servers, as they are configured
+   * @param living of the servers that take clients, without weights
+   * @param count the number of these
+   * @param checked whether its checks run: else it does not know which servers live
+   */
+  public record Table(
+      String service, long table, long configured, long living, int count, boolean checked) {}
 
   /** The state of an instance. */
   public enum State {

@@ -22,6 +22,16 @@ public sealed interface SyncEvent {
    */
   record PeerRefused(InetAddress peer, String reason) implements SyncEvent {}
 
+  /**
+   * For some time {@code maglev} has given clients other servers at the peer than here.
+   *
+   * @param text with the cause and the remedy
+   */
+  record TablesDiffer(InetAddress peer, String text) implements SyncEvent {}
+
+  /** That is over. */
+  record TablesAgree(InetAddress peer) implements SyncEvent {}
+
   /** Something else is wrong here; the text has the remedy. */
   record Warning(String text) implements SyncEvent {}
 }

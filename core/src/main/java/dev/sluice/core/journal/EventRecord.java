@@ -178,6 +178,8 @@ final class EventRecord {
       case SyncEvent.InStep e -> About.of(Addresses.text(e.peer()));
       case SyncEvent.PeerLost e -> About.of(Addresses.text(e.peer()), e.reason());
       case SyncEvent.PeerRefused e -> About.of(Addresses.text(e.peer()), e.reason());
+      case SyncEvent.TablesDiffer e -> About.of(Addresses.text(e.peer()));
+      case SyncEvent.TablesAgree e -> About.of(Addresses.text(e.peer()));
       case SyncEvent.Warning _ -> About.DAEMON;
     };
   }

@@ -10,8 +10,12 @@ final class SyncLogText {
 
   static Level level(SyncEvent event) {
     return switch (event) {
-      case SyncEvent.InStep _ -> Level.INFO;
-      case SyncEvent.PeerLost _, SyncEvent.PeerRefused _, SyncEvent.Warning _ -> Level.WARNING;
+      case SyncEvent.InStep _, SyncEvent.TablesAgree _ -> Level.INFO;
+      case SyncEvent.PeerLost _,
+          SyncEvent.PeerRefused _,
+          SyncEvent.TablesDiffer _,
+          SyncEvent.Warning _ ->
+          Level.WARNING;
     };
   }
 
@@ -31,6 +35,9 @@ final class SyncLogText {
           "connections of " + Addresses.text(e.peer()) + " no longer come here: " + e.reason();
       case SyncEvent.PeerRefused e ->
           "connection_sync: " + Addresses.text(e.peer()) + ": " + e.reason();
+      case SyncEvent.TablesDiffer e -> "connection_sync: " + e.text();
+      case SyncEvent.TablesAgree e ->
+          "connection_sync: " + Addresses.text(e.peer()) + " chooses the same servers again";
       case SyncEvent.Warning(String text) -> "connection_sync: " + text;
     };
   }

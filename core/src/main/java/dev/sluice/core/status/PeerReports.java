@@ -37,7 +37,8 @@ final class PeerReports {
         behind == null ? null : behind.toNanos() / 1e6);
   }
 
-  static List<String> warnings(@Nullable SyncSnapshot snapshot, List<Server> missing) {
+  static List<String> warnings(
+      @Nullable SyncSnapshot snapshot, List<Server> missing, List<String> differences) {
     if (snapshot == null) {
       return List.of();
     }
@@ -67,6 +68,7 @@ final class PeerReports {
                 + ", and would break if this director failed; remedy: see why by 'sluice get peers' there");
       }
     }
+    differences.forEach(difference -> warnings.add(PREFIX + difference));
     missing.stream()
         .limit(MOST)
         .map(server ->

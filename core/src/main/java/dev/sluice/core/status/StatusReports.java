@@ -160,7 +160,7 @@ public final class StatusReports {
     }
     first.addAll(ScriptFaults.of(vrrp.scriptsNotRun()));
     first.addAll(BfdReports.warnings(sessions));
-    first.addAll(PeerReports.warnings(sync.snapshot(), sync.missing()));
+    first.addAll(PeerReports.warnings(sync.snapshot(), sync.missing(), sync.differences()));
     first.addAll(otherFaults);
     Plane plane = services.plane();
     String full = TableWatch.warning(plane == null ? null : plane.tableUse());

@@ -1,5 +1,6 @@
 package dev.sluice.core.sync;
 
+import org.jspecify.annotations.Nullable;
 import java.net.InetAddress;
 import java.util.Set;
 import dev.sluice.linux.HostName;
@@ -22,6 +23,7 @@ public final class AddressHandover {
   private final Consumer<DirectorSummary> tell;
   private List<DirectorSummary.Router> routers = List.of();
   private Set<InetAddress> announced = Set.of();
+  private @Nullable List<DirectorSummary.Table> tables;
   private boolean begun;
   private boolean othersBegan;
 
@@ -56,9 +58,18 @@ public final class AddressHandover {
     }
   }
 
+  /** Sets what the others hear of our tables. */
+  synchronized void tables(List<DirectorSummary.Table> now) {
+    if (!now.equals(tables)) {
+      tables = List.copyOf(now);
+      tell();
+    }
+  }
+
   /** Tells the others how it stands. */
   synchronized void tell() {
-    tell.accept(new DirectorSummary(HostName.ofKernel(), begun, follows, routers, announced));
+    tell.accept(
+        new DirectorSummary(HostName.ofKernel(), begun, follows, routers, announced, tables));
   }
 
   /** Begins or ends a change that this director was told to make. */

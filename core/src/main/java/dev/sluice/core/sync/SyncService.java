@@ -1,5 +1,6 @@
 package dev.sluice.core.sync;
 
+import dev.sluice.core.service.Services;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
@@ -48,6 +49,8 @@ public final class SyncService implements AutoCloseable {
   private final BooleanSupplier triesServers;
   private final PlaneConnections connections;
   private final AddressHandover handover;
+  private final TableDigests digests = new TableDigests();
+  private final TableAgreement agreement;
   private volatile @Nullable SyncDriver driver;
   private volatile @Nullable ConnectionSync running;
 
@@ -77,6 +80,7 @@ public final class SyncService implements AutoCloseable {
     this.journal = journal;
     this.triesServers = triesServers;
     this.awaited = awaited;
+    this.agreement = new TableAgreement(event -> journal.accept(new JournalEvent.Sync(event)));
     this.connections = new PlaneConnections(core, lacks);
     this.handover = new AddressHandover(core, connections::addressesChange, this::tell);
   }
@@ -104,6 +108,23 @@ public final class SyncService implements AutoCloseable {
   /** Tells the other directors of our VRRP instances. */
   public void routers(List<DirectorSummary.Router> now) {
     handover.routers(now);
+  }
+
+  /** Tells the others of our {@code maglev} tables, and compares theirs. On the core thread. */
+  public void compareTables(Services services) {
+    SyncSnapshot now = snapshot();
+    if (now == null || services.plane() == null) {
+      agreement.look(List.of(), List.of(), System.nanoTime());
+      return;
+    }
+    List<TableDigest> ours = digests.of(services);
+    handover.tables(ours.stream().map(TableDigest::told).toList());
+    agreement.look(ours, now.peers(), System.nanoTime());
+  }
+
+  /** The peers that choose other servers, a sentence each. On the core thread. */
+  public List<String> differences() {
+    return agreement.warnings();
   }
 
   /** The orderly change of addresses between directors. */

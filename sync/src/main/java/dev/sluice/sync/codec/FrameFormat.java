@@ -66,6 +66,16 @@ final class FrameFormat {
    */
   static final int ANNOUNCED = 13;
 
+  /**
+   * A service with {@code maglev}: three digests (64 bits each), the number of living servers (32
+   * bits), whether its checks run (8 bits), its name. It belongs to the next {@link #DIRECTOR}.
+   * Releases that compare no tables skip it.
+   */
+  static final int TABLE = 14;
+
+  /** The bytes of such a frame before the name. */
+  static final int TABLE_NUMBERS = 29;
+
   /** The most announced addresses that a director tells of. */
   static final int MAX_ANNOUNCED = 1 << 14;
 
@@ -79,6 +89,9 @@ final class FrameFormat {
   static final int HANDS_OVER = 1;
 
   static final int FOLLOWS = 2;
+
+  /** It has told of all its tables, even if these are none. */
+  static final int TELLS_TABLES = 4;
 
   /** Shortest entry: state, form, port, server, idle, client. */
   static final int ENTRY = 12;

@@ -128,6 +128,10 @@ public final class FrameReader {
         nextSummary().announced(body);
         yield null;
       }
+      case FrameFormat.TABLE -> {
+        nextSummary().table(need(type, body, FrameFormat.TABLE_NUMBERS));
+        yield null;
+      }
       case FrameFormat.ROUTER -> {
         if (!summary.hasBegun()) {
           throw new ProtocolException("it told of a VRRP instance out of turn");
@@ -284,7 +288,7 @@ public final class FrameReader {
   }
 
   /** Another machine's text goes into our log: one line, without control characters. */
-  private static String oneLine(ByteBuffer body, int most) {
+  static String oneLine(ByteBuffer body, int most) {
     String text = StandardCharsets.UTF_8.decode(body).toString();
     return text.substring(0, Math.min(text.length(), most))
         .replaceAll("\\p{C}|\\p{Zl}|\\p{Zp}", " ");

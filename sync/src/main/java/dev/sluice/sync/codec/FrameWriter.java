@@ -83,6 +83,17 @@ public final class FrameWriter {
       byte[] bytes = address.getAddress();
       begin(FrameFormat.ANNOUNCED, bytes.length).put(bytes);
     }
+    List<DirectorSummary.Table> tables = director.tables();
+    for (DirectorSummary.Table table : tables == null ? List.<DirectorSummary.Table>of() : tables) {
+      byte[] service = table.service().getBytes(StandardCharsets.UTF_8);
+      begin(FrameFormat.TABLE, FrameFormat.TABLE_NUMBERS + service.length)
+          .putLong(table.table())
+          .putLong(table.configured())
+          .putLong(table.living())
+          .putInt(table.count())
+          .put((byte) (table.checked() ? 1 : 0))
+          .put(service);
+    }
     String name = director.name();
     byte[] text =
         name.substring(0, Math.min(name.length(), FrameFormat.MAX_NAME))
@@ -90,7 +101,8 @@ public final class FrameWriter {
     int count = Math.min(director.routers().size(), FrameFormat.MAX_ROUTERS);
     int flags =
         (director.handsOver() ? FrameFormat.HANDS_OVER : 0)
-            | (director.follows() ? FrameFormat.FOLLOWS : 0);
+            | (director.follows() ? FrameFormat.FOLLOWS : 0)
+            | (tables == null ? 0 : FrameFormat.TELLS_TABLES);
     begin(FrameFormat.DIRECTOR, 3 + text.length)
         .put((byte) flags)
         .putShort((short) count)

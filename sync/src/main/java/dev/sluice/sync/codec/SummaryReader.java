@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Puts a {@link Message.Summary} together, whose frames come one by one. */
 final class SummaryReader {
   private final Set<InetAddress> announced = new HashSet<>();
+  private final List<DirectorSummary.Table> tables = new ArrayList<>();
   private boolean begun;
   private int flags;
   private int count;
@@ -32,6 +33,19 @@ final class SummaryReader {
     InetAddress address = FrameReader.address(body, body.remaining());
     if (address != null && announced.size() < FrameFormat.MAX_ANNOUNCED) {
       announced.add(address);
+    }
+  }
+
+  /** Reads the digests of a service. */
+  void table(ByteBuffer body) {
+    long table = body.getLong();
+    long configured = body.getLong();
+    long living = body.getLong();
+    int servers = body.getInt();
+    boolean checked = body.get() != 0;
+    String service = FrameReader.oneLine(body, FrameFormat.MAX_NAME);
+    if (tables.size() < DirectorSummary.MOST_TABLES) {
+      tables.add(new DirectorSummary.Table(service, table, configured, living, servers, checked));
     }
   }
 
@@ -85,6 +99,7 @@ final class SummaryReader {
                 (flags & FrameFormat.HANDS_OVER) != 0,
                 (flags & FrameFormat.FOLLOWS) != 0,
                 routers,
-                announced));
+                announced,
+                (flags & FrameFormat.TELLS_TABLES) == 0 ? null : tables));
   }
 }

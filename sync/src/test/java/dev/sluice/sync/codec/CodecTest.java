@@ -1,5 +1,6 @@
 package dev.sluice.sync.codec;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -189,6 +190,19 @@ class CodecTest {
     same(
         "00000005 0b 02 0000 61",
         new Message.Summary(new DirectorSummary("a", false, true, List.of())));
+    // What is announced, and the tables, come first, in frames that earlier releases pass over.
+    same(
+        "00000005 0d c0000264"
+            + "0000001f 0e 0000000000000001 0000000000000002 0000000000000003 00000004 01 73"
+            + "00000005 0b 04 0000 61",
+        new Message.Summary(
+            new DirectorSummary(
+                "a",
+                false,
+                false,
+                List.of(),
+                Set.of(address("192.0.2.100")),
+                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true)))));
   }
 
   private static InetAddress address(String text) {
