@@ -48,6 +48,7 @@ import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.process.Processes;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneFactory;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpEvent;
@@ -638,7 +639,9 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       core.ask(
           REMOVE_MILLIS,
           () -> {
+            List<ServicePool> ending = List.copyOf(services.all());
             services.stop(options.keepPlane());
+            snmp.ended(ending);
             ipvs.stop(options.keepPlane());
             return true;
           });

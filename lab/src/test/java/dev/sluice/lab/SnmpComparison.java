@@ -55,7 +55,9 @@ final class SnmpComparison {
     LabProcess _ = machine.agent();
     Host host = machine.host();
     Seen theirs =
-        seen(Director.of(host, Requirements.newestKeepalived(), configuration).options("--all"));
+        seen(
+            Director.of(host, Requirements.newestKeepalived(), configuration)
+                .options("--all", "--no-syslog"));
     Seen ours =
         seen(Director.of(host, Requirements.sluice(), configuration).options(sluiceOptions));
     assertThat(theirs.objects).hasSizeGreaterThan(fewest);
@@ -93,7 +95,9 @@ final class SnmpComparison {
     for (String line :
         shorter(receiver.log()).replaceAll(" \\n(?=[0-9A-F]{2} |\\t)", " ").split("\n", -1)) {
       if (line.matches(".*OID: (K|V2|V3)\\..*")) {
-        notifications.add(line.replaceFirst(".*?OID: ", "").replace('\t', ' ').strip());
+        // Servers that are up are counted when it is sent, by when another may have changed.
+        String steady = line.replaceFirst("(K.3.3.1.21 = Gauge32: )\\d+", "$1N");
+        notifications.add(steady.replaceFirst(".*?OID: ", "").replace('\t', ' ').strip());
       }
     }
     return new Seen(objects, notifications);

@@ -34,6 +34,11 @@ record SnmpMachine(Host host, Path folder) {
 
   /** An agent with files of its own. */
   LabProcess agent() throws IOException {
+    return agent("udp");
+  }
+
+  /** The same; by "tcp" no notification is lost, and their receiver has to be there before. */
+  LabProcess agent(String notifyBy) throws IOException {
     Path file = folder.resolve("snmpd.conf");
     Files.writeString(
         file,
@@ -43,10 +48,10 @@ record SnmpMachine(Host host, Path folder) {
         agentXSocket %s
         agentXTimeout 10
         agentAddress udp:%s
-        trapsess -v2c -c public 127.0.0.1:1162
+        trapsess -v2c -c public %s:127.0.0.1:1162
         [snmp] mibs :
         """
-            .formatted(socket(), AGENT));
+            .formatted(socket(), AGENT, notifyBy));
     LabProcess agent = start("snmpd", "-f", "-C", "-c", file + "", "-Le", "-I", "-smux");
     agent.awaitLog("NET-SNMP version", Lab.PATIENCE);
     return agent;
@@ -58,7 +63,16 @@ record SnmpMachine(Host host, Path folder) {
     Path file = folder.resolve("traps.conf");
     Files.writeString(file, "disableAuthorization yes\n[snmp] mibs :\n");
     LabProcess receiver =
-        start("snmptrapd", "-f", "-C", "-c", file + "", "-n", "-On", "-Lo", "127.0.0.1:1162");
+        start(
+            "snmptrapd",
+            "-f",
+            "-C",
+            "-c",
+            file + "",
+            "-n",
+            "-On",
+            "-Lo",
+            "127.0.0.1:1162,tcp:127.0.0.1:1162");
     receiver.awaitLog("NET-SNMP version", Lab.PATIENCE);
     return receiver;
   }

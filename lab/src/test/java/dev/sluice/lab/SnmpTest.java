@@ -106,6 +106,74 @@ class SnmpTest {
     lab.await("an answer again", () -> answers(other));
   }
 
+  @Test
+  @Tag("xdp")
+  void countsConnectionsAndPersistentClientsAndSetsWeights(Lab lab) throws IOException {
+    Segment lan = lab.segment("lan");
+    SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
+    Host client = lan.join(lab.host("client"), "10.94.1.2/24");
+    lan.join(lab.host("server"), "10.94.1.21/24").hideVip(VIP);
+    LabProcess _ = machine.agent();
+    String more =
+        "enable_snmp_checker\nsnmp_vs_stats_update_interval 0.1\nsnmp_rs_stats_update_interval 0.1";
+    String service =
+        """
+        virtual_server 10.94.1.100 80 {
+          lb_kind DR
+          protocol TCP
+          persistence_timeout 600
+          real_server 10.94.1.21 80 {
+          }
+        }
+        """;
+    Director director =
+        Director.sluice(
+                machine.host(),
+                Requirements.launcher(),
+                router(machine, "").replace("enable_traps", more) + service)
+            .start();
+    machine.awaitValue(STATE, MASTER);
+    machine.awaitValue(MIB + ".3.4.1.17.1.1", "Gauge32: 0");
+    lab.await(
+        "a connection",
+        () -> {
+          Command.Result _ = client.run("timeout", "1", "bash", "-c", "</dev/tcp/" + VIP + "/80");
+          return machine.ask("snmpget", MIB + ".3.3.1.27.1").matches("(?s).*32: [1-9].*");
+        });
+    machine.awaitValue(MIB + ".3.4.1.17.1.1", "Gauge32: 1");
+    assertThat(machine.ask("snmpget", MIB + ".3.4.1.14.1.1")).containsPattern("32: [1-9]");
+    machine.set(MIB + ".3.4.1.7.1.1", 7).orThrow();
+    assertThat(machine.ask("snmpget", MIB + ".3.4.1.7.1.1")).contains("INTEGER: 7");
+    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).contains("-w 7");
+  }
+
+  /** More than fit into the agent's socket: it must not be left waiting for us, and we for it. */
+  @Test
+  void aThousandNotificationsAtOnceAllArrive(Lab lab) throws IOException {
+    SnmpMachine machine = SnmpMachine.in(lab);
+    LabProcess heard = machine.trapReceiver();
+    var text =
+        new StringBuilder(
+            router(machine, "").replace("enable_traps", "enable_traps\nenable_snmp_checker"));
+    for (int port = 1; port <= 1000; port++) {
+      text.append("virtual_server " + VIP + " " + port + " {\n");
+      text.append("protocol TCP\nreal_server 10.94.1.21 80 {\n}\n}\n");
+    }
+    Director director =
+        Director.sluice(machine.host(), Requirements.launcher(), text.toString())
+            .options("--plane", "none")
+            .start();
+    director.process().awaitLog("-> MASTER", Lab.PATIENCE);
+    LabProcess _ = machine.agent("tcp");
+    lab.await(
+        "one of each service",
+        () -> heard.log().lines().filter(line -> line.contains(MIB + ".3.5.0.2")).count() == 1000);
+    assertThat(heard.log().indexOf(MIB + ".2.3.1.4 = " + MASTER))
+        .as("VRRP comes first")
+        .isBetween(0, heard.log().indexOf(MIB + ".3.5.0.2"));
+    assertThat(director.process().log()).containsOnlyOnce("SNMP by the agent");
+  }
+
   private static boolean answers(Host asking) {
     return !asking.holds(VIP) && asking.run("ping", "-c1", "-W0.5", VIP).status() == 0;
   }

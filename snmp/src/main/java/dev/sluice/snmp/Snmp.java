@@ -65,13 +65,21 @@ public final class Snmp implements AutoCloseable {
     }
   }
 
+  /** Whether news are wanted at all. */
+  public synchronized boolean notifies() {
+    return link != null && settings != null && settings.traps();
+  }
+
   /** Notifies of news, if the configuration wants that; returns at once. */
   public synchronized void tell(News news) {
     AgentLink to = link;
     Moments now = moments;
     GlobalDefs.Snmp wanted = settings;
     if (to != null && now != null && wanted != null && wanted.traps()) {
-      to.notify(() -> Notifications.of(news, now.fresh()));
+      long toldNanos = System.nanoTime();
+      // Thousands of servers may fail together with an instance.
+      boolean ofServers = news instanceof News.Real || news instanceof News.Quorum;
+      to.notify(() -> Notifications.of(news, now.after(toldNanos)), !ofServers);
     }
   }
 
@@ -89,8 +97,12 @@ public final class Snmp implements AutoCloseable {
       this.services = new ServicePages(subject, System::nanoTime);
     }
 
-    State fresh() {
-      last = null;
+    /** A state that is not older than this; one serves all notifications that have waited. */
+    State after(long nanos) {
+      if (sinceNanos - nanos <= 0) {
+        last = null;
+      }
+      services.forgetBefore(nanos);
       return now();
     }
 

@@ -20,6 +20,7 @@ import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -307,6 +308,19 @@ public final class Ipvs {
     Map<Listings.Place, Long> persistent = templates ? listings.templates() : Map.of();
     return core.take(
         () -> listings.table(only, byHand, shownTimeouts(), persistent).with(daemons.running()));
+  }
+
+  /**
+   * The templates of each service by server; reads the whole connection table, on any thread but
+   * the core's.
+   */
+  public Map<VirtualServer.Key, Map<RealKey, Long>> templates() {
+    var all = new HashMap<VirtualServer.Key, Map<RealKey, Long>>();
+    listings
+        .templates()
+        .forEach((at, count) ->
+            all.computeIfAbsent(at.service(), _ -> new HashMap<>()).put(at.real(), count));
+    return all;
   }
 
   /** The counters and rates of a service; to be asked on the core thread. */

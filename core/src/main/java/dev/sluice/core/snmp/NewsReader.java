@@ -3,12 +3,16 @@ package dev.sluice.core.snmp;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.core.journal.JournalEvent;
 import dev.sluice.lvs.pool.PoolEvent;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.snmp.subject.News;
 import dev.sluice.snmp.subject.News.Stage;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +89,25 @@ final class NewsReader {
           VrrpEvent.Warning _ ->
           null;
     };
+  }
+
+  /**
+   * The end of a service without {@code omega}, of which the journal has nothing: keepalived runs
+   * no script then, and notifies all the same ({@code clear_service_rs}).
+   */
+  static List<News> ofEnd(ServicePool pool) {
+    var all = new ArrayList<News>();
+    if (!pool.config().pool().omega()) {
+      PoolStatus status = pool.status();
+      // Behind a sorry server they were out already.
+      if (status.quorumUp() || status.sorry() == null) {
+        status.reals().stream()
+            .filter(PoolStatus.Real::alive)
+            .forEach(real -> all.add(new News.Real(pool.key(), real.key(), false)));
+      }
+      all.add(new News.Quorum(pool.key(), false, true));
+    }
+    return all;
   }
 
   private static Stage stage(VrrpState state) {

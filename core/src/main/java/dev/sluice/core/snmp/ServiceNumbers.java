@@ -82,6 +82,25 @@ record ServiceNumbers(ServicePool pool, Statistics traffic, Map<RealKey, Numbers
     return new ServiceNumbers(pool, traffic, servers);
   }
 
+  /** Counts by service and server as counts by virtual server: a group's are summed up. */
+  static Map<VirtualServer.Key, Map<RealKey, Long>> byPool(
+      Services services, Map<VirtualServer.Key, Map<RealKey, Long>> counts) {
+    var all = new HashMap<VirtualServer.Key, Map<RealKey, Long>>();
+    for (ServicePool pool : services.all()) {
+      for (VirtualServer.Key member : services.members(pool.key())) {
+        Map<RealKey, Long> counted = counts.get(member);
+        if (counted != null) {
+          Map<RealKey, Long> sums = all.computeIfAbsent(pool.key(), _ -> new HashMap<>());
+          for (RealKey server : pool.servers()) {
+            RealKey place = services.place(pool.key(), member, server);
+            sums.merge(server, counted.getOrDefault(place, 0L), Long::sum);
+          }
+        }
+      }
+    }
+    return all;
+  }
+
   private static Statistics sum(Statistics a, Statistics b) {
     return new Statistics(
         a.connections() + b.connections(),

@@ -5,9 +5,11 @@ import dev.sluice.config.model.GlobalDefs;
 import dev.sluice.core.SnmpOption;
 import dev.sluice.core.journal.Journal;
 import dev.sluice.core.journal.JournalEvent;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.snmp.Snmp;
 import dev.sluice.snmp.subject.News;
 import dev.sluice.snmp.subject.Subject;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,14 @@ public final class SnmpService implements Journal.Reader, AutoCloseable {
     News found = snmp == null ? null : news.of(event);
     if (snmp != null && found != null) {
       snmp.tell(found);
+    }
+  }
+
+  /** Notifies of the services that have ended with the daemon, as they were before. */
+  public void ended(List<ServicePool> pools) {
+    Snmp snmp = running;
+    if (snmp != null && snmp.notifies()) {
+      pools.forEach(pool -> NewsReader.ofEnd(pool).forEach(snmp::tell));
     }
   }
 

@@ -122,6 +122,14 @@ public final class SnmpSubject implements Subject {
   }
 
   @Override
+  public Map<VirtualServer.Key, Map<RealKey, Long>> persistentClients() {
+    Map<VirtualServer.Key, Map<RealKey, Long>> templates = ipvs.templates();
+    return templates.isEmpty()
+        ? Map.of()
+        : core.take(() -> ServiceNumbers.byPool(services, templates));
+  }
+
+  @Override
   public void set(String instance, Setting setting) {
     boolean _ =
         core.take(() -> {

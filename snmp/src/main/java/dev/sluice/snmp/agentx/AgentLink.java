@@ -9,8 +9,6 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,24 +21,22 @@ public final class AgentLink implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(AgentLink.class.getName());
 
   private static final long TURN_MILLIS = 1_000;
-  private static final int MOST_WAITING = 1_000;
 
-  /** An older notification is no news: the agent was away for too long. */
-  private static final long NEWS_NANOS = TimeUnit.MINUTES.toNanos(1);
+  /** For the last notifications. */
+  private static final Duration LAST_WORDS = Duration.ofMillis(400);
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final AgentAddress address;
   private final Supplier<Session> sessions;
   private final Selector selector;
-  private final BlockingQueue<Notification> waiting = new ArrayBlockingQueue<>(MOST_WAITING);
+  private final Backlog waiting = new Backlog();
   private ByteBuffer in = ByteBuffer.allocate(1 << 16);
   private final Thread thread;
   private volatile boolean ended;
+  private volatile long endedNanos;
   private String told = "";
   private List<String> refused = List.of();
-
-  private record Notification(Supplier<List<List<VarBind>>> values, long nanos) {}
 
   /**
    * A link that lasts until it is closed.
@@ -60,9 +56,10 @@ public final class AgentLink implements AutoCloseable {
    * Sends notifications as soon as the agent is there; returns at once.
    *
    * @param values the objects of each, made on the link's thread
+   * @param urgent before all that are not
    */
-  public void notify(Supplier<List<List<VarBind>>> values) {
-    boolean _ = waiting.offer(new Notification(values, System.nanoTime()));
+  public void notify(Supplier<List<List<VarBind>>> values, boolean urgent) {
+    waiting.add(values, urgent, System.nanoTime());
     selector.wakeup();
   }
 
@@ -108,8 +105,8 @@ public final class AgentLink implements AutoCloseable {
     Session session = sessions.get();
     send(channel, key, session.open(System.nanoTime()));
     boolean known = false;
-    while (!ended) {
-      selector.select(TURN_MILLIS);
+    while (!ended || hasLastWords()) {
+      selector.select(ended ? LAST_WORDS.toMillis() : TURN_MILLIS);
       for (Pdu pdu : received(channel)) {
         for (Pdu answer : session.heard(pdu, System.nanoTime())) {
           send(channel, key, answer);
@@ -128,8 +125,11 @@ public final class AgentLink implements AutoCloseable {
         news(channel, key, session);
       }
     }
-    news(channel, key, session);
     send(channel, key, session.close());
+  }
+
+  private boolean hasLastWords() {
+    return !waiting.isEmpty() && System.nanoTime() - endedNanos < LAST_WORDS.toNanos();
   }
 
   private void connect(SocketChannel channel, SelectionKey key) throws IOException {
@@ -156,13 +156,21 @@ public final class AgentLink implements AutoCloseable {
   }
 
   private void news(SocketChannel channel, SelectionKey key, Session session) throws IOException {
-    @Nullable Notification next;
-    while ((next = waiting.poll()) != null) {
-      long now = System.nanoTime();
-      if (now - next.nanos < NEWS_NANOS) {
-        for (List<VarBind> one : next.values.get()) {
-          send(channel, key, session.notify(one, now));
+    while (session.mayNotify()) {
+      Supplier<List<List<VarBind>>> next = waiting.next(System.nanoTime());
+      if (next == null) {
+        int dropped = waiting.takeDropped();
+        if (dropped != 0) {
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "SNMP: "
+                  + dropped
+                  + " notifications were not sent: the agent was away or too slow for a minute");
         }
+        return;
+      }
+      for (List<VarBind> one : next.get()) {
+        send(channel, key, session.notify(one, System.nanoTime()));
       }
     }
   }
@@ -197,6 +205,7 @@ public final class AgentLink implements AutoCloseable {
 
   /** Has it say good-bye to the agent, after the last notifications; returns at once. */
   public void end() {
+    endedNanos = System.nanoTime();
     ended = true;
     selector.wakeup();
   }

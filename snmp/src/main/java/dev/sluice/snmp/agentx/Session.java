@@ -28,6 +28,12 @@ public final class Session {
   /** The agent gives us this long. */
   private static final int OUR_SECONDS = 10;
 
+  /**
+   * snmpd blocks when we do not read its answers, and then reads nothing of ours: so few may be
+   * under way that they always fit into the socket.
+   */
+  private static final int MOST_UNANSWERED = 8;
+
   private static final int PRIORITY = 127;
   private static final int SHUTDOWN = 5;
 
@@ -153,6 +159,11 @@ public final class Session {
     return asked.isEmpty() && nowNanos - heardNanos > SILENCE
         ? List.of(ask(new Body.Ping(), nowNanos))
         : List.of();
+  }
+
+  /** Whether another notification may be sent before the agent has answered more. */
+  public boolean mayNotify() {
+    return asked.size() < MOST_UNANSWERED;
   }
 
   /** A notification. */

@@ -9,7 +9,6 @@ import dev.sluice.snmp.agentx.VarBind;
 import dev.sluice.snmp.subject.News;
 import dev.sluice.snmp.subject.Subject;
 import dev.sluice.snmp.subject.Subject.Service;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -231,7 +230,7 @@ public final class Notifications {
   private static void servers(List<VarBind> values, State state, int place) {
     if (place >= 0) {
       Oid entry = Names.CHECK.then(3, 1);
-      Subject.ServiceState running = state.service(place, Duration.ZERO);
+      Subject.ServiceState running = new ServiceRow(state, place).running();
       long up =
           running == null
               ? 0

@@ -99,13 +99,16 @@ final class ServerTable {
     table
         .column(15, numbers(Server::active))
         .column(16, numbers(Server::inactive))
-        // With persistence, the whole connection table would have to be read.
+        // The whole connection table is read for it: only where there can be any.
         .column(
             17,
             r ->
                 r.service.config().scheduling().persistenceTimeout().isZero()
                     ? Values.gauge(0)
-                    : null);
+                    : Values.gauge(
+                        r.service
+                            .state()
+                            .persistent(r.service.place(), new RealKey(r.address(), r.port()))));
     TrafficColumns.add(table, 14, 4, Row::traffic);
     TrafficColumns.addLarge(table, 27, Row::traffic);
     TrafficColumns.addRates(table, 58, Row::traffic);
@@ -203,7 +206,7 @@ final class ServerTable {
 
   private static void checks(Table<Row> table) {
     table
-        .column(41, real(r -> Values.text(ServiceRow.virtualHost(first(r)))))
+        .column(41, real(r -> Values.text(ServiceRow.virtualHost(r.checkers().stream()))))
         .column(43, check(c -> Values.gauge(c.pace().retry())))
         .column(44, check(c -> Values.seconds(c.pace().delayBeforeRetry())))
         .column(45, check(c -> Values.seconds(c.pace().warmup())))

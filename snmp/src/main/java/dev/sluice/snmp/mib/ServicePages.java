@@ -26,6 +26,8 @@ public final class ServicePages {
   private Map<VirtualServer.Key, ServiceState> page = Map.of();
   private Set<VirtualServer.Key> keys = Set.of();
   private long readNanos;
+  private @Nullable Map<VirtualServer.Key, Map<RealKey, Long>> clients;
+  private long countedNanos;
 
   /** Reads nothing yet. */
   public ServicePages(Subject subject, LongSupplier clock) {
@@ -46,6 +48,26 @@ public final class ServicePages {
     return page.get(key);
   }
 
+  /** Has what was read before this time read again. */
+  public void forgetBefore(long nanos) {
+    if (readNanos - nanos <= 0) {
+      keys = Set.of();
+    }
+  }
+
+  /**
+   * The persistent clients of a real server.
+   *
+   * @param age the count may be as old as that
+   */
+  long persistent(VirtualServer.Key service, RealKey real, Duration age) {
+    if (clients == null || clock.getAsLong() - countedNanos > age.toNanos()) {
+      clients = subject.persistentClients();
+      countedNanos = clock.getAsLong();
+    }
+    return clients.getOrDefault(service, Map.of()).getOrDefault(real, 0L);
+  }
+
   /** As {@link Subject#weight}. */
   @Nullable String weight(VirtualServer.Key service, RealKey real, int weight, boolean tryOnly) {
     keys = Set.of();
@@ -63,8 +85,9 @@ public final class ServicePages {
       wanted.add(all.get(i).key());
       size += 1 + all.get(i).servers();
     }
+    long nanos = clock.getAsLong();
     page = subject.services(wanted);
     keys = Set.copyOf(wanted);
-    readNanos = clock.getAsLong();
+    readNanos = nanos;
   }
 }

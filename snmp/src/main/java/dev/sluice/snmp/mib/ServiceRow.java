@@ -9,6 +9,7 @@ import dev.sluice.snmp.subject.Subject.ServiceState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A virtual server; its state is read when a column needs it. */
@@ -33,10 +34,11 @@ record ServiceRow(State state, int place) {
 
   /** The first check of its servers, as they mostly have the same. */
   Optional<Checker> check() {
-    return config().realServers().stream()
-        .map(RealServer::checkers)
-        .flatMap(List::stream)
-        .findFirst();
+    return checks().findFirst();
+  }
+
+  Stream<Checker> checks() {
+    return config().realServers().stream().map(RealServer::checkers).flatMap(List::stream);
   }
 
   static Duration timeout(Checker of) {
@@ -53,7 +55,11 @@ record ServiceRow(State state, int place) {
     };
   }
 
-  static @Nullable String virtualHost(Optional<Checker> of) {
-    return of.orElse(null) instanceof Checker.Http http ? http.virtualHost() : null;
+  /** That of the first check that has one. */
+  static @Nullable String virtualHost(Stream<Checker> checks) {
+    return checks
+        .flatMap(c -> Stream.ofNullable(c instanceof Checker.Http http ? http.virtualHost() : null))
+        .findFirst()
+        .orElse(null);
   }
 }

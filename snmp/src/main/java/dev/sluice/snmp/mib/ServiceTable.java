@@ -64,7 +64,7 @@ final class ServiceTable {
         .column(
             8, r -> type(r.service()) == 1 ? null : Values.number(protocol(r.config().protocol())))
         .column(10, r -> Values.number(Tunnels.method(r.config().forwarding().method())))
-        .column(12, r -> Values.text(ServiceRow.virtualHost(r.check())))
+        .column(12, r -> Values.text(ServiceRow.virtualHost(r.checks())))
         .column(71, r -> Values.text(r.config().notification().snmpName()));
   }
 

@@ -68,6 +68,12 @@ public final class State {
     return services.of(now.services(), place, age);
   }
 
+  /** The persistent clients of a real server. */
+  long persistent(int place, RealKey real) {
+    Duration age = configuration().global().lvs().rsStatisticsInterval();
+    return services.persistent(now.services().get(place).key(), real, age);
+  }
+
   /** Gives a real server another weight, or only tries; returns why not, null: it has it. */
   @Nullable String weight(int place, RealKey real, int weight, boolean tryOnly) {
     return services.weight(now.services().get(place).key(), real, weight, tryOnly);

@@ -22,6 +22,9 @@ public interface Subject {
   /** That of some services; those that do not run are missing. */
   Map<VirtualServer.Key, ServiceState> services(List<VirtualServer.Key> which);
 
+  /** The persistent clients of all real servers that have any; reads the connection table. */
+  Map<VirtualServer.Key, Map<RealKey, Long>> persistentClients();
+
   /**
    * Gives a real server another weight.
    *

@@ -81,6 +81,11 @@ class AnswersTest {
     }
 
     @Override
+    public Map<VirtualServer.Key, Map<RealKey, Long>> persistentClients() {
+      return Map.of();
+    }
+
+    @Override
     public void set(String instance, Setting setting) {
       throw new AssertionError("no instance runs");
     }
