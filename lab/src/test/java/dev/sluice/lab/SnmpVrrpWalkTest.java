@@ -62,7 +62,7 @@ class SnmpVrrpWalkTest {
         enable_snmp_vrrp
         enable_snmp_rfc
         enable_traps
-        snmp_socket unix:%1$s
+        snmp_socket unix:SOCKET
       }
       vrrp_script good {
         script "/usr/bin/true one"
@@ -77,7 +77,7 @@ class SnmpVrrpWalkTest {
         weight -7
       }
       track_file level {
-        file %2$s
+        file LEVEL
         weight 2
       }
       vrrp_track_process absent {
@@ -227,7 +227,9 @@ class SnmpVrrpWalkTest {
     Path level = Files.writeString(machine.folder().resolve("level"), "4\n");
     new SnmpComparison(
             machine,
-            CONFIGURATION.formatted(machine.socket(), level),
+            CONFIGURATION
+                .replace("SOCKET", machine.socket().toString())
+                .replace("LEVEL", level.toString()),
             Map.of(
                 "K.2.1.1.3.1", "INTEGER: 2",
                 "K.2.3.1.4.3", "INTEGER: 2",
