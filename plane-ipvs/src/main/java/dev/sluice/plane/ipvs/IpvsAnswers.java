@@ -203,7 +203,7 @@ final class IpvsAnswers {
         seconds[TIMEOUT_TCP], seconds[TIMEOUT_TCP_FIN], seconds[TIMEOUT_UDP]);
   }
 
-  static KernelIpvs.Info info(NetlinkReader in) {
+  static KernelIpvs.Summary info(NetlinkReader in) {
     int version = 0;
     long size = 0;
     while (in.nextAttribute()) {
@@ -213,7 +213,7 @@ final class IpvsAnswers {
         default -> {}
       }
     }
-    return new KernelIpvs.Info(
+    return new KernelIpvs.Summary(
         (version >> 16 & 0xff) + "." + (version >> 8 & 0xff) + "." + (version & 0xff), size);
   }
 

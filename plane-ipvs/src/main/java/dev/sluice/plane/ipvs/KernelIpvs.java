@@ -42,7 +42,7 @@ public final class KernelIpvs implements AutoCloseable {
    * @param version {@code 1.2.1}
    * @param connectionTableSize buckets of the hash table; no limit
    */
-  public record Info(String version, long connectionTableSize) {}
+  public record Summary(String version, long connectionTableSize) {}
 
   /** A change that was not made, and the positive errno. */
   public record Refused(KernelChange change, int errno) {
@@ -62,7 +62,7 @@ public final class KernelIpvs implements AutoCloseable {
   }
 
   /** Version and size. */
-  public Info info() {
+  public Summary info() {
     return ask(IpvsRequests.INFO, IpvsAnswers::info, "ask the kernel about its IPVS");
   }
 

@@ -187,7 +187,7 @@ class RecordedNetlinkTest {
     assertThat(answers("GET_CONFIG after", IpvsAnswers::timeouts))
         .containsExactly(new ServiceTable.Timeouts(1000, 120, 100));
     assertThat(answers("GET_INFO", IpvsAnswers::info))
-        .containsExactly(new KernelIpvs.Info("1.2.1", 4096));
+        .containsExactly(new KernelIpvs.Summary("1.2.1", 4096));
   }
 
   /** The recorded statistics are all 0. */
