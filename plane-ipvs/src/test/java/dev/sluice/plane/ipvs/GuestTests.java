@@ -10,8 +10,6 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Objects;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
 
@@ -34,18 +32,17 @@ final class GuestTests {
   }
 
   public static void main(String[] arguments) throws Exception {
-    Logger.getLogger("").setLevel(Level.OFF); // it would come between the outcomes
     Class<?> tests = Class.forName(arguments[0]);
     Constructor<?> constructor = tests.getDeclaredConstructor();
     constructor.setAccessible(true);
     for (Class<?> type = tests; type != null; type = type.getSuperclass()) {
       for (Method test : type.getDeclaredMethods()) {
         if (test.isAnnotationPresent(Test.class)) {
-          System.out.println(MARK + test.getName() + " " + run(constructor, test));
+          // Between two marks, for the log comes on the same console.
+          System.out.println(MARK + test.getName() + " " + run(constructor, test) + "\n" + MARK);
         }
       }
     }
-    System.out.println(MARK);
   }
 
   private static String run(Constructor<?> constructor, Method test) throws Exception {
