@@ -29,6 +29,7 @@
     <module>snmp</module>
     <module>dbus</module>
     <module>announce</module>
+    <module>discovery</module>
     <module>core</module>
     <module>lab</module>
     <module>cli</module>
@@ -92,6 +93,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-announce</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-discovery</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

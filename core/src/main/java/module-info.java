@@ -7,6 +7,7 @@ module dev.sluice.core {
   requires dev.sluice.announce;
   requires dev.sluice.bfd;
   requires dev.sluice.check;
+  requires dev.sluice.discovery;
   requires dev.sluice.http;
   requires dev.sluice.snmp;
   requires dev.sluice.dbus;

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code warnings} have, too
  * @param overrides what was changed while the daemon ran, and holds over the file
  * @param announce the addresses that are announced to routers; null: there are none
+ * @param sources the names in DNS and the files that real servers come from
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -45,7 +46,8 @@ public record StatusReport(
     @Nullable String refusal,
     List<String> fileFaults,
     List<ServiceOverride> overrides,
-    @Nullable AnnounceReport announce) {
+    @Nullable AnnounceReport announce,
+    List<SourceReport> sources) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -53,6 +55,7 @@ public record StatusReport(
     peers = peers == null ? List.of() : peers;
     fileFaults = fileFaults == null ? List.of() : fileFaults;
     overrides = overrides == null ? List.of() : overrides;
+    sources = sources == null ? List.of() : sources;
   }
 
   /** Everything is as the configuration file says. */
@@ -95,7 +98,8 @@ public record StatusReport(
         refusal,
         fileFaults,
         List.of(),
-        null);
+        null,
+        List.of());
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.sluice.cli;
 import dev.sluice.api.Remedy;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceOverride;
+import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.StatusReport.Bfd;
 import dev.sluice.api.StatusReport.Check;
@@ -71,6 +72,9 @@ public final class StatusText {
     to.print(out.append("\nServices\n"));
     services(to);
     out.setLength(0);
+    if (!report.sources().isEmpty()) {
+      section(out, "Servers come from", sources());
+    }
     if (!report.overrides().isEmpty()) {
       section(out, "Changed over the configuration file", overrides());
     }
@@ -240,6 +244,19 @@ public final class StatusText {
       }
     }
     return table.text() + AnnounceText.addresses(report.announce(), now);
+  }
+
+  private String sources() {
+    var table = new TextTable("  ");
+    for (SourceReport s : report.sources()) {
+      table.row(
+          s.source(),
+          s.servers() == 1 ? "1 server" : s.servers() + " servers",
+          s.answeredAt() == null
+              ? "no good answer since the start"
+              : "last good answer " + HumanUnits.since(s.answeredAt(), now) + " ago");
+    }
+    return table.text();
   }
 
   /** The BFD sessions, a line each. */

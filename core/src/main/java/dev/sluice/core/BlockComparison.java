@@ -15,6 +15,7 @@ import dev.sluice.config.model.Regex;
 import dev.sluice.config.model.RouteSpec;
 import dev.sluice.config.model.RuleSpec;
 import dev.sluice.config.model.Script;
+import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.model.TrackedInterface;
 import dev.sluice.config.model.TrackedObject;
 import dev.sluice.config.model.TrackedScript;
@@ -63,6 +64,7 @@ final class BlockComparison {
           RouteSpec.class,
           RuleSpec.class,
           Script.class,
+          ServerSource.class,
           Tunnel.class,
           VirtualAddress.class,
           VirtualMac.class,
@@ -183,6 +185,7 @@ final class BlockComparison {
   private static String name(String word, Object line) {
     return switch (line) {
       case RealServer r -> word + " " + Addresses.endpoint(r.address(), r.port());
+      case ServerSource s -> word + " " + s.origin().label();
       case VirtualAddress a -> word + " " + Addresses.text(a.address());
       case InetAddress a -> word + " " + Addresses.text(a);
       case UnicastPeer p -> word + " " + Addresses.text(p.address());

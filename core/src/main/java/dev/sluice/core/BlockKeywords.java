@@ -27,6 +27,7 @@ final class BlockKeywords {
           Map.entry("udpSeconds", "timeout_udp"),
           Map.entry("newConnections", "max_new_connections"),
           Map.entry("realServers", "real_server"),
+          Map.entry("sources", "real_server"),
           Map.entry("matches", "match"),
           Map.entry("up", "quorum_up"),
           Map.entry("down", "quorum_down"),

@@ -1,6 +1,5 @@
 package dev.sluice.core;
 
-import dev.sluice.core.announce.AnnounceService;
 import dev.sluice.api.DaemonApi;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.ReloadAnswer;
@@ -12,8 +11,10 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.GlobalDefs;
 import dev.sluice.config.model.ScriptUser;
+import dev.sluice.core.announce.AnnounceService;
 import dev.sluice.core.bfd.BfdService;
 import dev.sluice.core.dbus.BusService;
+import dev.sluice.core.discovery.DiscoveryService;
 import dev.sluice.core.history.TrafficRecorder;
 import dev.sluice.core.http.HttpService;
 import dev.sluice.core.ipvs.Ipvs;
@@ -25,6 +26,7 @@ import dev.sluice.core.journal.JournalEvent;
 import dev.sluice.core.journal.LogReader;
 import dev.sluice.core.notify.Notifier;
 import dev.sluice.core.override.OverrideKeeper;
+import dev.sluice.core.override.OverrideText;
 import dev.sluice.core.script.DaemonScripts;
 import dev.sluice.core.script.ScriptRunner;
 import dev.sluice.core.script.ScriptUsers;
@@ -117,9 +119,10 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final RowMemory rows = new RowMemory();
   private final EngineAnswers answers;
   private final OverrideKeeper overrides;
+  private final DiscoveryService discovery;
   private Configuration running = Configuration.empty();
 
-  /** The services of the file alone. */
+  /** The services of the file, with the servers that it has looked up. */
   private ServicePlan ofFile = ServicePlan.of(Configuration.empty(), false, false);
 
   /** The VRRP instances with an address of a service. */
@@ -190,6 +193,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
                     this::changeServices,
                     this::changeInstances));
     this.dbus = new BusService(vrrp, orders);
+    this.discovery =
+        new DiscoveryService(runtime.state(), core::soon, this::append, this::serversFound);
     this.overrides = new OverrideKeeper(runtime.state());
     this.answers =
         new EngineAnswers(
@@ -209,6 +214,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
                 events,
                 http,
                 new Switchover(vrrp, sync, timers),
+                discovery,
                 traffic,
                 rows),
             () ->
@@ -315,6 +321,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     if (overrides.isDue()) {
       overridesChanged("a deadline", overrides.expire(ofFile, this::apply));
     }
+    discovery.tick();
     plane.tick();
     announced.look();
     Plane forwards = services.plane();
@@ -446,7 +453,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     public List<String> overridden(LoadResult file) {
       ServicePlan plan = ServicePlan.of(file.configuration(), options.vrrp(), options.checkers());
       return options.checkers()
-          ? core.ask(CHANGE_MILLIS, () -> overrides.against(plan))
+          ? core.ask(CHANGE_MILLIS, () -> overrides.against(discovery.over(plan, ofFile)))
           : List.of();
     }
 
@@ -459,7 +466,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   /** Applies a configuration on the core thread: plane and services first, then VRRP. */
   private void apply(String name, LoadResult loaded, KeyFiles files, String changes) {
     Configuration next = loaded.configuration();
-    ofFile = ServicePlan.of(next, options.vrrp(), options.checkers());
+    discovery.follow(ServicePlan.of(next, options.vrrp(), options.checkers()));
+    ofFile = discovery.plan(ofFile);
     ServicePlan plan = plan();
     plane.configure(plan.plane());
     ScriptUser user = ScriptUsers.standard(next.global());
@@ -567,6 +575,17 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     return answer.dryRun() || answer.refused() != null ? answer : answer.with(overrides.await());
   }
 
+  private void serversFound() {
+    ServicePlan before = plan();
+    ofFile = discovery.plan(ofFile);
+    ServicePlan now = plan();
+    List<String> changes = OverrideText.differences(before.pools(), now.pools());
+    if (!changes.isEmpty()) {
+      overridesChanged("discovery", changes);
+    }
+    TableResult _ = apply(now);
+  }
+
   private void overridesChanged(String by, List<String> changes) {
     generation++;
     journal.append(new JournalEvent.ServicesChanged(generation, by, ReloadAnswer.words(changes)));
@@ -640,6 +659,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
           REMOVE_MILLIS,
           () -> {
             List<ServicePool> ending = List.copyOf(services.all());
+            discovery.stop();
             services.stop(options.keepPlane());
             snmp.ended(ending);
             ipvs.stop(options.keepPlane());

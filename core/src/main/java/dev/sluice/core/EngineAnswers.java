@@ -1,7 +1,5 @@
 package dev.sluice.core;
 
-import dev.sluice.core.announce.AnnouncedDrain;
-import dev.sluice.core.announce.AnnounceService;
 import dev.sluice.api.Answer;
 import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
@@ -24,7 +22,10 @@ import dev.sluice.api.WhichQuestion;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.LvsSetting;
+import dev.sluice.core.announce.AnnounceService;
+import dev.sluice.core.announce.AnnouncedDrain;
 import dev.sluice.core.bfd.BfdService;
+import dev.sluice.core.discovery.DiscoveryService;
 import dev.sluice.core.dump.DumpInput;
 import dev.sluice.core.history.TrafficRecorder;
 import dev.sluice.core.http.HttpService;
@@ -96,6 +97,7 @@ final class EngineAnswers implements CommandTexts.Subject {
       EventMemory events,
       HttpService http,
       Switchover switchover,
+      DiscoveryService discovery,
       TrafficRecorder traffic,
       RowMemory rows) {}
 
@@ -315,7 +317,8 @@ final class EngineAnswers implements CommandTexts.Subject {
                 .flatMap(List::stream)
                 .toList(),
             now.overrides,
-            parts.announced.reports());
+            parts.announced.reports(),
+            parts.discovery.reports());
   }
 
   /** Parts of the file in force that do not run, and keys that expire soon. */

@@ -229,6 +229,7 @@ final class Answers {
                 false,
                 false,
                 null)),
-        null);
+        null,
+        List.of());
   }
 }

@@ -1,17 +1,29 @@
 package dev.sluice.config.model;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules for a service whose servers fail or return.
+ * Rules for a service whose servers fail or return, come and go.
  *
  * @param slowStart over how long a recovered server's weight grows; zero: it comes back at once
  * @param failOpen null: servers that are down never get traffic
  * @param passive after so many connections of which none was established, though others are, a
  *     server gets no new ones for a while; 0: never
+ * @param sources where further servers are looked up
  */
-public record PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen, int passive) {
+public record PoolPolicy(
+    Duration slowStart, @Nullable FailOpen failOpen, int passive, List<ServerSource> sources) {
+  public PoolPolicy {
+    sources = List.copyOf(sources);
+  }
+
+  /** Of written servers alone. */
+  public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen, int passive) {
+    this(slowStart, failOpen, passive, List.of());
+  }
+
   /** Without a look at what the plane counts. */
   public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen) {
     this(slowStart, failOpen, 0);

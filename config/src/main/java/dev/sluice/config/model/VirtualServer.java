@@ -5,6 +5,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -170,6 +171,19 @@ public record VirtualServer(
         limits,
         notification,
         realServers.stream().map(r -> r.port() == 0 ? r.at(key.port()) : r).toList());
+  }
+
+  /** Where further servers are looked up. */
+  public List<ServerSource> sources() {
+    return pool.policy() == null ? List.of() : pool.policy().sources();
+  }
+
+  /** Its servers, and for each source one that shows how those from there are configured. */
+  public List<RealServer> writtenServers() {
+    return sources().isEmpty()
+        ? realServers
+        : Stream.concat(realServers.stream(), sources().stream().map(ServerSource::template))
+            .toList();
   }
 
   /** This service with other real servers. */

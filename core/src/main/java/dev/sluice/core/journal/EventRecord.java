@@ -1,10 +1,11 @@
 package dev.sluice.core.journal;
 
-import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.AnnounceEvent;
+import dev.sluice.announce.RouteClass;
 import dev.sluice.api.Event;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -71,6 +72,7 @@ final class EventRecord {
       case JournalEvent.Bfd(BfdEvent e) -> "bfd_" + word(e.getClass());
       case JournalEvent.Sync(SyncEvent e) -> "sync_" + word(e.getClass());
       case JournalEvent.Announce(AnnounceEvent e) -> "announce_" + word(e.getClass());
+      case JournalEvent.Discovery(DiscoveryEvent e) -> "discovery_" + word(e.getClass());
       case JournalEvent.Pool(PoolEvent e) -> word(e.getClass());
       case JournalEvent.Passive e -> "passive_" + word(e.finding().getClass());
       default -> word(event.getClass());
@@ -88,6 +90,7 @@ final class EventRecord {
       case JournalEvent.Bfd(BfdEvent e) -> about(e);
       case JournalEvent.Sync(SyncEvent e) -> about(e);
       case JournalEvent.Announce(AnnounceEvent e) -> about(e);
+      case JournalEvent.Discovery(DiscoveryEvent e) -> About.of(e.source());
       case JournalEvent.Pool(PoolEvent e) -> about(e);
       case JournalEvent.CheckFailed e ->
           new About(e.real().toString(), e.service(), null, null, e.evidence());

@@ -4,6 +4,7 @@ import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.symptom.Explanation;
+import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -52,6 +53,9 @@ public sealed interface JournalEvent {
 
   /** Something about announced addresses, or the routing daemon. */
   record Announce(AnnounceEvent event) implements JournalEvent {}
+
+  /** Something about a source of real servers. */
+  record Discovery(DiscoveryEvent event) implements JournalEvent {}
 
   /** Something about a virtual service. */
   record Pool(PoolEvent event) implements JournalEvent {}

@@ -1,6 +1,7 @@
 package dev.sluice.core.journal;
 
 import dev.sluice.bfd.BfdEvent;
+import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -107,6 +108,10 @@ final class LogText {
       case JournalEvent.Bfd(BfdEvent bfd) -> say(BfdLogText.level(bfd), BfdLogText.sentence(bfd));
       case JournalEvent.Announce(var e) ->
           say(AnnounceLogText.level(e), AnnounceLogText.sentence(e));
+      case JournalEvent.Discovery(DiscoveryEvent.Failed e) ->
+          say(Level.WARNING, "real_server " + e.source() + ": " + e.text());
+      case JournalEvent.Discovery(DiscoveryEvent.Recovered e) ->
+          say(Level.INFO, "real_server " + e.source() + " names servers again");
       case JournalEvent.Sync(SyncEvent sync) ->
           say(SyncLogText.level(sync), SyncLogText.sentence(sync));
       case JournalEvent.CheckFailed e ->

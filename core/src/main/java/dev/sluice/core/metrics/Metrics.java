@@ -1,6 +1,7 @@
 package dev.sluice.core.metrics;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
 import dev.sluice.check.CheckSnapshot;
@@ -58,6 +59,7 @@ public final class Metrics {
       metrics.announce(report.announce());
     }
     metrics.services(services);
+    metrics.sources(report.sources());
     metrics.durations(durations);
     metrics.signs(report.signs());
     metrics.engine(load);
@@ -160,6 +162,17 @@ public final class Metrics {
     var exports = gauge("announce_exports", "BGP sessions that the address is exported by.");
     for (AnnounceReport.Address a : report.addresses()) {
       exports.add(a.exportedTo().size(), "address", a.address());
+    }
+  }
+
+  private void sources(List<SourceReport> sources) throws IOException {
+    var up = gauge("source_up", "1: the name in DNS, or the file, gives a list of real servers.");
+    for (SourceReport s : sources) {
+      up.add(s.fault() == null && s.answeredAt() != null ? 1 : 0, "source", s.source());
+    }
+    var servers = gauge("source_servers", "The servers of its last good list.");
+    for (SourceReport s : sources) {
+      servers.add(s.servers(), "source", s.source());
     }
   }
 

@@ -95,6 +95,7 @@ final class NotificationRules {
           JournalEvent.ConfigurationHalfway _,
           JournalEvent.CheckFailed _,
           JournalEvent.Passive _,
+          JournalEvent.Discovery _,
           JournalEvent.Announce _,
           JournalEvent.SignSeen _,
           JournalEvent.SignGone _,

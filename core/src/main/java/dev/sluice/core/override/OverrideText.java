@@ -12,12 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Changes of services in words. */
-final class OverrideText {
+public final class OverrideText {
   private OverrideText() {}
 
   /** What is different, a sentence part each. What is equal is the same object. */
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
-  static List<String> differences(
+  public static List<String> differences(
       Map<VirtualServer.Key, VirtualServer> before, Map<VirtualServer.Key, VirtualServer> after) {
     var found = new ArrayList<String>();
     before.forEach((key, service) -> {

@@ -131,7 +131,7 @@ public record ServicePlan(
     VirtualServer.SorryServer sorry = service.pool().sorryServer();
     return service.limits().synProxy().wanted()
         || (sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
-        || service.realServers().stream()
+        || service.writtenServers().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT);
   }
 

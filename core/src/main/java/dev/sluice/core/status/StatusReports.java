@@ -1,12 +1,13 @@
 package dev.sluice.core.status;
 
-import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.api.PagedList;
 import dev.sluice.api.ServerTrouble;
 import dev.sluice.api.ServiceOverride;
+import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.core.CoreTurns;
+import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.core.bfd.BfdService;
 import dev.sluice.core.firewall.FirewallRule;
 import dev.sluice.core.firewall.IneffectiveRule;
@@ -73,6 +74,7 @@ public final class StatusReports {
    * @param otherFaults of the daemons that speak IPVS's protocol, and of HTTP
    * @param overrides what holds over the configuration file
    * @param announced null: nothing is announced to routers
+   * @param sources of real servers
    */
   public StatusReport report(
       @Nullable String name,
@@ -86,7 +88,8 @@ public final class StatusReports {
       List<LongRunningScript> notifying,
       List<String> otherFaults,
       List<ServiceOverride> overrides,
-      @Nullable AnnounceReports announced) {
+      @Nullable AnnounceReports announced,
+      List<SourceReport> sources) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
@@ -94,6 +97,9 @@ public final class StatusReports {
     List<ActiveSymptom> signs = services.signs();
     List<Trouble> troubles = rivals.troubles(snapshot);
     List<String> faults = new ArrayList<>(announced == null ? List.of() : announced.warnings());
+    sources.stream()
+        .filter(source -> source.fault() != null)
+        .forEach(source -> faults.add("real_server " + source.source() + ": " + source.fault()));
     faults.addAll(otherFaults);
     return new StatusReport(
         version,
@@ -119,7 +125,8 @@ public final class StatusReports {
         refusal,
         fileFaults,
         overrides,
-        announced == null ? null : announced.report());
+        announced == null ? null : announced.report(),
+        sources);
   }
 
   private List<String> warnings(

@@ -1,11 +1,12 @@
 package dev.sluice.core.journal;
 
-import dev.sluice.announce.AnnounceEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.api.Event;
 import dev.sluice.api.EventList;
 import dev.sluice.bfd.BfdEvent;
+import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.sync.SyncEvent;
@@ -131,9 +132,10 @@ class EventMemoryTest {
     add(types, "bfd_", BfdEvent.class);
     add(types, "sync_", SyncEvent.class);
     add(types, "announce_", AnnounceEvent.class);
+    add(types, "discovery_", DiscoveryEvent.class);
     add(types, "", PoolEvent.class);
     add(types, "passive_", PassiveCheck.Finding.class);
-    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "pool", "passive"));
+    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "discovery", "pool", "passive"));
     types.removeAll(NEVER_TOLD);
     String page = Files.readString(Path.of("..", "docs", "events.md"));
     var told = new TreeSet<String>();

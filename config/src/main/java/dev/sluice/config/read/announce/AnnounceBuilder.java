@@ -128,7 +128,7 @@ public final class AnnounceBuilder {
   }
 
   private static boolean usesNat(VirtualServer service) {
-    return service.realServers().stream()
+    return service.writtenServers().stream()
         .anyMatch(real -> real.forwarding().method() == ForwardingMethod.NAT);
   }
 

@@ -46,7 +46,7 @@ final class FullNatLint {
   void judge(VirtualServerBuilder b, VirtualServer service) {
     Forwarding way = null;
     InetAddress server = null;
-    for (RealServer real : service.realServers()) {
+    for (RealServer real : service.writtenServers()) {
       if (real.forwarding().method() == ForwardingMethod.FULLNAT) {
         way = real.forwarding();
         server = real.address();

@@ -1,6 +1,7 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.model.Tunnel;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.read.check.CheckerBuilder;
@@ -37,6 +38,9 @@ public final class RealServerBuilder {
     long lowerThreshold;
     @Nullable Boolean smtpAlert;
     @Nullable String snmpName;
+
+    /** Not null: the block stands for all servers from there. */
+    ServerSource.@Nullable Origin origin;
   }
 
   RealServerBuilder(InetAddress address, int port, TextSpan at) {
@@ -56,7 +60,7 @@ public final class RealServerBuilder {
   /** Whether it runs no script and follows nothing that is defined elsewhere. */
   boolean standsAlone() {
     Details written = written();
-    if (written.notifyUp != null || written.notifyDown != null) {
+    if (written.notifyUp != null || written.notifyDown != null || written.origin != null) {
       return false;
     }
     for (CheckerBuilder checker : checkers == null ? List.<CheckerBuilder>of() : checkers) {

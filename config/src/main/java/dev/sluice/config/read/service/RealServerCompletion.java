@@ -1,8 +1,11 @@
 package dev.sluice.config.read.service;
 
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.Forwarding;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.model.Tunnel;
 import dev.sluice.config.model.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -15,6 +18,7 @@ import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,12 +30,14 @@ final class RealServerCompletion {
   private final ConfigurationBuilder config;
   private final Diagnostics diagnostics;
   private final Scripts scripts;
+  private final ConfigEnvironment machine;
   private final CheckerCompletion checkers;
 
   RealServerCompletion(ConfigurationBuilder config, Context context, Scripts scripts) {
     this.config = config;
     this.diagnostics = context.diagnostics();
     this.scripts = scripts;
+    this.machine = context.environment();
     this.checkers = new CheckerCompletion(config, context, scripts);
   }
 
@@ -42,13 +48,20 @@ final class RealServerCompletion {
    * The real servers of a virtual server.
    *
    * @param alerts whether mail tells of those that do not say so themselves
+   * @param sources gets the blocks that stand for servers which are looked up
    */
-  List<RealServer> complete(VirtualServerBuilder b, ServiceAddresses front, boolean alerts) {
+  List<RealServer> complete(
+      VirtualServerBuilder b, ServiceAddresses front, boolean alerts, List<ServerSource> sources) {
     List<RealServer> result = new ArrayList<>(b.reals.size());
     Map<Endpoint, RealServerBuilder> seen = HashMap.newHashMap(b.reals.size());
     for (RealServerBuilder r : b.reals) {
       RealServer real = real(b, front, r, alerts);
       if (real == null) {
+        continue;
+      }
+      ServerSource.Origin origin = r.written().origin;
+      if (origin != null) {
+        sources.add(source(origin, real, r));
         continue;
       }
       RealServerBuilder first = seen.putIfAbsent(new Endpoint(real.address(), real.port()), r);
@@ -69,6 +82,31 @@ final class RealServerCompletion {
       result.add(real);
     }
     return result;
+  }
+
+  private ServerSource source(
+      ServerSource.Origin origin, RealServer template, RealServerBuilder r) {
+    if (origin.kind() == ServerSource.Kind.FILE
+        && !machine.file(Path.of(origin.name())).regular()) {
+      diagnostics.lint(
+          r.at,
+          "no-server-file",
+          "there is no file " + origin.name(),
+          "its servers come when it does",
+          "correct the path, or start the program that writes it");
+    }
+    if (!template.bfdChecks().isEmpty()
+        || template.checkers().stream().anyMatch(c -> c instanceof Checker.Misc)) {
+      diagnostics.error(
+          r.at,
+          "source-check",
+          "MISC_CHECK and BFD_CHECK know one server, and real_server "
+              + origin.label()
+              + " has many",
+          "they are left out",
+          "a check that connects to each server, such as TCP_CHECK");
+    }
+    return new ServerSource(origin, template);
   }
 
   private @Nullable RealServer real(

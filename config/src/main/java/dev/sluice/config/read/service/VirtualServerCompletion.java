@@ -8,6 +8,7 @@ import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.SelectedService;
 import dev.sluice.config.model.ServerNotification;
+import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -78,6 +79,14 @@ public final class VirtualServerCompletion {
             "its real servers join the first one",
             "put all real servers into one block",
             Diagnostics.first(context.positions().get("virtual_server " + server.key())));
+        if (b.reals.stream().anyMatch(r -> r.written().origin != null)) {
+          diagnostics.error(
+              b.at,
+              "server-source",
+              "only the first block of virtual_server " + server.key() + " can look servers up",
+              "those of this one are left out",
+              "put all real servers into one block");
+        }
         result.put(server.key(), merged(before, server));
       } else {
         result.put(server.key(), server);
@@ -249,8 +258,11 @@ public final class VirtualServerCompletion {
     }
     loopback(b);
     boolean alerts = b.smtpAlert != null ? b.smtpAlert : config.global.checkerAlerts();
-    List<RealServer> reals = servers.complete(b, front, alerts);
-    quorum(b, reals);
+    List<ServerSource> sources = new ArrayList<>();
+    List<RealServer> reals = servers.complete(b, front, alerts, sources);
+    quorum(b, reals, !sources.isEmpty());
+    List<RealServer> kinds = new ArrayList<>(reals);
+    sources.forEach(source -> kinds.add(source.template()));
     InetAddress address =
         switch (b.head) {
           case VirtualServerBuilder.Head.Address named -> named.address();
@@ -262,7 +274,7 @@ public final class VirtualServerCompletion {
     ServerNotification notification =
         scripts.notification(b.quorumUp, b.quorumDown, alerts, b.snmpName);
     VirtualServer.SorryServer sorry = sorryServer(b, front, method, port);
-    ConnectionLimits limits = limits(b, SynProxies.of(b, reals, sorry, front.ipv4(), diagnostics));
+    ConnectionLimits limits = limits(b, SynProxies.of(b, kinds, sorry, front.ipv4(), diagnostics));
     return new VirtualServer(
         address,
         port,
@@ -285,7 +297,7 @@ public final class VirtualServerCompletion {
             sorry,
             b.sorryInhibit,
             b.haSuspend,
-            poolPolicy(b)),
+            poolPolicy(b, sources)),
         limits,
         notification,
         reals);
@@ -342,7 +354,7 @@ public final class VirtualServerCompletion {
             b, b.sorryAddress, own, b.sorryMethod == null ? b.tunnel : b.sorryTunnel));
   }
 
-  private @Nullable PoolPolicy poolPolicy(VirtualServerBuilder b) {
+  private @Nullable PoolPolicy poolPolicy(VirtualServerBuilder b, List<ServerSource> sources) {
     if (!b.slowStart.isZero() && UNWEIGHTED.contains(String.valueOf(b.scheduler))) {
       diagnostics.lint(
           b.at,
@@ -359,9 +371,9 @@ public final class VirtualServerCompletion {
           "fail_open comes first; the sorry server waits for a quorum lost without it",
           "keep one of them");
     }
-    return b.slowStart.isZero() && b.failOpen == null && b.passive == 0
+    return b.slowStart.isZero() && b.failOpen == null && b.passive == 0 && sources.isEmpty()
         ? null
-        : new PoolPolicy(b.slowStart, b.failOpen, b.passive);
+        : new PoolPolicy(b.slowStart, b.failOpen, b.passive, sources);
   }
 
   /** Schedulers that treat all weights above 0 alike. */
@@ -407,8 +419,11 @@ public final class VirtualServerCompletion {
     return fit;
   }
 
-  private void quorum(VirtualServerBuilder b, List<RealServer> reals) {
-    long total = 0;
+  /**
+   * Makes the quorum fit the weights; where {@code more} servers are looked up, any may be reached.
+   */
+  private void quorum(VirtualServerBuilder b, List<RealServer> reals, boolean more) {
+    long total = more ? Integer.MAX_VALUE : 0;
     for (RealServer real : reals) {
       total += real.weight();
     }

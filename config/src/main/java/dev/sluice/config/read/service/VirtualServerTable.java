@@ -2,6 +2,7 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.ConnectionLimits;
 import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
@@ -80,6 +81,10 @@ public final class VirtualServerTable {
     Word word = args.require("an address");
     if (word == null) {
       return null;
+    }
+    ServerSource.Kind source = SourceLine.KINDS.get(word.text());
+    if (source != null) {
+      return SourceLine.open(b, word, source, args);
     }
     InetAddress address = AddressLiterals.host(args, word);
     if (address == null) {
@@ -480,7 +485,8 @@ public final class VirtualServerTable {
             RealServerTable.TABLE,
             VirtualServerTable::openReal,
             (b, child, context) -> b.reals.add(child))
-        .meaning("A machine that serves.");
+        .meaning(
+            "A machine that serves. Or all that are looked up: dns NAME [PORT], srv NAME or file PATH [PORT], then nameserver ADDRESS [PORT] and interval SECONDS if wanted.");
     defaults();
     own();
     ours();

@@ -1,0 +1,53 @@
+package dev.sluice.discovery;
+
+import dev.sluice.linux.FileError;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A file with a server on each line. */
+final class ServerFile {
+  private static final int MOST_BYTES = 1 << 20;
+
+  private ServerFile() {}
+
+  /** Its servers. A single faulty line refuses all: the rest may be as wrong. */
+  static List<FoundServer> read(Path file) throws SourceException {
+    List<FoundServer> servers = new ArrayList<>();
+    int number = 0;
+    for (String whole : text(file).lines().toList()) {
+      number++;
+      String line = whole.split("#", 2)[0].strip();
+      if (line.isEmpty()) {
+        continue;
+      }
+      FoundServer server = FoundServer.parse(line);
+      if (server == null) {
+        // Not quoted: who may ask for the status may not be allowed to read the file.
+        throw new SourceException(
+            "line " + number + " is no server", "write ADDRESS [PORT] [weight N] on each line");
+      }
+      servers.add(server);
+    }
+    return servers;
+  }
+
+  private static String text(Path file) throws SourceException {
+    try {
+      FileError.demandRegular(file);
+      try (var in = Files.newInputStream(file)) {
+        byte[] bytes = in.readNBytes(MOST_BYTES + 1);
+        if (bytes.length > MOST_BYTES) {
+          throw new SourceException("it is larger than 1 MB", "name the file with the servers");
+        }
+        return new String(bytes, StandardCharsets.UTF_8);
+      }
+    } catch (IOException e) {
+      throw new SourceException(
+          "it cannot be read: " + FileError.reason(e), "see to the program that writes it");
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/** Real servers from DNS and from files. */
+module dev.sluice.discovery {
+  requires transitive dev.sluice.config;
+  requires dev.sluice.linux;
+  requires static transitive org.jspecify;
+
+  exports dev.sluice.discovery;
+}

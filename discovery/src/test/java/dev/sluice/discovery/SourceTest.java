@@ -1,0 +1,67 @@
+package dev.sluice.discovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.ServerSource.Kind;
+import dev.sluice.config.model.ServerSource.Origin;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A file as a source: whatever happens to it, the last good servers stay. */
+class SourceTest {
+  private static final String GOOD =
+      "# web\n192.0.2.22 8080 weight 3\r\n\n192.0.2.21 # first\n::1\n";
+
+  private final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+
+  private String next() throws InterruptedException {
+    return String.valueOf(heard.poll(1, TimeUnit.MINUTES));
+  }
+
+  private static void write(Path file, String text) throws IOException {
+    Path draft = Files.writeString(file.resolveSibling("draft"), text);
+    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static List<String> lines(Source source) {
+    return source.state().servers().stream().map(FoundServer::line).toList();
+  }
+
+  @Test
+  void faultsChangeNothing(@TempDir Path folder) throws IOException, InterruptedException {
+    Path file = folder.resolve("web");
+    var origin = new Origin(Kind.FILE, file.toString(), false, null, 53, Duration.ofMillis(5));
+    try (var source =
+        Source.follow(
+            origin, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
+      assertThat(next()).contains("it cannot be read", "it has never named a server");
+      write(file, GOOD);
+      assertThat(List.of(next(), next())).last().isEqualTo("changed");
+      List<String> good = List.of("192.0.2.21", "192.0.2.22 8080 weight 3");
+      assertThat(lines(source)).isEqualTo(good);
+
+      for (String bad :
+          List.of(
+              "", "2001:db8::1", "192.0.2.21\n192.0.2", "web01", "192.0.2.21 70000", "0.0.0.0")) {
+        write(file, bad);
+        assertThat(next()).as(bad).startsWith("Failed").contains("its last 2 servers stay; remedy");
+        assertThat(lines(source)).isEqualTo(good);
+        write(file, GOOD);
+        assertThat(next()).startsWith("Recovered");
+      }
+
+      write(file, "192.0.2.23");
+      assertThat(next()).isEqualTo("changed");
+      assertThat(lines(source)).containsExactly("192.0.2.23");
+    }
+  }
+}
