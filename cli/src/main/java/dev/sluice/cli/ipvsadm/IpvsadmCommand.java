@@ -187,7 +187,7 @@ public final class IpvsadmCommand {
       return refuse(ErrorMessages.NO_SERVICE);
     }
     var text = new StringBuilder(row("VIP:VPORT", "TOTAL", "SNAT_IP", "CONFLICTS", "CONNS"));
-    for (IpvsTable.Service s : ListingFormat.sortedServices(found)) {
+    for (IpvsTable.Service s : ListingOrder.services(found)) {
       IpvsKey key = s.service().key();
       if (only == null || key.equals(only)) {
         List<String> seen = s.service().seen();

@@ -2,11 +2,7 @@ package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.IpvsKey;
 import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
-import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 
 /** Formatting shared by listings and saves: addresses, flags, sort order. */
@@ -63,57 +59,5 @@ final class ListingFormat {
         + (mask >>> 8 & 255)
         + "."
         + (mask & 255);
-  }
-
-  /** An address is text, and read once instead of at each comparison. */
-  private static final class Sortable<T> {
-    private final T entry;
-    private final byte[] address;
-
-    Sortable(T entry, String address) {
-      this.entry = entry;
-      this.address = bytes(address);
-    }
-  }
-
-  /** Services by mark (signed), family, protocol, address, port. */
-  static List<IpvsTable.Service> sortedServices(List<IpvsTable.Service> services) {
-    return services.stream()
-        .map(s -> new Sortable<>(s, s.service().key().address()))
-        .sorted(
-            Comparator.<Sortable<IpvsTable.Service>>comparingInt(s -> (int) key(s).mark())
-                .thenComparing(s -> key(s).ipv6())
-                .thenComparing(s -> key(s).kind())
-                .thenComparing(s -> s.address, ListingFormat::compareAddresses)
-                .thenComparingInt(s -> key(s).port()))
-        .map(s -> s.entry)
-        .toList();
-  }
-
-  private static IpvsKey key(Sortable<IpvsTable.Service> service) {
-    return service.entry.service().key();
-  }
-
-  /** Servers by address and port. */
-  static List<IpvsTable.Server> sortedServers(List<IpvsTable.Server> servers) {
-    return servers.stream()
-        .map(s -> new Sortable<>(s, s.server().address()))
-        .sorted(
-            Comparator.<Sortable<IpvsTable.Server>, byte[]>comparing(
-                    s -> s.address, ListingFormat::compareAddresses)
-                .thenComparingInt(s -> s.entry.server().port()))
-        .map(s -> s.entry)
-        .toList();
-  }
-
-  /** IPv4 first, then by the bytes. */
-  private static int compareAddresses(byte[] left, byte[] right) {
-    return left.length == right.length
-        ? Arrays.compareUnsigned(left, right)
-        : Integer.compare(left.length, right.length);
-  }
-
-  private static byte[] bytes(String address) {
-    return address.isEmpty() ? new byte[4] : InetAddress.ofLiteral(address).getAddress();
   }
 }

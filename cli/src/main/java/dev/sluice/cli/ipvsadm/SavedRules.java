@@ -26,7 +26,7 @@ final class SavedRules {
   static void print(IpvsTable table, boolean full, NameLookup names, PrintStream to) {
     var saving = new SavedRules(full, names);
     for (IpvsTable.Service service :
-        full ? table.services() : ListingFormat.sortedServices(table.services())) {
+        full ? table.services() : ListingOrder.services(table.services())) {
       saving.service(service);
       to.print(saving.out);
       saving.out.setLength(0);
@@ -55,8 +55,7 @@ final class SavedRules {
     }
     out.append('\n');
     s.seen().forEach(a -> out.append("-P ").append(key).append(" -z ").append(a).append('\n'));
-    List<IpvsTable.Server> servers =
-        full ? entry.servers() : ListingFormat.sortedServers(entry.servers());
+    List<IpvsTable.Server> servers = full ? entry.servers() : ListingOrder.servers(entry);
     for (IpvsTable.Server r : servers) {
       server(key, s.key(), r.server());
     }

@@ -95,13 +95,12 @@ final class ServiceListing {
     if (command.only() != null) {
       services = services.stream().filter(s -> command.only().equals(s.service().key())).toList();
     }
-    return command.sorted() ? ListingFormat.sortedServices(services) : services;
+    return command.sorted() ? ListingOrder.services(services) : services;
   }
 
   private List<IpvsTable.Server> servers(IpvsTable.Service service) {
     // The kernel puts a new server in front.
-    List<IpvsTable.Server> servers = service.servers().reversed();
-    return command.sorted() ? ListingFormat.sortedServers(servers) : servers;
+    return command.sorted() ? ListingOrder.servers(service) : service.servers().reversed();
   }
 
   private void service(IpvsTable.Service service) {
