@@ -6,6 +6,7 @@ import dev.sluice.linux.Errno;
 import dev.sluice.linux.UnsupportedKernelException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 
 /**
  * What BPF programs may do on this kernel, found out by loading one of a few instructions:
@@ -13,6 +14,7 @@ import java.lang.foreign.MemorySegment;
  */
 public final class BpfFeatures {
   private static final int SOCKET_FILTER = 1;
+  private static final int SCHED_CLS = 3;
 
   /** The kernel's own, which no C library knows. */
   private static final int ENOTSUPP = 524;
@@ -20,6 +22,7 @@ public final class BpfFeatures {
   /** Opcodes of linux/bpf.h, and the registers. */
   private static final int MOVE = 0xb7;
 
+  private static final int COPY = 0xbf;
   private static final int STORE = 0x7a;
   private static final int ATOMIC = 0xdb;
   private static final int FETCH_ADD = 1;
@@ -34,7 +37,33 @@ public final class BpfFeatures {
     instruction(EXIT, 0, 0, 0, 0)
   };
 
+  /** Only a privileged loader's programs may treat an address as a number, as the plane's do. */
+  private static final long[] SHOWS_AN_ADDRESS = {
+    instruction(COPY, 0, STACK, 0, 0), instruction(EXIT, 0, 0, 0, 0)
+  };
+
   private BpfFeatures() {}
+
+  /**
+   * Why this process will never load the plane's programs: BPF is missing, forbidden or too old.
+   * Empty: it may; also where memory or files are short for the moment.
+   */
+  public static Optional<String> lacking() {
+    int result = load(SCHED_CLS, SHOWS_AN_ADDRESS);
+    if (result == -Errno.ENOSYS) {
+      return Optional.of("this kernel has no BPF");
+    }
+    if (result == -Errno.EPERM || result == -Errno.EACCES) {
+      return Optional.of("the daemon may not load BPF programs");
+    }
+    return atomics()
+        ? Optional.empty()
+        : Optional.of("this kernel's BPF is older than that of Linux " + oldest());
+  }
+
+  private static String oldest() {
+    return System.getProperty("os.arch").equals("aarch64") ? "6.0" : "5.12";
+  }
 
   /**
    * Whether programs have atomic operations that answer the old value: since Linux 5.12, on arm64
@@ -42,11 +71,16 @@ public final class BpfFeatures {
    * one.
    */
   public static boolean atomics() {
+    return !isUnknown(load(SOCKET_FILTER, ADDS_ATOMICALLY));
+  }
+
+  /** Loads a program and drops it; a negative errno is the kernel's refusal. */
+  private static int load(int type, long[] instructions) {
     Bpf.Call call = Bpf.call();
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment program = arena.allocateFrom(JAVA_LONG, ADDS_ATOMICALLY);
-      call.putInt(0, SOCKET_FILTER)
-          .putInt(4, ADDS_ATOMICALLY.length)
+      MemorySegment program = arena.allocateFrom(JAVA_LONG, instructions);
+      call.putInt(0, type)
+          .putInt(4, instructions.length)
           .putAddress(8, program)
           .putAddress(16, arena.allocateFrom("GPL"));
       int result;
@@ -56,7 +90,7 @@ public final class BpfFeatures {
       if (result >= 0) {
         Bpf.close(result);
       }
-      return !isUnknown(result);
+      return result;
     }
   }
 
@@ -75,9 +109,9 @@ public final class BpfFeatures {
     if (!atomics()) {
       throw new UnsupportedKernelException(
           "atomic operations with a result in BPF programs",
-          System.getProperty("os.arch").equals("aarch64") ? "6.0" : "5.12",
-          "packets are not forwarded, while VRRP, checks and scripts work. Use a newer kernel, or"
-              + " --plane none for a machine that is not to forward");
+          oldest(),
+          "packets are not forwarded, while VRRP, checks and scripts work. Use a newer kernel, the kernel's IPVS"
+              + " (--plane ipvs), or --plane none for a machine that is not to forward");
     }
   }
 

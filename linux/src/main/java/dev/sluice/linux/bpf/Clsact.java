@@ -76,6 +76,14 @@ public final class Clsact {
     return detach(ifindex, EGRESS);
   }
 
+  /** Takes both our filters away, from a device that may have none. */
+  public static void detachQuietly(int ifindex) {
+    LibBpf.listen(); // libbpf would print the kernel's refusal as an error
+    boolean _ = detachIngress(ifindex);
+    boolean _ = detachEgress(ifindex);
+    String _ = LibBpf.words();
+  }
+
   private static boolean detach(int ifindex, int where) {
     try (Arena arena = Arena.ofConfined()) {
       Sys.CallState state = Sys.CallState.in(arena);

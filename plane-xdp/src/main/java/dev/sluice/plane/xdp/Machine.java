@@ -37,7 +37,7 @@ enum Machine {
           throw new PlaneException(
               "the XDP plane runs on x86-64 and arm64, and this machine is "
                   + architecture
-                  + ": use one of those, or --plane none for VRRP and checks alone");
+                  + ": use one of those, --plane ipvs, or --plane none for VRRP and checks alone");
     };
   }
 }

@@ -78,7 +78,7 @@ final class PinDirectory implements AutoCloseable {
     }
   }
 
-  private static Path path(String instance) {
+  static Path path(String instance) {
     return ROOT.resolve(namespaceInode() + "-" + instance);
   }
 

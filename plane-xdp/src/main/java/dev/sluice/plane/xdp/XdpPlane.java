@@ -28,6 +28,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
@@ -146,6 +147,16 @@ public final class XdpPlane implements Plane {
    */
   public static XdpPlane open(Options options) {
     return open(options, Setting.REAL);
+  }
+
+  /** Why this process can never have one, in a few words; empty: it may. */
+  public static Optional<String> lacking() {
+    try {
+      Machine _ = Machine.here();
+    } catch (PlaneException e) {
+      return Optional.of("there are no BPF programs for " + System.getProperty("os.arch"));
+    }
+    return BpfFeatures.lacking();
   }
 
   /** Whether a plane forwards here whose daemon was killed, of this version or another. */

@@ -10,6 +10,8 @@ import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.Probe;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.WebServer;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.plane.xdp.growth.XdpPlaneFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -132,6 +134,30 @@ class PlaneNetworkTest {
       remove.awaitLog("removed", PATIENCE);
       assertThat(pins(net)).isEmpty();
       assertThat(net.director.run("ip", "link", "show", "eth0").out()).doesNotContain("xdp");
+    }
+  }
+
+  @Test
+  void whatAKilledDaemonLeftMakesWayForAnotherKindOfPlane() throws Exception {
+    try (Net net = new Net()) {
+      LabProcess killed = net.daemon("run", "rr", "172.29.90.11=1");
+      killed.awaitLog("ready", PATIENCE);
+      killed.kill();
+      assertThat(net.ask(1).failures()).isEmpty();
+
+      var planes = new XdpPlaneFactory(net.runtime, "auto");
+      Path namespace = net.director.namespaceFile();
+      assertThat(NetworkNamespace.in(namespace, planes::hasRemains)).isTrue();
+      assertThat(
+              NetworkNamespace.in(
+                  namespace,
+                  () -> {
+                    planes.removeLeftBehind();
+                    return planes.hasRemains();
+                  }))
+          .isFalse();
+      Await.until(
+          "the director's own stack refuses", PATIENCE, () -> !net.ask(1).failures().isEmpty());
     }
   }
 

@@ -6,11 +6,13 @@ import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.xdp.Options;
 import dev.sluice.plane.xdp.PlaneSize;
+import dev.sluice.plane.xdp.Remains;
 import dev.sluice.plane.xdp.XdpMode;
 import dev.sluice.plane.xdp.XdpPlane;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /** Makes eBPF planes that grow with what they hold. */
@@ -37,6 +39,21 @@ public final class XdpPlaneFactory implements PlaneFactory {
   @Override
   public boolean isLeftBehind() {
     return XdpPlane.isLeftBehind(plain);
+  }
+
+  /** Why this process can never have such a plane, in a few words; empty: it may. */
+  public static Optional<String> lacking() {
+    return XdpPlane.lacking();
+  }
+
+  /** Whether a killed daemon has left anything, even if it could not be taken over. */
+  public boolean hasRemains() {
+    return Remains.exist(plain);
+  }
+
+  /** Removes what a killed daemon has left; its connections are forgotten. */
+  public void removeLeftBehind() {
+    Remains.remove(plain);
   }
 
   private XdpPlane larger(Sizing sizing, PlaneSize size) {
