@@ -8,16 +8,17 @@ License: Apache-2.0 AND GPL-2.0-with-classpath-exception
 Requires: bash, coreutils, systemd, util-linux
 Requires: libc.so.6(GLIBC_%{glibc})(64bit), libelf.so.1()(64bit), libz.so.1()(64bit)
 Requires(pre): shadow-utils
-Recommends: nftables
+Recommends: kmod, nftables
 AutoReqProv: no
 %define _binary_payload w1.xzdio
 %define _build_id_links none
 %define __os_install_post %{nil}
 
 %description
-One daemon does the work of keepalived and IPVS, without the kernel's ip_vs.
+One daemon does the work of keepalived and IPVS.
 It reads an unmodified keepalived.conf, shares addresses with another machine
-by VRRP, checks the servers behind it, and forwards packets in eBPF.
+by VRRP, checks the servers behind it, and forwards packets in eBPF, or by
+the kernel's IPVS where it has to.
 
 %install
 cp -a %{tree}/. %{buildroot}/

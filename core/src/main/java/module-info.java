@@ -12,6 +12,7 @@ module dev.sluice.core {
   requires dev.sluice.snmp;
   requires dev.sluice.dbus;
   requires dev.sluice.sync;
+  requires dev.sluice.plane.ipvs;
   requires dev.sluice.plane.xdp;
   requires dev.sluice.linux;
   requires static transitive org.jspecify;
@@ -24,5 +25,6 @@ module dev.sluice.core {
   exports dev.sluice.core.otherdaemons;
   exports dev.sluice.core.firewall;
   exports dev.sluice.core.ipvs.table;
+  exports dev.sluice.core.plane;
   exports dev.sluice.core.symptom;
 }

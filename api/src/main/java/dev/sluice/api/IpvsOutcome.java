@@ -26,6 +26,8 @@ public record IpvsOutcome(Result result, @Nullable String detail) {
     OUT_OF_RANGE,
     /** ENOMEM. */
     NO_ROOM,
+    /** ENODEV of the kernel's IPVS. */
+    NO_DEVICE,
     /** EINVAL. */
     INVALID
   }

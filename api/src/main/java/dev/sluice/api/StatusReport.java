@@ -467,6 +467,7 @@ public record StatusReport(
    * @param table of connections; null: there is none, or the daemon is older
    * @param failed whether it does not forward what it should: the note says why
    * @param localPorts of each server with {@code lb_kind FNAT}; null: there is none
+   * @param reason why it is of this kind; null: there is none, or the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Plane(
@@ -478,8 +479,9 @@ public record StatusReport(
       @Nullable String note,
       @Nullable ConnectionTable table,
       boolean failed,
-      @Nullable List<LocalPorts> localPorts) {
-    /** Without full NAT. */
+      @Nullable List<LocalPorts> localPorts,
+      @Nullable String reason) {
+    /** Without full NAT, and without a reason. */
     public Plane(
         String kind,
         String mode,
@@ -489,7 +491,7 @@ public record StatusReport(
         @Nullable String note,
         @Nullable ConnectionTable table,
         boolean failed) {
-      this(kind, mode, adopted, interfaces, verdicts, note, table, failed, null);
+      this(kind, mode, adopted, interfaces, verdicts, note, table, failed, null, null);
     }
   }
 

@@ -6,7 +6,9 @@ import dev.sluice.config.Diagnostic;
 import dev.sluice.config.DiagnosticPrinter;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.SourcePosition;
+import dev.sluice.config.model.PlaneWish;
 import dev.sluice.core.AtomicFile;
+import dev.sluice.core.RunOptions.PlaneKind;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.SyscallException;
@@ -44,8 +46,27 @@ public final class CheckCommand {
     return result.verdict().exitStatus();
   }
 
-  /** With {@code net_namespace}, its interfaces are looked for in there, where that is allowed. */
+  /** Reads a file for the plane that it names itself. */
   static LoadResult load(Path file, @Nullable String configId) {
+    return load(file, configId, null);
+  }
+
+  /**
+   * Reads a file.
+   *
+   * @param plane what {@code --plane} says; null: nothing
+   */
+  static LoadResult load(Path file, @Nullable String configId, @Nullable PlaneKind plane) {
+    LoadResult loaded = atHome(file, configId);
+    boolean ipvs =
+        plane == null
+            ? loaded.configuration().global().lvs().lvsPlane() == PlaneWish.IPVS
+            : plane == PlaneKind.IPVS;
+    return ipvs ? loaded.forIpvs() : loaded;
+  }
+
+  /** With {@code net_namespace}, its interfaces are looked for in there, where that is allowed. */
+  private static LoadResult atHome(Path file, @Nullable String configId) {
     LoadResult here = ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId));
     String home = here.configuration().process().networkNamespace();
     if (home == null || !Files.exists(NetworkNamespace.named(home))) {

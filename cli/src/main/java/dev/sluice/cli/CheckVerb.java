@@ -51,6 +51,13 @@ final class CheckVerb implements Verb {
             .description("what lines '@id ...' compare with (default: the short host name)")
             .build());
     spec.addOption(
+        OptionSpec.builder("--plane")
+            .paramLabel("KIND")
+            .type(String.class)
+            .description(
+                "ipvs: also name what the kernel's IPVS cannot do (default: as lvs_plane says)")
+            .build());
+    spec.addOption(
         OptionSpec.builder("--strict")
             .type(boolean.class)
             .description("sluice's own warnings count, too: status 5")
@@ -69,7 +76,12 @@ final class CheckVerb implements Verb {
     Output output = Output.of(line);
     Path file = RunSettings.path("check", line.matchedPositionalValue(0, ""));
     LoadResult result =
-        withPorts(CheckCommand.load(file, line.matchedOptionValue("-i", (String) null)), context);
+        withPorts(
+            CheckCommand.load(
+                file,
+                line.matchedOptionValue("-i", (String) null),
+                RunSettings.plane(line.matchedOptionValue("--plane", (String) null))),
+            context);
     int status =
         line.hasMatchedOption("--strict")
             ? result.verdict().strictExitStatus(result.diagnostics())

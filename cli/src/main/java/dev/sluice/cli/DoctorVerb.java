@@ -18,6 +18,7 @@ import dev.sluice.cli.doctor.ForwardedService;
 import dev.sluice.cli.doctor.HostFacts;
 import dev.sluice.cli.doctor.HostProbe;
 import dev.sluice.cli.doctor.PeersCheck;
+import dev.sluice.cli.doctor.PlaneCheck;
 import dev.sluice.cli.doctor.RunningCheck;
 import dev.sluice.cli.doctor.ServiceCheck;
 import dev.sluice.cli.doctor.ServiceCheck.Daemon;
@@ -79,10 +80,13 @@ final class DoctorVerb implements Verb {
       judged = own != null && Files.isReadable(own) ? own : null;
     }
     HostFacts facts = HostProbe.probe(judged);
-    findings.addAll(
-        Doctor.examine(facts, running == null ? List.of() : ForwardedService.byHand(running)));
     Configuration configuration =
         facts.subject() == null ? null : facts.subject().loaded().configuration();
+    findings.addAll(
+        Doctor.examine(
+            facts,
+            running == null ? List.of() : ForwardedService.byHand(running),
+            PlaneCheck.of(daemon, configuration)));
     findings.addAll(
         BfdPortCheck.examine(
             configuration, daemon == null ? 0 : daemon.pid(), OtherDaemons::holder));

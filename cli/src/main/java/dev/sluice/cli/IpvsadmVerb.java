@@ -13,6 +13,7 @@ final class IpvsadmVerb implements Verb {
             "Lists and changes the services that the running daemon forwards, with ipvsadm's own"
                 + " options",
             "and output. The launcher does the same under the name ipvsadm (a symbolic link).",
+            "Without a daemon it works on the kernel's IPVS, unless sluice forwards by XDP here.",
             "'sluice ipvsadm -h' prints the options.");
   }
 

@@ -49,7 +49,8 @@ public final class RoutedServers {
     }
     return all.size() == loaded.diagnostics().size()
         ? loaded
-        : new LoadResult(loaded.configuration(), all, loaded.verdict(), loaded.positions());
+        : new LoadResult(
+            loaded.configuration(), all, loaded.verdict(), loaded.positions(), loaded.onIpvs());
   }
 
   /** Those of a configuration. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class RunSettings {
   private static final List<String> XDP_MODES = List.of("auto", "native", "generic", "tc");
   private static final List<String> LOG_LEVELS = List.of("error", "warning", "info", "debug");
-  private static final List<String> PLANES = List.of("xdp", "ipvs", "none");
+  private static final List<String> PLANES = List.of("auto", "xdp", "ipvs", "none");
 
   private static final Pattern ENDPOINT =
       Pattern.compile("(?:\\[([0-9a-fA-F:.]+)]|([0-9.]+)):([0-9]{1,5})");
@@ -33,12 +33,10 @@ public final class RunSettings {
       return null;
     }
     return switch (word) {
+      case "auto" -> PlaneKind.AUTO;
       case "xdp" -> PlaneKind.XDP;
       case "none" -> PlaneKind.NONE;
-      case "ipvs" ->
-          throw CommandException.failed(
-              "--plane ipvs: driving the kernel's IPVS is not built yet; use --plane xdp, which"
-                  + " needs no ip_vs module");
+      case "ipvs" -> PlaneKind.IPVS;
       default -> throw unknown("--plane", word, PLANES);
     };
   }

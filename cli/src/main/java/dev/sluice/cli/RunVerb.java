@@ -24,7 +24,12 @@ final class RunVerb implements Verb {
                 + " and a reload never.",
             "Exit status 3: another daemon is in the way, which the message names.");
     text(spec, "the configuration: an unmodified keepalived.conf", "FILE", "-f", "--use-file");
-    text(spec, "xdp or none (default: xdp when there are virtual servers)", "KIND", "--plane");
+    text(
+        spec,
+        "auto, xdp, ipvs or none (default: as lvs_plane says, else auto: xdp, and the kernel's"
+            + " IPVS where BPF is missing, too old or forbidden)",
+        "KIND",
+        "--plane");
     text(
         spec,
         "auto, native, generic or tc (default: auto, which chooses per interface)",

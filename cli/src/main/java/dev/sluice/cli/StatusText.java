@@ -544,7 +544,8 @@ public final class StatusText {
     var table = new TextTable("  ");
     table.row(
         plane.kind()
-            + (plane.kind().equals("none") ? "" : " (" + hooks(plane) + ")")
+            + (plane.kind().equals("xdp") ? " (" + hooks(plane) + ")" : "")
+            + (plane.reason() == null ? "" : ", as " + plane.reason())
             + (plane.adopted() ? ", taken over from the daemon before" : "")
             + (plane.note() == null || plane.failed() ? "" : ": " + plane.note()));
     for (Interface i : plane.interfaces()) {

@@ -62,6 +62,7 @@ class ArchitectureTest {
                       "lvs",
                       "sync",
                       "plane-xdp",
+                      "plane-ipvs",
                       "config",
                       "linux")),
               Map.entry("lab", Set.of("linux")),
@@ -150,17 +151,24 @@ class ArchitectureTest {
     }
   }
 
-  /** Another plane is another line there, and nothing else of the daemon. */
+  /** The rest of the daemon knows only {@code Plane}; ipvsadm's part may ask the kernel's IPVS. */
   @Test
   void onlyTheChoiceOfAPlaneNamesOne() {
     noClasses()
         .that()
         .resideInAPackage("dev.sluice.core..")
         .and()
-        .doNotHaveSimpleName("PlaneChoice")
+        .resideOutsideOfPackages("dev.sluice.core.plane", "dev.sluice.core.ipvs..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("dev.sluice.plane..")
+        .check(CLASSES);
+    noClasses()
+        .that()
+        .resideInAPackage("dev.sluice.core.ipvs..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("dev.sluice.plane.xdp..")
         .check(CLASSES);
   }
 

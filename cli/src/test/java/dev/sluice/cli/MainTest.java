@@ -201,7 +201,7 @@ class MainTest {
             + " 'virtual_router_id'?",
         "get | get: missing required parameter: 'OBJECT'",
         "get sevices | get: there is no kind 'sevices'",
-        "run --plane xpd | --plane 'xpd': expected xdp, ipvs, none; did you mean 'xdp'?",
+        "run --plane xpd | --plane 'xpd': expected auto, xdp, ipvs, none; did you mean 'xdp'?",
         "run --xdp-mode fast | --xdp-mode 'fast': expected auto, native, generic, tc",
         "run --log-level loud | --log-level 'loud': expected error, warning, info, debug",
         "status --runtime-dir | --runtime-dir needs a directory",
@@ -310,10 +310,29 @@ class MainTest {
   }
 
   @Test
-  void ipvsIsRefusedInWords() {
-    CommandLine result = CommandLine.run("run", "--plane", "ipvs");
-    assertThat(result.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(result.err()).contains("--plane ipvs").contains("--plane xdp").hasLineCount(1);
+  void checkNamesWhatIpvsCannotDoWhereThatIsToForward(@TempDir Path dir) throws IOException {
+    String service =
+        """
+        virtual_server 192.0.2.10 80 {
+          lb_algo maglev
+          lb_kind DR
+          protocol TCP
+          real_server 192.0.2.21 80 {
+          }
+        }
+        """;
+    String plain = Files.writeString(dir.resolve("plain.conf"), service).toString();
+    String ipvs =
+        Files.writeString(dir.resolve("ipvs.conf"), "global_defs {\n lvs_plane ipvs\n}\n" + service)
+            .toString();
+    assertThat(CommandLine.run("check", plain).exitCode()).isZero();
+    assertThat(CommandLine.run("check", "--plane", "xdp", ipvs).exitCode()).isZero();
+    for (CommandLine result :
+        List.of(
+            CommandLine.run("check", ipvs), CommandLine.run("check", "--plane", "ipvs", plain))) {
+      assertThat(result.exitCode()).isEqualTo(5);
+      assertThat(result.out()).contains("has lb_algo maglev", "'lb_algo mh'");
+    }
   }
 
   @Test

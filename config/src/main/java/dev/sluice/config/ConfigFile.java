@@ -9,6 +9,7 @@ import dev.sluice.config.text.LineReader;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,7 @@ public final class ConfigFile {
     }
     Context context = new Context(environment, diagnostics, reader, interfaces);
     Configuration configuration;
+    List<Diagnostic> onIpvs = List.of();
     try {
       Loader.Loaded loaded = Loader.load(context, unchanged);
       if (loaded == null) {
@@ -98,6 +100,7 @@ public final class ConfigFile {
       }
       configuration = loaded.configuration();
       services = loaded.services();
+      onIpvs = loaded.onIpvs();
     } catch (RuntimeException e) {
       // A defect of ours must not stop a running daemon: it keeps the configuration it has.
       configuration = Configuration.empty();
@@ -115,6 +118,7 @@ public final class ConfigFile {
         configuration,
         diagnostics.list(),
         diagnostics.verdict(),
-        new Positions(context.positions()));
+        new Positions(context.positions()),
+        onIpvs);
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.config;
 import dev.sluice.config.model.Configuration;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The result of reading a configuration.
@@ -11,12 +12,20 @@ import java.util.Set;
  * @param diagnostics in the order of the text, then what concerns the whole
  * @param verdict keepalived's judgement
  * @param positions where the named blocks stand
+ * @param onIpvs further complaints where the kernel's IPVS forwards: see {@link #forIpvs}
  */
 public record LoadResult(
     Configuration configuration,
     List<Diagnostic> diagnostics,
     LoadVerdict verdict,
-    Positions positions) {
+    Positions positions,
+    List<Diagnostic> onIpvs) {
+  /** The code of a service that the kernel's IPVS cannot serve. */
+  public static final String UNSERVED_BY_IPVS = "ipvs-unserved";
+
+  /** The code of a line that has no effect there. */
+  public static final String IGNORED_BY_IPVS = "ipvs-ignored";
+
   private static final Set<String> SCRIPT_NOT_RUN =
       Set.of(
           "script-absent",
@@ -75,5 +84,28 @@ public record LoadResult(
 
   public LoadResult {
     diagnostics = List.copyOf(diagnostics);
+    onIpvs = List.copyOf(onIpvs);
+  }
+
+  /** Without further complaints. */
+  public LoadResult(
+      Configuration configuration,
+      List<Diagnostic> diagnostics,
+      LoadVerdict verdict,
+      Positions positions) {
+    this(configuration, diagnostics, verdict, positions, List.of());
+  }
+
+  /**
+   * The result for a director that forwards by the kernel's IPVS: with what that cannot do among
+   * the diagnostics. A service that is not served makes the exit status 5.
+   */
+  public LoadResult forIpvs() {
+    boolean unserved = onIpvs.stream().anyMatch(d -> d.code().equals(UNSERVED_BY_IPVS));
+    return new LoadResult(
+        configuration,
+        Stream.concat(diagnostics.stream(), onIpvs.stream()).toList(),
+        unserved && verdict.exitStatus() == 0 ? new LoadVerdict(5, verdict.startable()) : verdict,
+        positions);
   }
 }

@@ -27,10 +27,10 @@ import dev.sluice.core.journal.LogReader;
 import dev.sluice.core.notify.Notifier;
 import dev.sluice.core.override.OverrideKeeper;
 import dev.sluice.core.override.OverrideText;
+import dev.sluice.core.plane.PlaneChoice;
 import dev.sluice.core.script.DaemonScripts;
 import dev.sluice.core.script.ScriptRunner;
 import dev.sluice.core.script.ScriptUsers;
-import dev.sluice.core.service.PlaneChoice;
 import dev.sluice.core.service.ServicePlan;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.service.TableResult;
@@ -49,7 +49,6 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.process.Processes;
 import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.vrrp.PlaneNeed;
@@ -105,6 +104,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final VrrpService vrrp;
   private final BfdService bfd;
   private final SyncService sync;
+  private final PlaneChoice choice;
   private final ForwardingPlane plane;
   private final AnnounceService announced;
   private final SyncDaemons daemons;
@@ -137,11 +137,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       RunOptions options,
       DaemonApi api,
       HomeNamespace home,
-      @Nullable PlaneFactory planes,
       Orders orders,
       Consumer<Duration> manager) {
     this.endWaits = orders::endWaits;
     this.options = options;
+    this.choice = new PlaneChoice(options);
     this.daemonScripts = new DaemonScripts(scripts, this::append, manager);
     this.notifier =
         new Notifier(
@@ -168,16 +168,21 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             services::lacks,
             services::doubtsDown,
             vrrp::awaitConnections);
-    this.plane = new ForwardingPlane(options, services, vrrp, core::soon, planes, this::prepare);
+    this.plane = new ForwardingPlane(options, services, vrrp, core::soon, choice, this::prepare);
     this.announced =
         new AnnounceService(services, sync, plane::absence, runtime.drained(), this::append);
-    this.daemons = new SyncDaemons(services, sync.access());
+    this.daemons = new SyncDaemons(services, sync.access(), choice, vrrp::awaitConnections);
     this.http = new HttpService(api, new Tokens(runtime), options.api());
     this.rivals = new RivalWatch(vrrp, services, core::soon, this::append);
     this.followers = new VrrpDependents(vrrp, services, bfd, sync, daemons, rivals, core::soon);
     this.ipvs =
         new Ipvs(
-            services, ManualRuleStore.of(options.runtimeDir().state()), plane::open, core, daemons);
+            services,
+            ManualRuleStore.of(options.runtimeDir().state()),
+            plane::open,
+            core,
+            daemons,
+            choice::isIpvs);
     this.snmp =
         new SnmpService(
             options.snmp(),
@@ -289,18 +294,17 @@ final class Engine implements Supervision.Subject, AutoCloseable {
    */
   static Engine start(RunOptions options, DaemonApi api, Orders orders, Consumer<Duration> manager)
       throws StartException {
-    PlaneChoice.check(options);
     // Before the first thread: each thread inherits the namespace of the one that starts it.
     HomeNamespace.Entered entered = HomeNamespace.enter(options);
     HeapReclaimer.startUp();
     TemporarySysctls.keepIn(options.runtimeDir().sysctls());
-    var engine =
-        new Engine(options, api, entered.home(), PlaneChoice.maker(options), orders, manager);
+    var engine = new Engine(options, api, entered.home(), orders, manager);
     boolean started = false;
     try {
       engine.journal.append(
           new JournalEvent.Started(Version.CURRENT, ProcessHandle.current().pid()));
-      engine.first(entered.configuration());
+      LoadResult loaded = entered.configuration();
+      engine.first(loaded == null ? null : engine.choice.judged(loaded));
       engine.core.eachSecond(engine::keepHouse);
       started = true;
       return engine;
@@ -355,7 +359,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             return true;
           });
       awaitFirstPlane();
-      if (options.plane() == RunOptions.PlaneKind.XDP) {
+      if (options.demandsPlane()) {
         needPlane();
       }
       return;
@@ -379,6 +383,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       core.ask(
           CHANGE_MILLIS,
           () -> {
+            choice.configure(loaded.configuration());
             boolean _ = ipvs.start();
             loadOverrides();
             apply(file.toString(), loaded, files, "");
@@ -458,6 +463,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     }
 
     @Override
+    public LoadResult judged(LoadResult file) {
+      return choice.judged(file);
+    }
+
+    @Override
     public List<String> faults() {
       return answers.fileFaults();
     }
@@ -466,6 +476,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   /** Applies a configuration on the core thread: plane and services first, then VRRP. */
   private void apply(String name, LoadResult loaded, KeyFiles files, String changes) {
     Configuration next = loaded.configuration();
+    choice.configure(next);
     discovery.follow(ServicePlan.of(next, options.vrrp(), options.checkers()));
     ofFile = discovery.plan(ofFile);
     ServicePlan plan = plan();
@@ -487,7 +498,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     } else {
       vrrp.withoutBfd(next);
     }
-    sync.apply(next);
+    sync.apply(next.connectionSync() != null && choice.isIpvs() ? Configuration.empty() : next);
     announced.configure(options.checkers() ? next : Configuration.empty());
     http.apply(next);
     snmp.apply(next);

@@ -142,7 +142,7 @@ final class EngineAnswers implements CommandTexts.Subject {
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    return parts.ipvs.table(only, templates);
+    return parts.ipvs.listing(only, templates);
   }
 
   @Override
@@ -301,7 +301,7 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.rivals,
             parts.bfd,
             parts.sync,
-            parts.firewall.rules(),
+            parts.services.behindFirewall() ? List.of() : parts.firewall.rules(),
             core)
         .report(
             name,
@@ -310,6 +310,7 @@ final class EngineAnswers implements CommandTexts.Subject {
             options.configFile() == null ? null : options.configFile().toString(),
             startedAt,
             parts.plane.note(now.configuration),
+            parts.plane.choice().reason(),
             now.refusal,
             fileFaults(now),
             parts.notifier.longRuns(),
@@ -327,7 +328,7 @@ final class EngineAnswers implements CommandTexts.Subject {
   }
 
   private List<String> fileFaults(InForce now) {
-    var faults = new ArrayList<String>();
+    var faults = new ArrayList<>(parts.plane.choice().faults());
     now.keys.validity(now.configuration, Instant.now()).ifPresent(faults::add);
     if (now.loaded != null) {
       faults.addAll(FileFaults.of(now.loaded, String.valueOf(options.configFile())));

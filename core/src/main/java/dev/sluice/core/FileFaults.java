@@ -5,6 +5,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.core.script.ScriptFaults;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Lists the parts of the file in force that the daemon does not run, in sentences. */
 final class FileFaults {
@@ -13,13 +14,17 @@ final class FileFaults {
   private FileFaults() {}
 
   /**
-   * The sentences: errors first, then scripts.
+   * The sentences: errors first, then lines that IPVS ignores, then scripts.
    *
    * @param file the file's name, for the command that shows everything
    */
   static List<String> of(LoadResult loaded, String file) {
     List<Diagnostic> errors =
-        loaded.losses().stream().filter(d -> !ReloadRule.breaksStructure(d)).toList();
+        Stream.concat(
+                loaded.losses().stream().filter(d -> !ReloadRule.breaksStructure(d)),
+                loaded.diagnostics().stream()
+                    .filter(d -> d.code().equals(LoadResult.IGNORED_BY_IPVS)))
+            .toList();
     List<String> faults = new ArrayList<>();
     errors.stream().limit(MOST).map(FileFaults::sentence).forEach(faults::add);
     if (errors.size() > MOST) {

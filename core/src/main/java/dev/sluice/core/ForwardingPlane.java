@@ -1,11 +1,11 @@
 package dev.sluice.core;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.core.plane.PlaneChoice;
 import dev.sluice.core.service.PlaneOpening;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.vrrp.VrrpService;
 import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.util.concurrent.Executor;
@@ -28,7 +28,7 @@ final class ForwardingPlane {
   private final Services services;
   private final VrrpService vrrp;
   private final Consumer<Plane> prepare;
-  private final @Nullable PlaneFactory maker;
+  private final PlaneChoice choice;
   private final Executor core;
   private final PlaneOpening opening;
   private PlaneSpec spec = PlaneSpec.NONE;
@@ -39,7 +39,6 @@ final class ForwardingPlane {
   /**
    * Creates it without a plane.
    *
-   * @param maker null: there will never be one
    * @param prepare gives a new plane the settings that were made by hand
    */
   ForwardingPlane(
@@ -47,13 +46,13 @@ final class ForwardingPlane {
       Services services,
       VrrpService vrrp,
       Executor core,
-      @Nullable PlaneFactory maker,
+      PlaneChoice choice,
       Consumer<Plane> prepare) {
     this.options = options;
     this.services = services;
     this.vrrp = vrrp;
     this.prepare = prepare;
-    this.maker = maker;
+    this.choice = choice;
     this.core = core;
     this.opening = new PlaneOpening(core, this::came, this::failed);
   }
@@ -74,17 +73,16 @@ final class ForwardingPlane {
    */
   boolean isWanted(boolean useful) {
     // The plane of a killed daemon forwards by its old table until it is taken over.
-    return options.plane() == RunOptions.PlaneKind.XDP
-        || (options.plane() == null && (useful || isLeftBehind()));
+    return options.demandsPlane() || (isAllowed() && (useful || isLeftBehind()));
   }
 
   /**
    * Informs VRRP whether a plane is being loaded, before its instances start. A killed MASTER that
-   * returns in time stays MASTER only if its plane still forwards.
+   * returns in time stays MASTER only if its plane still forwards, and stays.
    */
   void announce(boolean useful) {
     boolean wanted = isWanted(useful);
-    if (wanted && vrrp.mayGoOn() && !isLeftBehind()) {
+    if (wanted && vrrp.mayGoOn() && !choice.goesOn()) {
       vrrp.beginAnew();
     }
     if (!wanted) {
@@ -98,16 +96,24 @@ final class ForwardingPlane {
   }
 
   private boolean isLeftBehind() {
-    return maker != null && maker.isLeftBehind();
+    return isAllowed() && choice.isLeftBehind();
+  }
+
+  private boolean isAllowed() {
+    return options.plane() != RunOptions.PlaneKind.NONE;
+  }
+
+  /** Which kind it is, and why. */
+  PlaneChoice choice() {
+    return choice;
   }
 
   /** Begins to load the plane if it is wanted and missing. */
   void begin(boolean useful) {
-    PlaneFactory of = maker;
     this.useful = useful;
-    if (of != null && services.plane() == null && isWanted(useful)) {
+    if (services.plane() == null && isWanted(useful)) {
       PlaneSpec wanted = spec;
-      opening.begin(() -> of.open(wanted, core));
+      opening.begin(() -> choice.open(wanted, core));
     }
   }
 
@@ -122,8 +128,8 @@ final class ForwardingPlane {
 
   /** Loads the plane and waits for it; null: none is wanted. */
   @Nullable Plane open() {
-    if (maker != null && services.plane() == null) {
-      came(maker.open(spec, core));
+    if (isAllowed() && services.plane() == null) {
+      came(choice.open(spec, core));
     }
     return services.plane();
   }

@@ -102,7 +102,7 @@ final class ReloadRule {
   /**
    * Why this configuration would remove something, probably by mistake: everything that runs; or
    * anything, if the file has a new error, or an {@code include} that newly finds nothing. The line
-   * {@code allow_empty_reload} permits that.
+   * {@code allow_empty_reload} permits that; but not a service that the kernel's IPVS cannot serve.
    *
    * @param vrrp whether instances run at all
    * @param checkers whether services do
@@ -111,10 +111,15 @@ final class ReloadRule {
    */
   static @Nullable String loss(
       LoadResult running, LoadResult next, boolean vrrp, boolean checkers, String verb) {
+    List<Diagnostic> news = news(running, next);
+    Diagnostic unserved = first(news, d -> d.code().equals(LoadResult.UNSERVED_BY_IPVS));
+    if (unserved != null && checkers) {
+      return "%s%s: nobody would be served; remedy: %s; if that is meant, 'sluice %s --force'"
+          .formatted(place(unserved), unserved.message(), unserved.remedy(), verb);
+    }
     if (next.configuration().global().files().reload().allowEmpty()) {
       return null;
     }
-    List<Diagnostic> news = news(running, next);
     List<Diagnostic> scripts = next.scriptsNotRun();
     Diagnostic error = first(news, d -> !scripts.contains(d));
     Diagnostic script = first(news, scripts::contains);

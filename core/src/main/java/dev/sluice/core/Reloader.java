@@ -74,6 +74,11 @@ final class Reloader {
 
     /** Parts of the running file that do not run, a sentence each. */
     List<String> faults();
+
+    /** A file with the complaints that depend on the plane. */
+    default LoadResult judged(LoadResult file) {
+      return file;
+    }
   }
 
   /** A configuration file in force; {@code loaded} is what was read for it. */
@@ -142,7 +147,7 @@ final class Reloader {
         guarded(
             file.toString(),
             () -> {
-              LoadResult loaded = HomeNamespace.load(options, source);
+              LoadResult loaded = target.judged(HomeNamespace.load(options, source));
               return put(file.toString(), loaded, force, rival, false);
             });
     switch (result) {
@@ -181,7 +186,8 @@ final class Reloader {
         guarded(
             name,
             () -> {
-              LoadResult loaded = HomeNamespace.load(options, successor(source, candidate, file));
+              LoadResult loaded =
+                  target.judged(HomeNamespace.load(options, successor(source, candidate, file)));
               return put(name, loaded, force, rival, true);
             });
     if (result instanceof ReloadResult.InForce inForce) {
@@ -248,7 +254,7 @@ final class Reloader {
     String name = candidate == null ? file.toString() : candidate.name();
     ConfigFile other =
         candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
-    LoadResult loaded = HomeNamespace.load(options, other);
+    LoadResult loaded = target.judged(HomeNamespace.load(options, other));
     List<String> changes =
         ConfigurationChanges.allBetween(running.loaded.configuration(), loaded.configuration());
     changes.addAll(KeyFiles.of(loaded.configuration()).changesSince(running.keys));

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The options of {@code sluice run}.
  *
  * @param configFile null: start empty
- * @param plane null: {@code xdp} when there are virtual servers, else none
+ * @param plane null: as {@code lvs_plane} says, when there are virtual servers
  * @param xdpMode {@code auto}, {@code native}, {@code generic}, {@code tc}
  * @param logTarget where the log goes
  * @param vrrp false with keepalived's {@code -C}
@@ -128,6 +128,7 @@ public record RunOptions(
 
   /** {@code --plane}. */
   public enum PlaneKind {
+    AUTO,
     XDP,
     IPVS,
     NONE
@@ -137,6 +138,11 @@ public record RunOptions(
   public enum LogTarget {
     STDERR,
     SYSLOG
+  }
+
+  /** Whether a kind of plane is named, which is then loaded even without a service. */
+  boolean demandsPlane() {
+    return plane == PlaneKind.XDP || plane == PlaneKind.IPVS;
   }
 
   /** The defaults of {@code sluice run -f FILE}. */

@@ -280,4 +280,15 @@ class ReloadRuleTest {
     Files.writeString(services, "# none at the moment\n");
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload")).isNull();
   }
+
+  @Test
+  void aLineThatIpvsCannotObeyDoesNotEndAService() {
+    String denying = SERVICE.replace("80 {\n  real", "80 {\n  deny 10.9.0.0/16\n  real");
+    LoadResult plain = ConfigLoader.parse("test.conf", SERVICE, ConfigEnvironment.ofThisMachine());
+    LoadResult next = ConfigLoader.parse("test.conf", denying, ConfigEnvironment.ofThisMachine());
+    assertThat(ReloadRule.loss(plain, next, true, true, "reload")).isNull();
+    assertThat(ReloadRule.loss(plain.forIpvs(), next.forIpvs(), true, true, "reload"))
+        .contains("test.conf:1", "allow or deny", "'sluice reload --force'");
+    assertThat(ReloadRule.loss(next.forIpvs(), next.forIpvs(), true, true, "reload")).isNull();
+  }
 }

@@ -30,6 +30,14 @@ public interface Plane extends AutoCloseable {
   void listen(Consumer<PlaneEvent> listener);
 
   /**
+   * Whether it gets packets only after routing and the firewall: those for this machine's own
+   * addresses, with their marks.
+   */
+  default boolean behindFirewall() {
+    return false;
+  }
+
+  /**
    * Says what the kernel's firewall translates. Called again and again, as a plane may be a new
    * one.
    */

@@ -34,18 +34,30 @@ public final class ControlClient {
     private static final long serialVersionUID = 1L;
 
     private final boolean forbidden;
+    private final boolean absent;
     private final transient @Nullable StuckDaemon standstill;
 
     NoDaemonException(String message, boolean forbidden) {
+      this(message, forbidden, false);
+    }
+
+    NoDaemonException(String message, boolean forbidden, boolean absent) {
       super(message);
       this.forbidden = forbidden;
+      this.absent = absent;
       this.standstill = null;
     }
 
     NoDaemonException(StuckDaemon standstill, String consequence) {
       super(standstill.sentence() + consequence);
       this.forbidden = false;
+      this.absent = false;
       this.standstill = standstill;
+    }
+
+    /** Whether nobody listens at all, so that nothing was asked. */
+    public boolean absent() {
+      return absent;
     }
 
     /** Whether there is one, and the caller may not talk to it. */
@@ -112,7 +124,8 @@ public final class ControlClient {
           // The first one says more.
         }
       }
-      throw new NoDaemonException(explain(runtime, e), forbidden(e));
+      throw new NoDaemonException(
+          explain(runtime, e), forbidden(e), !forbidden(e) && absent(runtime, e));
     }
   }
 
@@ -250,6 +263,13 @@ public final class ControlClient {
         || e instanceof AccessDeniedException;
   }
 
+  private static boolean absent(RuntimeDir runtime, IOException e) {
+    return e instanceof ConnectException
+        || e instanceof NoSuchFileException
+        || String.valueOf(e.getMessage()).contains("No such file")
+        || !Files.exists(runtime.controlSocket());
+  }
+
   /** Whether the daemon of a runtime directory is that of the installed service. */
   public static boolean isService(RuntimeDir runtime) {
     return !runtime.asked() && Files.exists(UNIT);
@@ -263,10 +283,7 @@ public final class ControlClient {
           + path
           + ": run as root or as a member of the group that owns the socket";
     }
-    if (e instanceof ConnectException
-        || e instanceof NoSuchFileException
-        || text.contains("No such file")
-        || !Files.exists(path)) {
+    if (absent(runtime, e)) {
       boolean installed = isService(runtime);
       return "no daemon answers at "
           + path

@@ -37,14 +37,21 @@ final class ConfigurationCheck {
     this.configuration = subject.loaded().configuration();
   }
 
-  static List<Finding> examine(HostFacts facts, Subject subject) {
-    var check = new ConfigurationCheck(facts, subject);
+  static List<Finding> examine(HostFacts facts, Subject subject, boolean ipvs) {
+    var check =
+        new ConfigurationCheck(
+            facts,
+            ipvs
+                ? new Subject(subject.file(), subject.loaded().forIpvs(), subject.ways())
+                : subject);
     check.file();
     check.scripts();
     check.configuration.vrrpInstances().forEach(check::instance);
     check.hiddenVips();
     check.nonlocalBind();
-    check.firewall();
+    if (!ipvs) {
+      check.firewall();
+    }
     return check.findings;
   }
 

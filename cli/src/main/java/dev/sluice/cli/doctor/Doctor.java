@@ -6,6 +6,7 @@ import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.config.model.Configuration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -35,25 +36,37 @@ public final class Doctor {
    * @param byHand its services that no configuration has
    */
   public static List<Finding> examine(HostFacts facts, List<ForwardedService> byHand) {
+    return examine(facts, byHand, PlaneCheck.XDP);
+  }
+
+  /** The same for a plane: IPVS needs no BPF, takes any device, and comes behind the firewall. */
+  public static List<Finding> examine(
+      HostFacts facts, List<ForwardedService> byHand, PlaneCheck plane) {
+    boolean ipvs = plane.ipvs();
     var doctor = new Doctor(facts);
     doctor.findings.add(Finding.ok("kernel", "Linux " + facts.kernelRelease()));
-    doctor.bpf();
-    doctor.capabilities();
+    Optional.ofNullable(plane.finding()).ifPresent(doctor.findings::add);
+    if (!ipvs) {
+      doctor.bpf();
+    }
+    doctor.capabilities(ipvs);
     doctor.surroundings();
-    facts.devices().forEach(doctor::device);
+    if (!ipvs) {
+      facts.devices().forEach(doctor::device);
+    }
     doctor.sysctls();
     var services = new ArrayList<>(byHand);
     Configuration configuration = configuration(facts);
     if (configuration != null) {
       services.addAll(ForwardedService.of(configuration));
     }
-    doctor.findings.addAll(ForwardingCheck.examine(facts, services));
+    doctor.findings.addAll(ForwardingCheck.examine(facts, services, ipvs));
     if (facts.subject() != null) {
-      doctor.findings.addAll(ConfigurationCheck.examine(facts, facts.subject()));
+      doctor.findings.addAll(ConfigurationCheck.examine(facts, facts.subject(), ipvs));
       doctor.findings.addAll(
           FullNatCheck.examine(facts.subject().loaded().configuration(), facts.subject().ways()));
     }
-    doctor.findings.addAll(OtherDaemonsCheck.examine(facts));
+    doctor.findings.addAll(OtherDaemonsCheck.examine(facts, ipvs));
     return List.copyOf(doctor.findings);
   }
 
@@ -84,7 +97,7 @@ public final class Doctor {
                 "bpf",
                 "programs have no atomic operations with a result: nothing can be forwarded here,"
                     + " while VRRP, checks and scripts work",
-                "use Linux 5.12 or later (arm64: 6.0), or --plane none"));
+                "use Linux 5.12 or later (arm64: 6.0), a kernel with ip_vs, or --plane none"));
     if (bpf.compiler()) {
       findings.add(Finding.ok("bpf jit", "on"));
     } else {
@@ -125,14 +138,14 @@ public final class Doctor {
             : new Finding(bad, "libbpf", "libbpf.so.1 is not installed", "apt install libbpf1"));
   }
 
-  private void capabilities() {
+  private void capabilities(boolean ipvs) {
     Set<String> have = facts.capabilities();
     need(have, Level.FAIL, "NET_ADMIN", "addresses, routes and programs on devices");
     need(have, Level.FAIL, "NET_RAW", "VRRP packets and gratuitous ARP");
-    if (!have.contains("BPF") && !have.contains("SYS_ADMIN")) {
+    if (!ipvs && !have.contains("BPF") && !have.contains("SYS_ADMIN")) {
       need(have, forwards() ? Level.FAIL : Level.WARN, "BPF", "loading the forwarding plane");
     }
-    if (!have.contains("SYS_ADMIN")) {
+    if (!ipvs && !have.contains("SYS_ADMIN")) {
       need(have, Level.WARN, "SYS_ADMIN", "mounting bpffs, taking over a plane");
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("capabilities"))) {

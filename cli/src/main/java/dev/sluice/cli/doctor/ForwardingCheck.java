@@ -31,11 +31,13 @@ final class ForwardingCheck {
     this.services = services;
   }
 
-  static List<Finding> examine(HostFacts facts, List<ForwardedService> services) {
+  static List<Finding> examine(HostFacts facts, List<ForwardedService> services, boolean ipvs) {
     var check = new ForwardingCheck(facts, services);
     check.forwarding();
-    check.masquerading();
-    services.stream().filter(s -> !s.reached()).forEach(check::mark);
+    if (!ipvs) {
+      check.masquerading();
+      services.stream().filter(s -> !s.reached()).forEach(check::mark);
+    }
     return check.findings;
   }
 

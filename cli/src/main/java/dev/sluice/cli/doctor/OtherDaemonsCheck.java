@@ -17,16 +17,19 @@ import org.jspecify.annotations.Nullable;
 final class OtherDaemonsCheck {
   private OtherDaemonsCheck() {}
 
-  static List<Finding> examine(HostFacts facts) {
+  /** With {@code ipvs} the kernel's table is sluice's, whose daemon names the entries of others. */
+  static List<Finding> examine(HostFacts facts, boolean ipvs) {
     List<Finding> findings = new ArrayList<>();
     Configuration ours = Doctor.configuration(facts);
     facts.routers().forEach(router -> findings.add(router(router, ours)));
-    if (!facts.ipvs().isEmpty()) {
+    if (!ipvs && !facts.ipvs().isEmpty()) {
       findings.add(ipvs(facts.ipvs(), ours));
     }
     if (findings.isEmpty()) {
       findings.add(
-          Finding.ok("rivals", "no keepalived runs here, no service in the kernel's IPVS"));
+          Finding.ok(
+              "rivals",
+              "no keepalived runs here" + (ipvs ? "" : ", no service in the kernel's IPVS")));
     }
     return findings;
   }

@@ -27,6 +27,12 @@ public final class RunningCheck {
     var findings = new ArrayList<Finding>();
     if (report != null) {
       plane(report.plane(), !report.services().isEmpty(), findings);
+      report.warnings().stream()
+          .filter(w -> report.plane().kind().equals("ipvs") && !report.plane().failed())
+          .filter(w -> w.startsWith("plane: ") || w.startsWith("lvs_sync_daemon: "))
+          .map(w -> w.replaceFirst("^plane: ", ""))
+          .forEach(
+              w -> findings.add(Finding.warn("plane", Remedy.cut(w), Remedy.in(w).orElse(""))));
       servers(report.services(), findings);
       report.warnings().stream()
           .filter(warning -> warning.startsWith("virtual_server "))

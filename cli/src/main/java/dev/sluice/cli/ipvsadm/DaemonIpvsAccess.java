@@ -16,11 +16,18 @@ import dev.sluice.cli.DaemonTexts;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The table over the control socket. */
+/** The table over the control socket; where nobody listens there, the kernel's. */
 final class DaemonIpvsAccess implements IpvsAccess {
+  static final String ABSENT = "Can't initialize ipvs\nsluice: ";
+  static final String FORBIDDEN = "Can't initialize ipvs: Permission denied (you must be root)";
+
   private final RuntimeDir runtime;
+
+  /** Whether a daemon has answered: if it ends, the rest of the rules is not for the kernel. */
+  private boolean answered;
 
   DaemonIpvsAccess(RuntimeDir runtime) {
     this.runtime = runtime;
@@ -33,24 +40,27 @@ final class DaemonIpvsAccess implements IpvsAccess {
 
   @Override
   public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
-    return ask(new Request.Services(only, templates), IpvsTable.class);
+    return ask(
+        new Request.Services(only, templates), IpvsTable.class, k -> k.services(only, templates));
   }
 
   @Override
   public IpvsTable connections() {
-    return ask(new Request.Connections(), IpvsTable.class);
+    return ask(new Request.Connections(), IpvsTable.class, IpvsAccess::connections);
   }
 
   @Override
   public boolean print(List<String> words, PrintStream out) {
     var command = new ArrayList<>(List.of("ipvsadm"));
     command.addAll(words);
-    return asked(daemon -> DaemonTexts.copy(daemon, command, out));
+    return asked(daemon -> DaemonTexts.copy(daemon, command, out), _ -> false);
   }
 
   @Override
   public List<IpvsOutcome> change(List<IpvsChange> changes) {
-    return ask(new Request.Change(changes), IpvsAnswer.class).outcomes();
+    return asked(
+        daemon -> daemon.ask(new Request.Change(changes), IpvsAnswer.class).outcomes(),
+        kernel -> kernel.change(changes));
   }
 
   /** Each network namespace has a table of its own, unless somebody names the daemon. */
@@ -63,24 +73,24 @@ final class DaemonIpvsAccess implements IpvsAccess {
     T ask(ControlClient.Connection daemon) throws NoDaemonException, RefusedException;
   }
 
-  private <T> T ask(Request request, Class<T> answer) {
-    return asked(daemon -> daemon.ask(request, answer));
+  private <T> T ask(Request request, Class<T> answer, Function<IpvsAccess, T> otherwise) {
+    return asked(daemon -> daemon.ask(request, answer), otherwise);
   }
 
-  private <T> T asked(Question<T> question) {
+  private <T> T asked(Question<T> question, Function<IpvsAccess, T> otherwise) {
     try (var daemon = ControlClient.open(runtime, network())) {
+      answered = true;
       return question.ask(daemon);
     } catch (RefusedException e) {
       throw new CommandException(
           UsageError.REFUSED, "sluice: the daemon answers: " + e.getMessage());
     } catch (NoDaemonException e) {
+      if (e.absent() && !answered) {
+        return otherwise.apply(new KernelIpvsAccess(runtime, String.valueOf(e.getMessage())));
+      }
       throw e.forbidden()
-          ? new CommandException(
-              UsageError.USAGE,
-              "Can't initialize ipvs: Permission denied (you must be root)\nsluice: "
-                  + e.getMessage())
-          : new CommandException(
-              UsageError.REFUSED, "Can't initialize ipvs\nsluice: " + e.getMessage());
+          ? new CommandException(UsageError.USAGE, FORBIDDEN + "\nsluice: " + e.getMessage())
+          : new CommandException(UsageError.REFUSED, ABSENT + e.getMessage());
     }
   }
 }

@@ -63,6 +63,7 @@ final class ErrorMessages {
       case NO_SCHEDULER -> "Scheduler or persistence engine not found";
       case OUT_OF_RANGE -> "Numerical result out of range";
       case NO_ROOM -> "Memory allocation problem";
+      case NO_DEVICE -> "No such device";
       case INVALID -> INVALID;
     };
   }

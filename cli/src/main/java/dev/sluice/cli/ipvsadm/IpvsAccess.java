@@ -8,7 +8,7 @@ import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The table that commands work on: the running daemon's. */
+/** The table that commands work on: the running daemon's, or the kernel's. */
 interface IpvsAccess {
   /** All services with their servers and counters. */
   IpvsTable services();

@@ -75,6 +75,12 @@ public record Configuration(
         api);
   }
 
+  /** Whether it asks for IPVS's sync daemon, by the new keyword or the old one. */
+  public boolean hasSyncDaemon() {
+    return global.lvs().syncDaemon() != null
+        || vrrpInstances.stream().anyMatch(i -> i.link().syncDaemonInterface() != null);
+  }
+
   /** The configuration of a daemon that was started without a file. */
   public static Configuration empty() {
     return new Configuration(

@@ -71,6 +71,7 @@ public record GlobalDefs(
             new DBus(false, "org.keepalived.Vrrp1", "none")),
         VrrpDefs.defaults(),
         new Lvs(
+            PlaneWish.AUTO,
             new Timeouts(null, null, null),
             false,
             FlushOnStop.NO,
@@ -247,6 +248,7 @@ public record GlobalDefs(
 
   /** Virtual servers in general. */
   public record Lvs(
+      PlaneWish lvsPlane,
       Timeouts timeouts,
       boolean flush,
       FlushOnStop flushOnStop,

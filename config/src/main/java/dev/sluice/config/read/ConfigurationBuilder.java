@@ -22,6 +22,7 @@ import dev.sluice.config.read.track.TrackProcessBuilder;
 import dev.sluice.config.read.vrrp.GarpGroupBuilder;
 import dev.sluice.config.read.vrrp.InstanceBuilder;
 import dev.sluice.config.read.vrrp.SyncGroupBuilder;
+import dev.sluice.config.text.Word;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -60,6 +61,13 @@ public final class ConfigurationBuilder {
   public long nextPreference = 16384;
 
   public final List<LvsSetting> lvsSettings = new ArrayList<>();
+
+  /** Names in {@code lvs_settings} that the kernel's IPVS does not have. */
+  public final List<Word> xdpSettings = new ArrayList<>();
+
+  /** Those whose value is no number, and is passed to no plane. */
+  public final List<Word> sysctlsOnly = new ArrayList<>();
+
   @Nullable String networkNamespace;
   @Nullable String ipvsNamespace;
   boolean namespaceWithIpsets;

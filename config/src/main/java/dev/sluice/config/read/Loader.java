@@ -1,5 +1,6 @@
 package dev.sluice.config.read;
 
+import dev.sluice.config.Diagnostic;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.GlobalDefs;
 import dev.sluice.config.model.LvsDefs;
@@ -11,6 +12,7 @@ import dev.sluice.config.model.VrrpScript;
 import dev.sluice.config.model.VrrpSyncGroup;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.script.Scripts;
+import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
 import dev.sluice.config.read.service.ServiceLint;
 import dev.sluice.config.read.service.UnchangedServices;
@@ -35,8 +37,12 @@ import org.jspecify.annotations.Nullable;
 public final class Loader {
   private Loader() {}
 
-  /** A configuration, and its services for the next load of the same file. */
-  public record Loaded(Configuration configuration, UnchangedServices services) {}
+  /**
+   * A configuration, and its services for the next load of the same file; and what IPVS cannot do
+   * of it.
+   */
+  public record Loaded(
+      Configuration configuration, UnchangedServices services, List<Diagnostic> onIpvs) {}
 
   /**
    * Reads everything the context's reader gives.
@@ -95,7 +101,7 @@ public final class Loader {
     if (config.announce != null) {
       config.announce.lint(configuration, context.diagnostics());
     }
-    return new Loaded(configuration, UnchangedServices.of(config));
+    return new Loaded(configuration, UnchangedServices.of(config), IpvsLint.of(config));
   }
 
   private static ProcessSettings process(ConfigurationBuilder config) {

@@ -11,20 +11,27 @@ import dev.sluice.api.IpvsService;
 import dev.sluice.api.IpvsTable;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.CoreTurns;
+import dev.sluice.core.ipvs.table.IpvsMapping;
+import dev.sluice.core.ipvs.table.KernelRules;
 import dev.sluice.core.ipvs.table.ManualRuleTable;
+import dev.sluice.core.plane.PlaneDecision;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.service.Shortage;
 import dev.sluice.core.service.TableResult;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +51,7 @@ public final class Ipvs {
   private final Estimators estimators = new Estimators();
   private final Listings listings;
   private final SyncDaemons daemons;
+  private final BooleanSupplier inKernel;
   private ManualRuleTable byHand = ManualRuleTable.empty();
   private IpvsChange.@Nullable Timeouts timeouts;
   private Set<IpvsKey> shadowed = Set.of();
@@ -59,18 +67,24 @@ public final class Ipvs {
     @Nullable Plane open();
   }
 
-  /** Nothing by hand until {@link #start}. */
+  /**
+   * Nothing by hand until {@link #start}.
+   *
+   * @param inKernel whether the kernel's IPVS forwards, or would; asked on any thread
+   */
   public Ipvs(
       Services services,
       ManualRuleStore store,
       PlaneOpener opener,
       CoreTurns core,
-      SyncDaemons daemons) {
+      SyncDaemons daemons,
+      BooleanSupplier inKernel) {
     this.services = services;
     this.store = store;
     this.opener = opener;
     this.core = core;
     this.daemons = daemons;
+    this.inKernel = inKernel;
     this.listings = new Listings(services, estimators, core);
   }
 
@@ -128,6 +142,22 @@ public final class Ipvs {
 
   /** Makes changes in this order; each has an outcome of its own. */
   public IpvsAnswer change(List<IpvsChange> changes) {
+    if (!inKernel.getAsBoolean()) {
+      return new IpvsAnswer(ofDaemon(changes));
+    }
+    try (KernelRules kernel = KernelRules.open()) {
+      var _ = opener.open();
+      return new IpvsAnswer(
+          new KernelChanges(
+                  kernel, k -> configured(k) || byHand.rule(k).isPresent(), this::ofDaemon)
+              .make(changes));
+    } catch (SyscallException | PlaneException | IllegalArgumentException e) {
+      return new IpvsAnswer(
+          Collections.nCopies(changes.size(), IpvsOutcome.invalid(String.valueOf(e.getMessage()))));
+    }
+  }
+
+  private List<IpvsOutcome> ofDaemon(List<IpvsChange> changes) {
     IpvsDaemon daemon = changes.size() == 1 ? changes.getFirst().daemon() : null;
     var outcomes =
         new ArrayList<>(
@@ -143,7 +173,7 @@ public final class Ipvs {
         outcomes.set(i, noted(changes.get(i)));
       }
     }
-    return new IpvsAnswer(outcomes);
+    return outcomes;
   }
 
   /** Waits until a successor would find the changes, at most a second; from any other thread. */
@@ -228,7 +258,7 @@ public final class Ipvs {
       plane = plane == null ? opener.open() : plane;
       if (plane == null) {
         return IpvsOutcome.invalid(
-            "the daemon runs with --plane none: it forwards nothing; start it with --plane xdp");
+            "the daemon runs with --plane none: it forwards nothing; start it without");
       }
       var table = new ServiceTable(List.of(IpvsMapping.service(rule)));
       for (Plane.Unsupported u : plane.unsupported(table)) {
@@ -291,6 +321,7 @@ public final class Ipvs {
   /** Housekeeping, once a second. */
   public void tick() {
     store.tick();
+    daemons.tick();
     Plane plane = services.plane();
     if (plane != null) {
       estimators.tick(plane);
@@ -323,6 +354,27 @@ public final class Ipvs {
     return all;
   }
 
+  /** What ipvsadm lists: the {@link #table}, or all that the kernel's IPVS has. */
+  public IpvsTable listing(@Nullable IpvsKey only, boolean templates) {
+    if (!listsKernel()) {
+      return table(only, templates);
+    }
+    Set<VirtualServer.Key> configured =
+        core.take(() ->
+            services.given().services().stream()
+                .map(ServiceTable.Service::key)
+                .filter(services::configured)
+                .collect(Collectors.toSet()));
+    try (KernelRules kernel = KernelRules.open()) {
+      return kernel.table(only, key -> !configured.contains(IpvsMapping.key(key)));
+    }
+  }
+
+  private boolean listsKernel() {
+    return inKernel.getAsBoolean()
+        && (services.plane() != null || PlaneDecision.ipvsLack().isEmpty());
+  }
+
   /** The counters and rates of a service; to be asked on the core thread. */
   public IpvsTable.Statistics statistics(VirtualServer.Key service, Plane.Counters now) {
     return estimators.service(service, now);
@@ -341,6 +393,11 @@ public final class Ipvs {
 
   /** The connections, without services, made while they are read; as {@link #table}. */
   public IpvsTable connections() {
+    if (listsKernel()) {
+      try (KernelRules kernel = KernelRules.open()) {
+        return kernel.connections();
+      }
+    }
     return core.take(() ->
         new IpvsTable(
             services.connectionTableSize(), shownTimeouts(), List.of(), listings.connections()));
@@ -352,7 +409,7 @@ public final class Ipvs {
    * @param keepPlane its rules go on in the kernel, and the next daemon takes them up
    */
   public void stop(boolean keepPlane) {
-    daemons.close();
+    daemons.close(keepPlane);
     if (!keepPlane) {
       store.clear();
     }

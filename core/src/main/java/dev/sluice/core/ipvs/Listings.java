@@ -7,6 +7,7 @@ import dev.sluice.api.IpvsTable;
 import dev.sluice.api.PagedList;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.CoreTurns;
+import dev.sluice.core.ipvs.table.IpvsMapping;
 import dev.sluice.core.ipvs.table.ManualRuleTable;
 import dev.sluice.core.service.Services;
 import dev.sluice.linux.Addresses;

@@ -5,12 +5,14 @@ import dev.sluice.api.IpvsDaemon.Role;
 import dev.sluice.api.IpvsOutcome;
 import dev.sluice.api.IpvsTable;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.core.plane.PlaneChoice;
 import dev.sluice.core.service.Services;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.plane.ipvs.KernelSyncDaemon;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.ipvs.ChangePoller;
 import dev.sluice.sync.ipvs.IpvsSyncDaemon;
@@ -20,6 +22,7 @@ import dev.sluice.sync.ipvs.SyncSettings;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
 import java.net.Inet6Address;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -28,23 +31,29 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The synchronisation daemons that speak IPVS's protocol. There is one that sends and one that
  * receives, started by ipvsadm or by {@code lvs_sync_daemon}. The latter follows a VRRP instance as
- * with keepalived: it sends while that is MASTER, and receives otherwise.
+ * with keepalived: it sends while that is MASTER, and receives otherwise. Where the kernel's IPVS
+ * forwards, the kernel's own threads do that.
  *
  * <p>Everything happens on the core thread.
  */
-public final class SyncDaemons implements AutoCloseable {
+public final class SyncDaemons {
   private static final System.Logger LOG = System.getLogger(SyncDaemons.class.getName());
 
   private final Services services;
   private final IpvsSyncDaemon daemons;
   private final Map<Role, IpvsDaemon> byHand = new EnumMap<>(Role.class);
 
+  private final KernelSync kernel = new KernelSync();
+  private final PlaneChoice choice;
+  private final Consumer<Duration> awaited;
   private final SyncPeers peers = new SyncPeers();
 
   /** Whether the instances are MASTER, as far as known. */
@@ -55,9 +64,27 @@ public final class SyncDaemons implements AutoCloseable {
   /** The daemon that the configuration asks for; null: none. */
   private @Nullable SyncPlan plan;
 
-  /** Nothing runs until something asks for it. */
-  public SyncDaemons(Services services, ConnectionAccess connections) {
+  private boolean configured;
+
+  /**
+   * Seconds until VRRP no longer waits for connections after a change of the plane; 0: it does not.
+   */
+  private long relearning;
+
+  /**
+   * Nothing runs until something asks for it.
+   *
+   * @param awaited hears how long VRRP is to leave a living master alone, for its connections to
+   *     come here
+   */
+  public SyncDaemons(
+      Services services,
+      ConnectionAccess connections,
+      PlaneChoice choice,
+      Consumer<Duration> awaited) {
     this.services = services;
+    this.choice = choice;
+    this.awaited = awaited;
     this.daemons =
         new IpvsSyncDaemon(
             connections,
@@ -90,7 +117,12 @@ public final class SyncDaemons implements AutoCloseable {
     SyncPlan before = plan;
     SyncPlan next = SyncPlan.of(configuration);
     plan = next;
+    if (!configured && next != null && choice.changes()) {
+      planeChanges(next, configuration);
+    }
+    configured = true;
     if (next == null) {
+      kernel.stop();
       if (before != null) {
         stop(Kind.MASTER);
         stop(Kind.BACKUP);
@@ -98,13 +130,34 @@ public final class SyncDaemons implements AutoCloseable {
       return;
     }
     // An instance that is new, or has a new name, soon reports its state.
+    // The kernel's threads may be those of a killed MASTER that goes on.
     boolean waits =
-        before != null
-            && before.settings().equals(next.settings())
+        (before == null ? choice.isIpvs() : before.settings().equals(next.settings()))
             && next.instance() != null
             && !masters.containsKey(next.instance());
     if (!waits) {
       follow(next);
+    }
+  }
+
+  /** The new plane knows no connection: a master keeps its addresses until it has told of them. */
+  private void planeChanges(SyncPlan next, Configuration configuration) {
+    if (!choice.isIpvs()) {
+      kernel.stopLeftBehind(next.settings());
+    }
+    // connection_sync has a wait of its own.
+    if (choice.isIpvs() || configuration.connectionSync() == null) {
+      awaited.accept(PlaneChoice.RELEARNING);
+      // VRRP counts from the master's first advert, which may come after a slow start.
+      relearning = 3 * PlaneChoice.RELEARNING.toSeconds();
+    }
+  }
+
+  /** Housekeeping, once a second. */
+  void tick() {
+    kernel.tick();
+    if (relearning > 0 && --relearning == 0) {
+      awaited.accept(Duration.ZERO);
     }
   }
 
@@ -134,12 +187,20 @@ public final class SyncDaemons implements AutoCloseable {
 
   private void follow(SyncPlan of) {
     String instance = of.instance();
+    boolean master = instance != null && masters.getOrDefault(instance, false);
+    if (choice.isIpvs()) {
+      daemons.close(); // they may have run while the other plane failed to load
+      var role = master ? KernelSyncDaemon.Role.MASTER : KernelSyncDaemon.Role.BACKUP;
+      kernel.run(
+          instance == null ? Set.of(KernelSyncDaemon.Role.values()) : Set.of(role), of.settings());
+      return;
+    }
+    kernel.stop();
     if (instance == null) {
       run(Kind.MASTER, of.settings());
       run(Kind.BACKUP, of.settings());
       return;
     }
-    boolean master = masters.getOrDefault(instance, false);
     stop(master ? Kind.BACKUP : Kind.MASTER);
     run(master ? Kind.MASTER : Kind.BACKUP, of.settings());
   }
@@ -234,7 +295,8 @@ public final class SyncDaemons implements AutoCloseable {
   /** Starts those of a killed predecessor. */
   void restore(List<IpvsDaemon> kept) {
     for (IpvsDaemon daemon : kept) {
-      IpvsOutcome outcome = start(daemon);
+      IpvsOutcome outcome =
+          choice.isIpvs() ? IpvsOutcome.invalid("the plane has changed") : start(daemon);
       if (!outcome.done()) {
         LOG.log(
             System.Logger.Level.WARNING,
@@ -272,7 +334,7 @@ public final class SyncDaemons implements AutoCloseable {
 
   /** Present and possible faults, with the remedies. */
   List<String> warnings() {
-    var warnings = new LinkedHashSet<String>();
+    var warnings = new LinkedHashSet<>(kernel.warnings());
     for (IpvsSyncDaemon.Running r : daemons.running()) {
       if (!r.fault().isEmpty()) {
         warnings.add("lvs_sync_daemon: the " + r.kind().word() + " waits: " + r.fault());
@@ -284,8 +346,16 @@ public final class SyncDaemons implements AutoCloseable {
     return List.copyOf(warnings);
   }
 
-  @Override
-  public void close() {
+  /**
+   * Ends them.
+   *
+   * @param keepPlane the kernel's own go on with its forwarding
+   */
+  void close(boolean keepPlane) {
+    plan = null; // VRRP's last events may still come
     daemons.close();
+    if (!keepPlane) {
+      kernel.stop();
+    }
   }
 }

@@ -25,7 +25,7 @@ final class Obstacles {
 
   private final Set<String> known = new LinkedHashSet<>();
   private ServiceTable last = ServiceTable.empty();
-  private Needs needs = Needs.of(last);
+  private Needs needs = Needs.of(last, false);
 
   /**
    * The settings that services need.
@@ -37,10 +37,10 @@ final class Obstacles {
   private record Needs(
       List<VirtualServer.Key> rules, List<VirtualServer.Key> ipv4, List<VirtualServer.Key> ipv6) {
 
-    static Needs of(ServiceTable table) {
+    static Needs of(ServiceTable table, boolean marked) {
       var needs = new Needs(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
       for (ServiceTable.Service s : table.services()) {
-        if (!reached(s.key(), table.rules())) {
+        if (!marked && !reached(s.key(), table.rules())) {
           needs.rules.add(s.key());
         } else if (s.features().force() != Force.NEVER
             && s.reals().stream().anyMatch(r -> r.method().translates())) {
@@ -67,12 +67,13 @@ final class Obstacles {
   /**
    * Checks the table and the machine's settings.
    *
+   * @param marked whether the plane sees the firewall's marks
    * @return new obstacles
    */
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
-  List<String> look(ServiceTable table) {
+  List<String> look(ServiceTable table, boolean marked) {
     if (table != last) {
-      needs = Needs.of(table);
+      needs = Needs.of(table, marked);
       last = table;
     }
     List<String> now = needs.missing(isOn(IPV4), isOn(IPV6));
@@ -105,7 +106,7 @@ final class Obstacles {
    * @param ipv6 whether the kernel forwards IPv6
    */
   static List<String> of(ServiceTable table, boolean ipv4, boolean ipv6) {
-    return Needs.of(table).missing(ipv4, ipv6);
+    return Needs.of(table, false).missing(ipv4, ipv6);
   }
 
   /** Why a service by firewall mark gets no packet, and the remedy. */

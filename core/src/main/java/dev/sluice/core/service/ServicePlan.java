@@ -2,6 +2,8 @@ package dev.sluice.core.service;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.LvsSetting;
 import dev.sluice.config.model.ScriptUser;
 import dev.sluice.config.model.SelectedService;
 import dev.sluice.config.model.VirtualServer;
@@ -10,6 +12,7 @@ import dev.sluice.core.script.ScriptUsers;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -38,6 +41,15 @@ public record ServicePlan(
     Scripts scripts,
     boolean announceInitial,
     PlaneSpec plane) {
+  /**
+   * The kernel's sync daemon tells of a connection with its next packet after so many seconds. By
+   * itself it takes each 50th packet, and a backup that starts late may never hear of a slow one.
+   */
+  private static final List<LvsSetting> SYNC =
+      List.of(
+          new LvsSetting("sync_threshold", 0),
+          new LvsSetting("sync_period", 0),
+          new LvsSetting("sync_refresh_period", 10));
 
   /**
    * User and groups of check scripts.
@@ -123,8 +135,29 @@ public record ServicePlan(
     boolean fullNat =
         from.virtualServers().stream().anyMatch(ServicePlan::hasFullNat)
             || from.selectedServices().stream().anyMatch(s -> hasFullNat(s.service()));
-    return new PlaneSpec(
-        from.lvs().settings(), services, reals, slots, fullNat, virtualAddresses(from));
+    return new PlaneSpec(settings(from), services, reals, slots, fullNat, virtualAddresses(from));
+  }
+
+  /** Those of {@code lvs_timeouts} first: of two with one name the later one counts. */
+  private static List<LvsSetting> settings(Configuration from) {
+    GlobalDefs.Timeouts timeouts = from.global().lvs().timeouts();
+    var all = new ArrayList<LvsSetting>();
+    timeout(all, "timeout_tcp", timeouts.tcp());
+    timeout(all, "timeout_tcpfin", timeouts.tcpFin());
+    timeout(all, "timeout_udp", timeouts.udp());
+    List<LvsSetting> said = from.lvs().settings();
+    if (from.hasSyncDaemon()
+        && said.stream().noneMatch(s -> SYNC.stream().anyMatch(o -> o.name().equals(s.name())))) {
+      all.addAll(SYNC);
+    }
+    all.addAll(said);
+    return all;
+  }
+
+  private static void timeout(List<LvsSetting> all, String name, @Nullable Duration time) {
+    if (time != null) {
+      all.add(new LvsSetting(name, Math.toIntExact(time.toSeconds())));
+    }
   }
 
   private static boolean hasFullNat(VirtualServer service) {

@@ -370,7 +370,9 @@ public final class Services {
 
   /** Reports new obstacles; one that returns is reported again. */
   private void lookForObstacles() {
-    obstacles.look(given).forEach(o -> journal.accept(new JournalEvent.PlaneFailed(o)));
+    obstacles
+        .look(given, behindFirewall())
+        .forEach(o -> journal.accept(new JournalEvent.PlaneFailed(o)));
   }
 
   /** The table for the plane: the configuration's services, then those of ipvsadm. */
@@ -386,7 +388,10 @@ public final class Services {
       }
     }
     all.addAll(byHand());
-    all.replaceAll(s -> addresses.applied(signs.applied(passive.applied(s))));
+    all.replaceAll(s -> signs.applied(passive.applied(s)));
+    if (!behindFirewall()) {
+      all.replaceAll(addresses::applied);
+    }
     return new ServiceTable(all, rules);
   }
 
@@ -424,6 +429,12 @@ public final class Services {
   /** The local ports of servers with full NAT. On the core thread. */
   public LocalPortWatch localPorts() {
     return localPorts;
+  }
+
+  /** Whether the plane is {@link Plane#behindFirewall}. */
+  public boolean behindFirewall() {
+    Plane of = plane;
+    return of != null && of.behindFirewall();
   }
 
   /** The plane in use; null: none. From any thread. */
@@ -476,7 +487,7 @@ public final class Services {
    * Whether any packet reaches this service: one by firewall mark needs a rule that sets the mark.
    */
   public boolean reached(VirtualServer.Key service) {
-    return Obstacles.reached(service, rules);
+    return behindFirewall() || Obstacles.reached(service, rules);
   }
 
   /** The rules that say which packets have a firewall mark. */

@@ -17,11 +17,13 @@ final class PlaneReports {
    *
    * @param plane null: nothing does
    * @param note the reason, or the fault; null: none
+   * @param reason why it is of its kind
    * @param failed whether it should forward more than it does
    */
   static StatusReport.Plane of(
       @Nullable Plane plane,
       @Nullable String note,
+      @Nullable String reason,
       boolean failed,
       List<StatusReport.LocalPorts> localPorts) {
     if (plane == null) {
@@ -44,6 +46,7 @@ final class PlaneReports {
             ? null
             : new StatusReport.ConnectionTable(use.entries(), use.places(), use.full()),
         failed,
-        localPorts.isEmpty() ? null : localPorts);
+        localPorts.isEmpty() ? null : localPorts,
+        reason);
   }
 }

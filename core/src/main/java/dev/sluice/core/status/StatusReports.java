@@ -68,6 +68,7 @@ public final class StatusReports {
    *
    * @param name of the services to report on; empty: none; null: all
    * @param planeNote what is to be said of the plane; null: nothing
+   * @param planeReason why it is of its kind; null: there is none
    * @param refusal of the newest configuration file, in a sentence; null: it is in force
    * @param fileFaults what the file in force has and nobody runs, in sentences
    * @param notifying notify scripts that have not ended for a while
@@ -83,6 +84,7 @@ public final class StatusReports {
       @Nullable String configFile,
       String startedAt,
       @Nullable String planeNote,
+      @Nullable String planeReason,
       @Nullable String refusal,
       List<String> fileFaults,
       List<LongRunningScript> notifying,
@@ -114,6 +116,7 @@ public final class StatusReports {
         PlaneReports.of(
             services.plane(),
             planeNote,
+            planeReason,
             !services.planeFault().isEmpty(),
             services.localPorts().reports()),
         BfdReports.of(sessions),
@@ -173,6 +176,9 @@ public final class StatusReports {
     String full = TableWatch.warning(plane == null ? null : plane.tableUse());
     if (full != null) {
       first.add("plane: " + full);
+    }
+    if (plane != null) {
+      plane.warnings().forEach(warning -> first.add("plane: " + warning));
     }
     services.localPorts().warnings().forEach(scarce -> first.add("plane: " + scarce));
     return new PagedList<>(

@@ -60,11 +60,16 @@ class ObstaclesTest {
   @Test
   void eachIsToldOnce() {
     var obstacles = new Obstacles();
-    assertThat(obstacles.look(marked())).hasSize(1);
-    assertThat(obstacles.look(marked())).isEmpty();
+    assertThat(obstacles.look(marked(), false)).hasSize(1);
+    assertThat(obstacles.look(marked(), false)).isEmpty();
     assertThat(obstacles.known()).hasSize(1);
-    assertThat(obstacles.look(marked(rule(7, 4)))).isEmpty();
+    assertThat(obstacles.look(marked(rule(7, 4)), false)).isEmpty();
     assertThat(obstacles.known()).isEmpty();
-    assertThat(obstacles.look(marked())).hasSize(1);
+    assertThat(obstacles.look(marked(), false)).hasSize(1);
+  }
+
+  @Test
+  void ipvsSeesTheFirewallsMarks() {
+    assertThat(new Obstacles().look(marked(), true)).isEmpty();
   }
 }

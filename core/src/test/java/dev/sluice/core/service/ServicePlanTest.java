@@ -2,13 +2,16 @@ package dev.sluice.core.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.LvsSetting;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.dump.EveryInterface;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.vrrp.PlaneNeed;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -129,5 +132,25 @@ class ServicePlanTest {
 
   private static Map<String, PlaneNeed> needs(ServicePlan plan) {
     return plan.owners().planeNeeds(plan.addresses());
+  }
+
+  private static List<LvsSetting> settings(String text) {
+    Configuration of =
+        ConfigLoader.parse("x", text, ConfigEnvironment.ofThisMachine()).configuration();
+    return ServicePlan.of(of, true, true).plane().settings();
+  }
+
+  @Test
+  void keepalivedsTimeoutsReachThePlane() {
+    assertThat(settings("global_defs {\n lvs_timeouts tcp 60 udp 5\n}\n"))
+        .containsExactly(new LvsSetting("timeout_tcp", 60), new LvsSetting("timeout_udp", 5));
+  }
+
+  @Test
+  void theKernelRepeatsConnectionsUnlessTheFileSaysHow() {
+    String daemon = "global_defs {\n lvs_sync_daemon lo\n}\n";
+    assertThat(settings(daemon)).contains(new LvsSetting("sync_refresh_period", 10));
+    assertThat(settings(daemon + "lvs_settings {\n sync_threshold 2 20\n}\n"))
+        .containsExactly(new LvsSetting("sync_threshold", 2), new LvsSetting("sync_period", 20));
   }
 }

@@ -311,6 +311,11 @@ final class IpvsPlane implements Plane {
   }
 
   @Override
+  public boolean behindFirewall() {
+    return true;
+  }
+
+  @Override
   public Status status() {
     return status;
   }

@@ -28,11 +28,15 @@ final class KernelSettings {
           "timeout_tcpfin",
           "timeout_udp",
           "connections",
+          "sync_period",
           "ipvs_order",
           "udp_is_inactive");
 
   /** These appear with the module of their scheduler. */
   private static final Set<String> LATE = Set.of("lblc_expiration", "lblcr_expiration");
+
+  /** The kernel's default. */
+  private static final int SYNC_PERIOD = 50;
 
   private static final String QUIESCENT = "expire_quiescent_template";
 
@@ -100,7 +104,7 @@ final class KernelSettings {
     List<String> found = new ArrayList<>();
     wanted.forEach((name, value) -> {
       try {
-        TemporarySysctls.borrow(PREFIX + name, value.toString());
+        TemporarySysctls.borrow(PREFIX + name, text(name, value));
         if (!LATE.contains(name) && Sysctl.read(PREFIX + name).isEmpty()) {
           found.add("this kernel has no " + PREFIX + name + "; take it out of lvs_settings");
         }
@@ -109,6 +113,13 @@ final class KernelSettings {
       }
     });
     warnings = found;
+  }
+
+  /** The kernel has threshold and period in one sysctl. */
+  private String text(String name, int value) {
+    return name.equals("sync_threshold")
+        ? value + " " + said.getOrDefault("sync_period", SYNC_PERIOD)
+        : Integer.toString(value);
   }
 
   private static List<String> names() {

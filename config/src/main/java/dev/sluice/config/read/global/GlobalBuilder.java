@@ -6,6 +6,7 @@ import dev.sluice.config.model.GlobalDefs.Buffer;
 import dev.sluice.config.model.GlobalDefs.ChildProcess;
 import dev.sluice.config.model.GlobalDefs.Fifo;
 import dev.sluice.config.model.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.PlaneWish;
 import dev.sluice.config.model.Script;
 import dev.sluice.config.model.ScriptUser;
 import dev.sluice.config.model.VrrpDefs;
@@ -158,6 +159,7 @@ public final class GlobalBuilder {
   final Pipe vrrpFifo = new Pipe();
   final Pipe lvsFifo = new Pipe();
   boolean statesOnReload;
+  PlaneWish plane = PlaneWish.AUTO;
   @Nullable Duration tcpTimeout;
   @Nullable Duration tcpFinTimeout;
   @Nullable Duration udpTimeout;
@@ -296,6 +298,7 @@ public final class GlobalBuilder {
 
   private GlobalDefs.Lvs lvs() {
     return new GlobalDefs.Lvs(
+        plane,
         new GlobalDefs.Timeouts(tcpTimeout, tcpFinTimeout, udpTimeout),
         flush,
         flushOnStop,

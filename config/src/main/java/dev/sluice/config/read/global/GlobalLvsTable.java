@@ -2,6 +2,7 @@ package dev.sluice.config.read.global;
 
 import dev.sluice.config.model.GlobalDefs.FlushOnStop;
 import dev.sluice.config.model.GlobalDefs.SyncDaemon;
+import dev.sluice.config.model.PlaneWish;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
@@ -14,6 +15,8 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** {@code global_defs}: priorities, files, virtual servers, SNMP, D-Bus. */
@@ -220,6 +223,19 @@ final class GlobalLvsTable {
 
   static void lvs(Block<GlobalBuilder> table) {
     table
+        .row(
+            "lvs_plane",
+            Types.oneOf(
+                new TreeMap<>(
+                    Map.of("auto", PlaneWish.AUTO, "xdp", PlaneWish.XDP, "ipvs", PlaneWish.IPVS))),
+            (b, v) -> b.plane = v)
+        .since("sluice")
+        .standard("auto")
+        .meaning(
+            "What forwards: sluice's own programs, or the kernel's IPVS; auto takes IPVS where BPF"
+                + " is missing, too old or forbidden. A plane that forwards stays until the next"
+                + " start; --plane comes first.");
+    table
         .rowAt(
             "lvs_timeouts",
             Types.samples(
@@ -227,10 +243,11 @@ final class GlobalLvsTable {
                 List.of("tcp 900 tcpfin 0 udp 2678400"),
                 List.of("tcp x", "tcp 2678401", "icmp 5")),
             GlobalLvsTable::timeouts)
-        .notYet()
         .standard("the kernel's")
         .absentIsError()
-        .meaning("Idle times after which connections are forgotten, in seconds.");
+        .meaning(
+            "Idle times after which connections are forgotten, in seconds; timeout_tcp and its"
+                + " like in lvs_settings come first.");
     table
         .flag("lvs_flush", b -> b.flush = true)
         .notYet()
@@ -251,8 +268,8 @@ final class GlobalLvsTable {
             GlobalLvsTable::syncDaemon)
         .absentIsError()
         .meaning(
-            "Share connections with a director that runs keepalived and the kernel's IPVS; among"
-                + " sluices use connection_sync.");
+            "Share connections in the protocol of the kernel's IPVS: for pairs of which a director"
+                + " forwards by IPVS. Among directors with XDP use connection_sync.");
     table
         .row(
             "nftables_ipvs",

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionSyncBuilder {
   static final Block<ConnectionSyncBuilder> TABLE = Block.named("connection_sync");
 
-  private final TextSpan at;
+  final TextSpan at;
   private @Nullable Path key;
   private TextSpan keyAt;
   private TextSpan peerAt;

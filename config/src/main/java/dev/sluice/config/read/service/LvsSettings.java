@@ -44,7 +44,7 @@ final class LvsSettings {
           new Known("connections", 65_536, 1 << 28));
 
   /**
-   * Settings of the kernel's that say nothing to this plane.
+   * Settings of the kernel's that say nothing to the XDP plane.
    *
    * @param standing what the plane does, by the setting's value; empty: any value
    */
@@ -79,7 +79,7 @@ final class LvsSettings {
           + " load; these two take effect at the next start of the daemon. connections is the size of"
           + " the connection table, which otherwise grows as it is needed; a larger one takes"
           + " effect at once. sloppy_tcp 1 adopts connections that another director opened: with"
-          + " sh, mh and maglev they stay with their server. Known and without effect here: "
+          + " sh, mh and maglev they stay with their server. Only for the kernel's IPVS: "
           + String.join(", ", INERT.stream().map(Inert::name).toList())
           + ".";
 
@@ -99,13 +99,17 @@ final class LvsSettings {
         Long number = Types.integer(args, value, k.least(), k.most());
         if (number != null) {
           config.lvsSettings.add(new LvsSetting(k.name(), number.intValue()));
+          if (k.name().equals("connections")
+              || (number == 0 && List.of("ipvs_order", "udp_is_inactive").contains(k.name()))) {
+            config.xdpSettings.add(name);
+          }
         }
         return;
       }
     }
     for (Inert i : INERT) {
       if (i.name().equals(name.text())) {
-        inert(args, name, i, value.text());
+        inert(config, args, name, i, value.text());
         return;
       }
     }
@@ -118,14 +122,31 @@ final class LvsSettings {
             .orElse("see docs/configuration.md, lvs_settings"));
   }
 
-  private static void inert(Args args, Word name, Inert known, String value) {
-    var _ = args.rest();
+  private static boolean isNumber(String word) {
+    return word.matches("-?[0-9]{1,9}");
+  }
+
+  private static void inert(
+      ConfigurationBuilder config, Args args, Word name, Inert known, String value) {
+    List<Word> more = args.rest();
+    if (isNumber(value) && more.isEmpty()) {
+      config.lvsSettings.add(new LvsSetting(known.name(), Integer.parseInt(value)));
+    } else if (known.name().equals("sync_threshold")
+        && isNumber(value)
+        && more.size() == 1
+        && isNumber(more.getFirst().text())) {
+      config.lvsSettings.add(new LvsSetting(known.name(), Integer.parseInt(value)));
+      config.lvsSettings.add(
+          new LvsSetting("sync_period", Integer.parseInt(more.getFirst().text())));
+    } else {
+      config.sysctlsOnly.add(name);
+    }
     if (!value.equals(known.standing())) {
       args.diagnostics()
           .info(
               name.at(),
               "no-effect",
-              "'" + name.text() + "' has no effect on this plane: " + known.reason(),
+              "'" + name.text() + "' has no effect on the XDP plane: " + known.reason(),
               "",
               "");
     }

@@ -1,4 +1,4 @@
-/** The rules that ipvsadm made, as an immutable value. */
+/** The tables that ipvsadm works on: its own rules as an immutable value, and the kernel's. */
 @NullMarked
 package dev.sluice.core.ipvs.table;
 

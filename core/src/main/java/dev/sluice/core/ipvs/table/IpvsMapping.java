@@ -1,4 +1,4 @@
-package dev.sluice.core.ipvs;
+package dev.sluice.core.ipvs.table;
 
 import dev.sluice.api.IpvsChange;
 import dev.sluice.api.IpvsKey;
@@ -10,17 +10,16 @@ import dev.sluice.config.model.FullNat;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.Tunnel;
 import dev.sluice.config.model.VirtualServer;
-import dev.sluice.core.ipvs.table.ManualRuleTable;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
 import java.util.List;
 
 /** Between ipvsadm's records and the plane's, both ways. */
-final class IpvsMapping {
+public final class IpvsMapping {
   private IpvsMapping() {}
 
-  static VirtualServer.Key key(IpvsKey key) {
+  public static VirtualServer.Key key(IpvsKey key) {
     return switch (key.kind()) {
       case FWM -> VirtualServer.Key.ofMark(key.mark(), key.ipv6() ? 6 : 4);
       case TCP -> place(key, Protocol.TCP);
@@ -33,7 +32,7 @@ final class IpvsMapping {
     return new VirtualServer.Key(InetAddress.ofLiteral(key.address()), key.port(), protocol);
   }
 
-  static IpvsKey key(VirtualServer.Key key) {
+  public static IpvsKey key(VirtualServer.Key key) {
     if (key.mark() != 0) {
       return IpvsKey.ofMark(key.mark(), key.ipv6());
     }
@@ -51,7 +50,7 @@ final class IpvsMapping {
     };
   }
 
-  static ServiceTable.Service service(IpvsRules.Rule rule) {
+  public static ServiceTable.Service service(IpvsRules.Rule rule) {
     IpvsService s = rule.service();
     return new ServiceTable.Service(
         key(s.key()),
@@ -66,7 +65,7 @@ final class IpvsMapping {
         rule.servers().stream().map(r -> real(r, s.seen())).toList());
   }
 
-  static ServiceTable.Real real(IpvsServer s) {
+  public static ServiceTable.Real real(IpvsServer s) {
     return real(s, List.of());
   }
 
@@ -93,23 +92,12 @@ final class IpvsMapping {
         },
         s.upperThreshold(),
         s.lowerThreshold(),
-        new Tunnel(
-            switch (s.tunnel().type()) {
-              case IPIP -> Tunnel.Type.IPIP;
-              case GUE -> Tunnel.Type.GUE;
-              case GRE -> Tunnel.Type.GRE;
-            },
-            s.tunnel().port(),
-            switch (s.tunnel().checksum()) {
-              case NONE -> Tunnel.Checksum.NONE;
-              case FULL -> Tunnel.Checksum.CSUM;
-              case REMOTE -> Tunnel.Checksum.REMCSUM;
-            }),
+        tunnel(s.tunnel()),
         seen.isEmpty() ? FullNat.PLAIN : new FullNat(seen, FullNat.ClientAddress.HIDDEN),
         ServiceTable.Lost.NO);
   }
 
-  static IpvsService service(ServiceTable.Service s) {
+  public static IpvsService service(ServiceTable.Service s) {
     int prefix = s.persistence().clientPrefix();
     return new IpvsService(
             key(s.key()),
@@ -128,7 +116,7 @@ final class IpvsMapping {
                 .toList());
   }
 
-  static IpvsServer server(ServiceTable.Real r) {
+  public static IpvsServer server(ServiceTable.Real r) {
     return new IpvsServer(
         Addresses.text(r.key().address()),
         r.key().port(),
@@ -141,33 +129,52 @@ final class IpvsMapping {
         r.weight(),
         r.upperThreshold(),
         r.lowerThreshold(),
-        new IpvsServer.Tunnel(
-            switch (r.tunnel().type()) {
-              case IPIP -> IpvsServer.TunnelType.IPIP;
-              case GUE -> IpvsServer.TunnelType.GUE;
-              case GRE -> IpvsServer.TunnelType.GRE;
-            },
-            r.tunnel().port(),
-            switch (r.tunnel().checksum()) {
-              case NONE -> IpvsServer.Checksum.NONE;
-              case CSUM -> IpvsServer.Checksum.FULL;
-              case REMCSUM -> IpvsServer.Checksum.REMOTE;
-            }));
+        tunnel(r.tunnel()));
   }
 
-  static ServiceTable.Timeouts timeouts(IpvsChange.Timeouts t) {
+  static Tunnel tunnel(IpvsServer.Tunnel t) {
+    return new Tunnel(
+        switch (t.type()) {
+          case IPIP -> Tunnel.Type.IPIP;
+          case GUE -> Tunnel.Type.GUE;
+          case GRE -> Tunnel.Type.GRE;
+        },
+        t.port(),
+        switch (t.checksum()) {
+          case NONE -> Tunnel.Checksum.NONE;
+          case FULL -> Tunnel.Checksum.CSUM;
+          case REMOTE -> Tunnel.Checksum.REMCSUM;
+        });
+  }
+
+  static IpvsServer.Tunnel tunnel(Tunnel t) {
+    return new IpvsServer.Tunnel(
+        switch (t.type()) {
+          case IPIP -> IpvsServer.TunnelType.IPIP;
+          case GUE -> IpvsServer.TunnelType.GUE;
+          case GRE -> IpvsServer.TunnelType.GRE;
+        },
+        t.port(),
+        switch (t.checksum()) {
+          case NONE -> IpvsServer.Checksum.NONE;
+          case CSUM -> IpvsServer.Checksum.FULL;
+          case REMCSUM -> IpvsServer.Checksum.REMOTE;
+        });
+  }
+
+  public static ServiceTable.Timeouts timeouts(IpvsChange.Timeouts t) {
     return new ServiceTable.Timeouts(
         Math.toIntExact(t.tcpSeconds()),
         Math.toIntExact(t.tcpFinSeconds()),
         Math.toIntExact(t.udpSeconds()));
   }
 
-  static IpvsChange.Timeouts timeouts(ServiceTable.Timeouts t) {
+  public static IpvsChange.Timeouts timeouts(ServiceTable.Timeouts t) {
     return new IpvsChange.Timeouts(t.tcp(), t.tcpFin(), t.udp());
   }
 
   /** Those that forward: without a scheduler there is nothing to carry out. */
-  static List<ServiceTable.Service> services(ManualRuleTable table) {
+  public static List<ServiceTable.Service> services(ManualRuleTable table) {
     return table.rules().stream()
         .filter(r -> !r.service().scheduler().equals("none"))
         .map(IpvsMapping::service)

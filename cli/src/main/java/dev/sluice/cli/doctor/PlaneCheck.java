@@ -1,0 +1,49 @@
+package dev.sluice.cli.doctor;
+
+import dev.sluice.api.Remedy;
+import dev.sluice.api.StatusReport;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.PlaneWish;
+import dev.sluice.core.plane.PlaneDecision;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The plane for which a machine is judged.
+ *
+ * @param ipvs whether it is the kernel's IPVS
+ * @param finding which one it is and why; null: nothing is to forward
+ */
+public record PlaneCheck(boolean ipvs, @Nullable Finding finding) {
+  /** XDP, of which nothing is said. */
+  static final PlaneCheck XDP = new PlaneCheck(false, null);
+
+  /**
+   * The plane that forwards; else the one that a daemon with our rights would choose.
+   *
+   * @param daemon null: none runs
+   * @param configuration null: none is known
+   */
+  public static PlaneCheck of(
+      @Nullable StatusReport daemon, @Nullable Configuration configuration) {
+    if (daemon != null && !daemon.plane().kind().equals("none")) {
+      StatusReport.Plane plane = daemon.plane();
+      String reason = plane.reason() == null ? "" : ", as " + plane.reason();
+      return new PlaneCheck(
+          plane.kind().equals("ipvs"), Finding.ok("plane", plane.kind() + " forwards" + reason));
+    }
+    if (configuration != null
+        && configuration.virtualServers().isEmpty()
+        && configuration.selectedServices().isEmpty()) {
+      return XDP;
+    }
+    PlaneDecision next =
+        PlaneDecision.here(
+            configuration == null ? PlaneWish.AUTO : configuration.global().lvs().lvsPlane());
+    String lack = next.ipvs() ? PlaneDecision.ipvsLack().orElse(null) : null;
+    return new PlaneCheck(
+        next.ipvs(),
+        lack == null
+            ? Finding.ok("plane", next.kind().word() + " is chosen, as " + next.reason())
+            : Finding.fail("plane", Remedy.cut(lack), Remedy.in(lack).orElse("lvs_plane auto")));
+  }
+}

@@ -1,0 +1,85 @@
+package dev.sluice.cli.ipvsadm;
+
+import dev.sluice.api.IpvsChange;
+import dev.sluice.api.IpvsKey;
+import dev.sluice.api.IpvsOutcome;
+import dev.sluice.api.IpvsTable;
+import dev.sluice.api.RuntimeDir;
+import dev.sluice.cli.CommandException;
+import dev.sluice.core.ipvs.table.KernelRules;
+import dev.sluice.core.plane.LastPlane;
+import dev.sluice.core.plane.PlaneDecision.Kind;
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The table of the kernel's IPVS, while no daemon runs. See docs/ipvsadm.md#without-a-daemon. */
+final class KernelIpvsAccess implements IpvsAccess {
+  private static final Path LOADED = Path.of("/proc/net/ip_vs");
+
+  private final RuntimeDir runtime;
+  private final String noDaemon;
+
+  /**
+   * Asks nothing yet.
+   *
+   * @param noDaemon that no daemon answers, with the remedy
+   */
+  KernelIpvsAccess(RuntimeDir runtime, String noDaemon) {
+    this.runtime = runtime;
+    this.noDaemon = noDaemon;
+  }
+
+  @Override
+  public IpvsTable services() {
+    return services(null, false);
+  }
+
+  @Override
+  public IpvsTable services(@Nullable IpvsKey only, boolean templates) {
+    return asked(kernel -> kernel.table(only, _ -> true));
+  }
+
+  @Override
+  public IpvsTable connections() {
+    return asked(KernelRules::connections);
+  }
+
+  @Override
+  public List<IpvsOutcome> change(List<IpvsChange> changes) {
+    return asked(kernel -> kernel.change(changes));
+  }
+
+  private <T> T asked(Function<KernelRules, T> question) {
+    Kind last = LastPlane.of(runtime).orElse(null);
+    if (last == Kind.XDP) {
+      // An empty list would be taken for the director's, and a rule would be hidden by the next
+      // one.
+      throw refusal(
+          Files.exists(LOADED)
+              ? "\nsluice: it forwards by XDP; to work on the kernel's IPVS instead: rm "
+                  + LastPlane.file(runtime)
+              : "");
+    }
+    // Who names a daemon does not have a module loaded for it.
+    if (last == null && runtime.asked() && !Files.exists(LOADED)) {
+      throw refusal("");
+    }
+    try (KernelRules kernel = KernelRules.open()) {
+      return question.apply(kernel);
+    } catch (SyscallException e) {
+      if (e.is(Errno.EPERM) || e.is(Errno.EACCES)) {
+        throw new CommandException(UsageError.USAGE, DaemonIpvsAccess.FORBIDDEN);
+      }
+      throw refusal(e.is(Errno.ENOENT) ? "" : "\nsluice: cannot " + e.getMessage());
+    }
+  }
+
+  private CommandException refusal(String more) {
+    return new CommandException(UsageError.REFUSED, DaemonIpvsAccess.ABSENT + noDaemon + more);
+  }
+}

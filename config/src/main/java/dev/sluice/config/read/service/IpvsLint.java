@@ -1,0 +1,128 @@
+package dev.sluice.config.read.service;
+
+import dev.sluice.config.Diagnostic;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.ConnectionLimits;
+import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.PoolPolicy;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.Word;
+import java.util.List;
+
+/**
+ * What a file asks for and the kernel's IPVS cannot do. A service that would serve the wrong
+ * clients, or serve them wrongly, is left out; everything else runs without the line. See
+ * docs/ipvs.md#what-ipvs-cannot-do.
+ */
+public final class IpvsLint {
+  private static final String OR_XDP = "; or 'lvs_plane xdp'";
+
+  private final Diagnostics found = new Diagnostics();
+
+  private IpvsLint() {}
+
+  /** The complaints, which hold only where IPVS forwards; asked when services are complete. */
+  public static List<Diagnostic> of(ConfigurationBuilder config) {
+    var lint = new IpvsLint();
+    for (VirtualServerBuilder b : config.virtualServers) {
+      VirtualServer server = b.server;
+      if (server != null) {
+        lint.unserved(b, server);
+        lint.ignored(b, server);
+      }
+    }
+    lint.settings(config);
+    return lint.found.list();
+  }
+
+  private void unserved(VirtualServerBuilder b, VirtualServer server) {
+    if (server.scheduling().scheduler().equals("maglev")) {
+      unserved(b, "lb_algo maglev", "'lb_algo mh' on all directors");
+    }
+    VirtualServer.SorryServer sorry = server.pool().sorryServer();
+    if ((sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
+        || server.realServers().stream()
+            .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT)) {
+      unserved(
+          b,
+          "lb_kind FNAT",
+          "'lb_kind NAT', with 'conntrack 1' in lvs_settings and a rule that masquerades");
+    }
+    if (!server.limits().allow().isEmpty() || !server.limits().deny().isEmpty()) {
+      unserved(b, "allow or deny", "rules in the firewall's input chain instead, which IPVS obeys");
+    }
+  }
+
+  private void unserved(VirtualServerBuilder b, String what, String remedy) {
+    found.add(
+        Diagnostic.Severity.ERROR,
+        Diagnostics.Effect.NONE,
+        LoadResult.UNSERVED_BY_IPVS,
+        b.at,
+        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS has not",
+        "nobody is served",
+        remedy + OR_XDP);
+  }
+
+  private void ignored(VirtualServerBuilder b, VirtualServer server) {
+    ConnectionLimits limits = server.limits();
+    if (limits.lostServer() != ConnectionLimits.LostServer.STANDARD) {
+      ignored(b, "lost_server", "expire_nodest_conn in lvs_settings, for all services");
+    }
+    if (limits.tcpSeconds() + limits.tcpFinSeconds() + limits.udpSeconds() > 0) {
+      ignored(b, "timeouts of its own", "the same lines in lvs_settings, for all services");
+    }
+    if (limits.newConnections() > 0) {
+      ignored(b, "max_new_connections", "a 'limit rate' in the firewall's input chain");
+    }
+    if (limits.synProxy().wanted()) {
+      ignored(b, "syn_proxy", "SYN cookies on the servers");
+    }
+    PoolPolicy policy = server.pool().policy();
+    if (policy != null && policy.passive() > 0) {
+      ignored(b, "passive_check", "a check in each real_server");
+    }
+    if (!b.matches.isEmpty()) {
+      ignored(b, "match", "a rule of nftables or iptables that sets the mark");
+    }
+  }
+
+  private void ignored(VirtualServerBuilder b, String what, String remedy) {
+    ignored(
+        b.at,
+        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS has not",
+        "the service runs without",
+        remedy + OR_XDP);
+  }
+
+  private void settings(ConfigurationBuilder config) {
+    for (Word name : config.xdpSettings) {
+      ignored(
+          name.at(),
+          "the kernel's IPVS has no setting '" + name.text() + "'",
+          "it is ignored",
+          "remove the line" + OR_XDP);
+    }
+    for (Word name : config.sysctlsOnly) {
+      ignored(
+          name.at(),
+          "'" + name.text() + "' has a value that is not passed to the kernel's IPVS",
+          "it is ignored",
+          "net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
+    }
+    if (config.connectionSync != null) {
+      ignored(
+          config.connectionSync.at,
+          "the kernel's IPVS cannot share its connections by connection_sync",
+          "the block is ignored, and 'sluice switchover' needs --force",
+          "lvs_sync_daemon in global_defs, on all directors" + OR_XDP);
+    }
+  }
+
+  private void ignored(TextSpan at, String message, String consequence, String remedy) {
+    found.lint(at, LoadResult.IGNORED_BY_IPVS, message, consequence, remedy);
+  }
+}
