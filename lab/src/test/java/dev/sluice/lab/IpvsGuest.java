@@ -8,9 +8,9 @@ import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * keepalived with a real kernel's IPVS, on machines that have none: Debian's user-mode-linux is a
- * kernel that runs as a program. It sees the files of this machine and cannot change them; its only
- * device, vec0, is bridged to the host's eth0.
+ * keepalived or sluice with a real kernel's IPVS, on machines that have none: Debian's
+ * user-mode-linux is a kernel that runs as a program. It sees the files of this machine and cannot
+ * change them; its only device, vec0, is bridged to the host's eth0.
  */
 final class IpvsGuest {
   private static final Path MODULES = Path.of("/usr/lib/uml/modules");
@@ -37,6 +37,21 @@ final class IpvsGuest {
    * @param host has joined a segment with an eth0 of its own, whose address the guest gets
    */
   static LabProcess start(Host host, String address, String configuration) {
+    String keepalived = "keepalived -n -l -D -p /run/k.pid -r /run/v.pid -c /run/c.pid";
+    return start(host, address, configuration, keepalived, "256M");
+  }
+
+  /** The same with sluice, whose predecessor forwarded by XDP. */
+  static LabProcess startSluice(Host host, String address, String configuration) {
+    String sluice =
+        "mkdir -p /run/sluice/state && echo xdp >/run/sluice/state/plane && '%s' run --plane ipvs"
+                .formatted(Requirements.launcher())
+            + " --runtime-dir /run/sluice";
+    return start(host, address, configuration, sluice, "1024M");
+  }
+
+  private static LabProcess start(
+      Host host, String address, String configuration, String daemon, String memory) {
     host.ip("address", "flush", "dev", "eth0");
     host.ip("link", "add", "bridge", "type", "bridge", "forward_delay", "0", "mcast_snooping", "0");
     host.ip("tuntap", "add", "dev", "guest", "mode", "tap");
@@ -49,7 +64,7 @@ final class IpvsGuest {
     Path init = folder.resolve("init");
     try {
       Files.writeString(file, configuration);
-      Files.writeString(init, init(address, file));
+      Files.writeString(init, init(address, daemon, file));
       if (!init.toFile().setExecutable(true)) {
         throw new IOException("cannot make it executable");
       }
@@ -60,7 +75,7 @@ final class IpvsGuest {
         "guest",
         List.of(
             "linux.uml",
-            "mem=256M",
+            "mem=" + memory,
             "rootfstype=hostfs",
             "rootflags=/",
             "ro",
@@ -70,7 +85,7 @@ final class IpvsGuest {
             "con0=null,fd:1"));
   }
 
-  private static String init(String address, Path configuration) {
+  private static String init(String address, String daemon, Path configuration) {
     return """
     #!/bin/bash
     export PATH=/usr/sbin:/usr/bin:/sbin:/bin
@@ -85,11 +100,11 @@ final class IpvsGuest {
     ip address add %s dev vec0
     ip link set vec0 up
     echo 1 > /proc/sys/net/ipv4/ip_forward
-    keepalived -n -l -D -f %s -p /run/k.pid -r /run/v.pid -c /run/c.pid &
+    %s -f %s &
     while sleep 1; do
       echo "known $(ipvsadm -Lnc | grep -c ESTABLISHED)"
     done
     """
-        .formatted(MODULES, SYNC_PORTS, address, configuration);
+        .formatted(MODULES, SYNC_PORTS, address, daemon, configuration);
   }
 }

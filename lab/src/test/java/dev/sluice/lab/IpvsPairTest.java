@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -62,6 +64,45 @@ class IpvsPairTest {
           .as(holder.log())
           .isEqualTo(Map.of(PORT, CONNECTIONS));
     }
+  }
+
+  /**
+   * Both are sluice, and each comes back from a restart with the other plane than it had: it leaves
+   * the address to the master until it knows the connections.
+   */
+  @Test
+  @Tag("ipvs")
+  @Tag("long")
+  @Timeout(value = 10, unit = TimeUnit.MINUTES)
+  void connectionsOutliveChangesOfThePlane(Lab lab) throws IOException {
+    IpvsGuest.need();
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.96.1.9/24");
+    HeldConnections.serve(lan.join(lab.host("web"), "10.96.1.11/24").hideVip(VIP), PORT, 1);
+    Director xdp =
+        Director.sluice(
+                lan.join(lab.host("xdp"), "10.96.1.2/24"),
+                Requirements.launcher(),
+                configuration("eth0", 100))
+            .start();
+    xdp.awaitMaster("web", VIP);
+    awaitService(lab, client);
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+
+    LabProcess ipvs =
+        IpvsGuest.startSluice(
+            lan.join(lab.host("ipvs"), "10.96.1.1/24"), "10.96.1.1/24", configuration("vec0", 150));
+    ipvs.awaitLog("the plane changes from xdp to ipvs: connections go on", Lab.PATIENCE);
+    lab.await("IPVS to take over", () -> xdp.vrrpState("web").equals("BACKUP"));
+
+    xdp.process().terminate(Lab.PATIENCE);
+    Files.writeString(xdp.runtimeDirectory().resolve("state/plane"), "ipvs\n");
+    xdp.configure(configuration("eth0", 200));
+    xdp.start().awaitMaster("web", VIP);
+    awaitService(lab, client);
+    Files.createFile(gate);
+    assertThat(HeldConnections.kept(holder)).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
   }
 
   private static void awaitService(Lab lab, Host client) {

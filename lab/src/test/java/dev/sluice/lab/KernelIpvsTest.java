@@ -2,31 +2,96 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The daemon on a kernel with IPVS. */
+/** The daemon forwards by a kernel's IPVS. One story, as each start of a program is dear there. */
 @Tag("netns")
 @Tag("ipvs")
 @Execution(ExecutionMode.SAME_THREAD)
 @ExtendWith(InKernelWithIpvs.class)
 class KernelIpvsTest {
+  private static final String DR = "10.98.1.100";
+  private static final String NAT = "10.98.1.101";
+  private static final String TUN = "10.98.1.102";
+  private static final String CHECK = "TCP_CHECK {\n retry 1\n delay_before_retry 1\n }";
+  private static final String FOREIGN = "10.98.1.200:25";
+
   @Test
-  void theDaemonLeavesATableMadeByHandAlone(Lab lab) {
+  void clientsAreServedThroughDeathsAndADrain(Lab lab) {
     Requirements.tool("ipvsadm", "ipvsadm");
-    Host host = lab.host("director");
-    host.exec("ipvsadm", "-A", "-t", "10.98.1.100:80", "-s", "wrr");
-    String table = host.exec("ipvsadm", "-Ln");
-    assertThat(table).contains("TCP  10.98.1.100:80 wrr");
+    Segment near = lab.segment("near");
+    Segment far = lab.segment("far");
+    Host client = near.join(lab.host("client"), "10.98.1.9/24");
+    Host host = near.join(lab.host("director"), "10.98.1.1/24");
+    far.join(host, "eth1", "10.98.2.1/24");
+    host.sysctl("net.ipv4.ip_forward", "1");
+    Host direct = near.join(lab.host("direct"), "10.98.1.11/24").hideVip(DR).hideVip(TUN);
+    direct.exec(
+        "sh",
+        "-c",
+        "ip link add sluice0 type ipip remote any local 10.98.1.11"
+            + " && ip address add "
+            + TUN
+            + "/32 dev sluice0 && ip link set sluice0 up");
+    var _ = NamedServer.start(direct);
+    var _ = NamedServer.start(behind(far, lab.host("web1"), "10.98.2.11"));
+    Host web2 = behind(far, lab.host("web2"), "10.98.2.12");
+    NamedServer second = NamedServer.start(web2);
+    host.exec("ipvsadm", "-A", "-t", FOREIGN, "-s", "wrr");
+    String before = host.exec("ipvsadm", "-Sn");
 
-    Director director =
-        Director.sluice(host, Requirements.launcher(), "").options("--plane", "none").start();
-    lab.await("the daemon to answer", () -> director.ask("status").get("generation").present());
+    Director director = Director.sluice(host, Requirements.launcher(), configuration()).start();
+    director.awaitMaster("web", DR);
+    assertThat(NamedServer.answers(client, DR, 2)).isEqualTo(Map.of("direct", 2));
+    assertThat(NamedServer.answers(client, TUN, 2)).isEqualTo(Map.of("direct", 2));
+    assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web1", 2, "web2", 2));
+    Json plane = director.ask("status").get("plane");
+    assertThat(plane.get("kind").text()).isEqualTo("ipvs");
+    assertThat(plane.get("reason").text()).isEqualTo("lvs_plane asks for it");
+    lab.await(
+        "the entry of another to be named",
+        () -> director.ask("status").get("warnings").toString().contains(FOREIGN));
+
+    second.close();
+    lab.await("the dead server to go", () -> !host.exec("ipvsadm", "-Sn").contains("10.98.2.12"));
+    assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web1", 4));
+
+    try (var call = NamedServer.Call.open(client, NAT)) {
+      assertThat(call.ask()).isEqualTo("web1");
+      director.process().kill();
+      assertThat(NamedServer.answers(client, NAT, 2)).isEqualTo(Map.of("web1", 2));
+      var _ = NamedServer.start(web2);
+      director.start();
+      director.awaitMaster("web", DR);
+      assertThat(director.ask("status").get("plane").get("adopted").text()).isEqualTo("true");
+      lab.await(
+          "the server to return", () -> NamedServer.answers(client, NAT, 2).containsKey("web2"));
+      assertThat(call.ask()).as("after the restart").isEqualTo("web1");
+
+      director.verb("drain", "real", "10.98.2.11").orThrow();
+      assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web2", 4));
+      assertThat(call.ask()).as("while it is drained").isEqualTo("web1");
+    }
+
     assertThat(director.process().terminate(Lab.PATIENCE)).isNotNull();
+    assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(before);
+  }
 
-    assertThat(host.exec("ipvsadm", "-Ln")).isEqualTo(table);
+  private static Host behind(Segment far, Host web, String address) {
+    far.join(web, address + "/24").ip("route", "add", "default", "via", "10.98.2.1");
+    return web;
+  }
+
+  private static String configuration() {
+    return "global_defs {\n  lvs_plane ipvs\n}\n"
+        + ConfigBlocks.instance(100, "0.3", String.join("\n", DR, NAT, TUN), "vip_lease 0")
+        + ConfigBlocks.service(DR, "DR", "", "10.98.1.11")
+        + ConfigBlocks.service(TUN, "TUN", "", "10.98.1.11")
+        + ConfigBlocks.service(NAT, "NAT", CHECK, "10.98.2.11", "10.98.2.12");
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
@@ -53,6 +54,22 @@ public final class Requirements {
     Assumptions.assumeTrue(
         built(repository()),
         "needs an up-to-date build behind the launcher: run ./dev build first");
+    return launcher;
+  }
+
+  /** A launcher for root that may do all but BPF. */
+  public static Path launcherWithoutBpf(Lab lab) {
+    tool("setpriv", "util-linux");
+    Path launcher = lab.folder("bin").resolve("sluice");
+    try {
+      Files.writeString(
+          launcher,
+          "#!/bin/sh\nexec setpriv --bounding-set=-sys_admin,-bpf %s \"$@\"\n"
+              .formatted(launcher()));
+      Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+    } catch (IOException e) {
+      throw new LabException("cannot write " + launcher + ": " + e.getMessage());
+    }
     return launcher;
   }
 

@@ -15,7 +15,6 @@ import dev.sluice.lab.Segment;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
@@ -99,9 +98,10 @@ class RestartTest {
     RouterConfig conf = RouterConfig.v3("0.3").vips(RouterPair.VIP + "/24", "10.90.0.101/24");
     Director crippled =
         Director.sluice(
-            lan.join(lab.host("preferred"), RouterPair.PREFERRED + "/24"),
-            withoutBpf(lab),
-            conf.priority(200).block(services).keepalived());
+                lan.join(lab.host("preferred"), RouterPair.PREFERRED + "/24"),
+                Requirements.launcherWithoutBpf(lab),
+                conf.priority(200).block(services).keepalived())
+            .options("--plane", "xdp");
     Director peer =
         Director.of(
             lan.join(lab.host("other"), RouterPair.OTHER + "/24"),
@@ -127,22 +127,6 @@ class RestartTest {
     long since = System.nanoTime();
     lab.await("more adverts of it", () -> wire.adverts(since, RouterPair.OTHER).size() > 12);
     assertThat(wire.adverts(since, RouterPair.PREFERRED)).isEmpty();
-  }
-
-  /** Sluice as root that may do all but BPF. */
-  private static Path withoutBpf(Lab lab) {
-    Requirements.tool("setpriv", "util-linux");
-    Path launcher = lab.folder("bin").resolve("sluice");
-    try {
-      Files.writeString(
-          launcher,
-          "#!/bin/sh\nexec setpriv --bounding-set=-sys_admin,-bpf %s \"$@\"\n"
-              .formatted(Requirements.launcher()));
-      Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
-    } catch (IOException e) {
-      throw new LabException("cannot write " + launcher + ": " + e.getMessage());
-    }
-    return launcher;
   }
 
   /** Both run, and the master speaks every 20 s from now on. */

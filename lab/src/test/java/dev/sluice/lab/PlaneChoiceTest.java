@@ -1,0 +1,175 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/** Which plane a daemon takes on a kernel with IPVS, and what it says of it. */
+@Tag("netns")
+@Tag("ipvs")
+@Tag("long")
+@Execution(ExecutionMode.SAME_THREAD)
+@ExtendWith(InKernelWithIpvs.class)
+class PlaneChoiceTest {
+  private static final String VIP = "10.98.1.100";
+  private static final String SERVICE = ConfigBlocks.service(VIP, "DR", "", "10.98.1.11");
+
+  @Test
+  void withoutTheRightToBpfTheKernelForwards(Lab lab) {
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
+    Host host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
+    String limited = SERVICE.replace("protocol TCP", "protocol TCP\n  max_new_connections 5");
+    Director director =
+        Director.sluice(host, Requirements.launcherWithoutBpf(lab), limited).start();
+    director.awaitReal("10.98.1.11", "unchecked");
+
+    assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
+    String why = "as the daemon may not load BPF programs";
+    assertThat(director.verb("status").out()).contains("ipvs, " + why, "has max_new_connections");
+    assertThat(director.verb("doctor").out())
+        .contains("ipvs forwards, " + why)
+        .doesNotContain("CAP_BPF", "the kernel's IPVS holds");
+
+    director.configure(SERVICE.replace("protocol TCP", "protocol TCP\n  deny 10.98.9.0/24"));
+    Command.Result refused = director.verb("reload");
+    assertThat(refused.status()).isNotZero();
+    assertThat(refused.err()).contains("allow or deny", "firewall's input chain", "--force");
+
+    director.configure("global_defs {\n lvs_plane xdp\n}\n" + SERVICE);
+    Command.Result later = director.verb("reload");
+    assertThat(later.out() + later.err())
+        .contains("ipvs forwards until the next start", "connections through this director end");
+    assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
+  }
+
+  /** This kernel has BPF, and no compiler for it: it refuses the plane's programs. */
+  @Test
+  void aFailedLoadIsNoReasonForIpvs(Lab lab) {
+    Host host = lab.segment("lan").join(lab.host("director"), "10.98.1.1/24");
+    String file = ConfigBlocks.instance(100, "0.3", VIP) + SERVICE;
+    Director director = Director.sluice(host, Requirements.launcher(), file).start();
+    lab.await(
+        "the load to fail",
+        () -> director.ask("status").get("plane").get("failed").text().equals("true"));
+    assertThat(director.ask("status").get("plane").get("kind").text()).isEqualTo("none");
+    assertThat(host.exec("ipvsadm", "-Sn")).isEmpty();
+
+    director.configure("global_defs {\n lvs_plane ipvs\n}\n" + file);
+    director.reload();
+    director.awaitMaster("web", VIP);
+    String table = host.exec("ipvsadm", "-Sn");
+    assertThat(table).contains("-A -t " + VIP);
+
+    // Nor does it take away what a killed daemon has left.
+    director.process().kill();
+    director.configure(file);
+    director.start();
+    lab.await(
+        "the load to fail again",
+        () -> director.ask("status").get("plane").get("failed").text().equals("true"));
+    assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(table);
+  }
+
+  /** A filter that takes every packet stands in for the programs, which this kernel refuses. */
+  @Test
+  void whatAKilledDaemonLeftOfXdpGoesBeforeIpvsBegins(Lab lab) throws NoSuchAlgorithmException {
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
+    Host host = lan.join(lab.host("director"), "10.98.1.1/24").address("eth0", VIP + "/32");
+    Director director = Director.sluice(host, Requirements.launcher(), SERVICE);
+    byte[] instance =
+        MessageDigest.getInstance("SHA-256")
+            .digest(director.runtimeDirectory().toString().getBytes(StandardCharsets.UTF_8));
+    String pins =
+        "/sys/fs/bpf/sluice/%s-%s"
+            .formatted(
+                host.exec("stat", "-Lc", "%i", "/proc/self/ns/net").strip(),
+                HexFormat.of().formatHex(instance, 0, 6));
+    String mount = "mountpoint -q /sys/fs/bpf || mount -t bpf bpf /sys/fs/bpf";
+    Command.run(List.of("sh", "-c", mount + " && mkdir -p " + pins + "/map-conns")).orThrow();
+    host.exec(
+        "sh",
+        "-c",
+        "tc qdisc add dev eth0 clsact && tc filter add dev eth0 ingress pref 1308 handle 1308 bpf"
+            + " bytecode '1,6 0 0 2' direct-action");
+
+    director.options("--plane", "ipvs").start().awaitReal("10.98.1.11", "unchecked");
+    assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
+    assertThat(Path.of(pins)).doesNotExist();
+  }
+
+  @Test
+  void theKernelsSyncDaemonFollowsVrrp(Lab lab) {
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.1.9/24");
+    var _ = NamedServer.start(lan.join(lab.host("web"), "10.98.1.11/24").hideVip(VIP));
+    Director one = director(lan.join(lab.host("one"), "10.98.1.1/24"), 150).start();
+    one.awaitMaster("web", VIP);
+    awaitRole(lab, one, "master");
+    try (var call = NamedServer.Call.open(client, VIP)) {
+      // A backup that comes late learns of a connection that is in use.
+      Director two = director(lan.join(lab.host("two"), "10.98.1.2/24"), 100).start();
+      awaitRole(lab, two, "backup");
+      lab.await(
+          "the backup to know the connection",
+          () -> call.ask().equals("web") && two.connections() == 1);
+
+      one.process().terminate(Lab.PATIENCE);
+      assertThat(one.host().exec("ipvsadm", "-L", "--daemon")).isEmpty();
+      two.awaitMaster("web", VIP);
+      awaitRole(lab, two, "master");
+      assertThat(call.ask()).isEqualTo("web");
+
+      // Its adverts leave a successor time to go on as MASTER.
+      two.configure(configuration(100, "20"));
+      two.verb("reload").orThrow();
+      lab.await("the new interval", () -> two.vrrp("web").get("timer_ms").number() > 2_000);
+      String thread = syncThread(two);
+      two.process().kill();
+      two.start();
+      two.awaitMaster("web", VIP);
+      two.awaitReal("10.98.1.11", "unchecked");
+      assertThat(syncThread(two)).isNotEmpty().isEqualTo(thread);
+      assertThat(call.ask()).isEqualTo("web");
+    }
+  }
+
+  private static String syncThread(Director of) {
+    return of.host().run("sh", "-c", "grep -l '^ipvs-m' /proc/[0-9]*/comm").out();
+  }
+
+  private static void awaitRole(Lab lab, Director director, String role) {
+    lab.await(
+        director + " to have the " + role + " sync daemon alone",
+        () ->
+            director
+                .host()
+                .exec("ipvsadm", "-L", "--daemon")
+                .matches(role + " sync daemon .mcast=eth0, syncid=51.*\\s*"));
+  }
+
+  private static Director director(Host host, int priority) {
+    return Director.sluice(host, Requirements.launcher(), configuration(priority, "1"))
+        .options("--plane", "ipvs");
+  }
+
+  private static String configuration(int priority, String interval) {
+    return "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n"
+        + ConfigBlocks.instance(priority, interval, VIP, "vip_lease 0")
+        + SERVICE;
+  }
+}
