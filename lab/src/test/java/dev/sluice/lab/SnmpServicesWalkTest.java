@@ -76,6 +76,7 @@ class SnmpServicesWalkTest {
           notify_down "/usr/bin/true down"
           MISC_CHECK {
             misc_path /usr/bin/true
+            misc_timeout 60
             warmup 0
           }
         }

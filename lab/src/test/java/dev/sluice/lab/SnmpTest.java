@@ -77,8 +77,9 @@ class SnmpTest {
     Capture wire = Capture.on(lab, lan);
     LabProcess _ = machine.agent();
     Director one =
-        Director.sluice(machine.host(), Requirements.launcher(), router(machine, "")).start();
-    String second = router(machine, "priority 90").replace("enable_snmp_vrrp", "");
+        Director.sluice(machine.host(), Requirements.launcher(), router(machine, "advert_int 1"))
+            .start();
+    String second = router(machine, "advert_int 1\npriority 90").replace("enable_snmp_vrrp", "");
     Director two = Director.sluice(other, Requirements.launcher(), second).start();
     lab.await("the other to listen", () -> two.vrrpState("web").equals("BACKUP"));
     machine.awaitValue(STATE, MASTER);
@@ -92,7 +93,7 @@ class SnmpTest {
     machine.set(PREEMPT, 2).orThrow();
     machine.set(PRIORITY, 120).orThrow();
     long since = System.nanoTime();
-    lab.await("ten more adverts of the other", () -> wire.adverts(since, "10.94.1.2").size() > 10);
+    lab.await("longer than a takeover takes", () -> wire.adverts(since, "10.94.1.2").size() > 4);
     assertThat(one.vrrpState("web")).isEqualTo("BACKUP");
     machine.set(PREEMPT, 1).orThrow();
     one.awaitMaster("web", VIP);

@@ -30,7 +30,7 @@ class SnmpVrrpWalkTest {
               "K.2.6.1.11.[2-5].[12]: INTEGER: 2 \\| INTEGER: 1",
               "they are advertised; keepalived says so only of the first instance's"),
           new Explained(
-              "K.2.9.1.12.1: Gauge32: 0 \\| Gauge32: 1000000",
+              "K.2.9.1.12.1: Gauge32: 0 \\| Gauge32: 60000000",
               "without a timeout, the interval is one"),
           new Explained(
               "K.2.11.1.6.1.3.2: - \\| Gauge32: 1", "the weight of a next hop without one"),
@@ -44,7 +44,7 @@ class SnmpVrrpWalkTest {
               "V(2.1.3.1.13|3.1.1.1.1.12)[.\\d]+: Timeticks: .* \\| Timeticks: .*", "clocks"),
           new Explained(
               "notification: K.2.10.0.2 .*\"tracking\" K.2.3.1.4 = INTEGER: 3 .* \\| -",
-              "keepalived begins in FAULT where scripts have not run yet"));
+              "keepalived passes through FAULT while it starts"));
 
   private static final List<Explained> OLDER =
       List.of(new Explained("K.(1.12|2.3.1.36|2.9.1.1[012]).\\d: - \\| .*", "new in 2.3"));
@@ -66,13 +66,13 @@ class SnmpVrrpWalkTest {
       }
       vrrp_script good {
         script "/usr/bin/true one"
-        interval 1
+        interval 60
         weight -20
       }
       vrrp_script bad {
         script "/usr/bin/false"
-        interval 2
-        timeout 1
+        interval 30
+        timeout 20
         rise 2
         weight -7
       }
