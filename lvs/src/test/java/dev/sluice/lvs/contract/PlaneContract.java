@@ -78,6 +78,8 @@ public abstract class PlaneContract {
   public enum Ability {
     /** {@link Plane#choice}. */
     TELLS_ITS_CHOICE,
+    /** A server counts on when its service was removed and is added again. */
+    KEEPS_TOTALS_WITHOUT_THE_SERVICE,
     /** A SYN after a reset goes to the same server. */
     KEEPS_THE_SERVER_AFTER_A_RESET
   }
@@ -261,8 +263,21 @@ public abstract class PlaneContract {
       assertThat(s.tcp(20000, ACK)).isEqualTo(11);
       s.eventually(() -> {
         assertThat(s.plane().counters().getFirst().counters().inPackets()).isEqualTo(1);
-        assertThat(real(s, 11).counters().inPackets()).isEqualTo(2);
       });
+    }
+  }
+
+  @Test
+  void aServerKeepsItsTotalsWhenItsServiceComesBack() {
+    try (Subject s = open()) {
+      s.needs(Ability.KEEPS_TOTALS_WITHOUT_THE_SERVICE);
+      s.apply(web("rr", 1));
+      assertThat(s.tcp(20000, SYN)).isEqualTo(11);
+      s.apply(ServiceTable.empty());
+      assertThat(s.tcp(20000, ACK)).isEqualTo(DROPPED);
+      s.apply(web("rr", 1));
+      assertThat(s.tcp(20000, ACK)).isEqualTo(11);
+      assertThat(real(s, 11).counters().inPackets()).isEqualTo(2);
     }
   }
 

@@ -84,6 +84,7 @@ class IpvsPlaneContractTest extends PlaneContract {
       Assumptions.abort(
           switch (ability) {
             case TELLS_ITS_CHOICE -> "IPVS cannot be asked for its next choice";
+            case KEEPS_TOTALS_WITHOUT_THE_SERVICE -> "IPVS zeroes what its estimator has seen";
             case KEEPS_THE_SERVER_AFTER_A_RESET -> "IPVS schedules again (conn_reuse_mode 1)";
           });
     }
