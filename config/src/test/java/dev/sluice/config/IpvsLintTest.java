@@ -65,6 +65,12 @@ class IpvsLintTest {
   }
 
   @Test
+  void withoutServicesDirectorsStillKnowOfEachOther() {
+    assertThat(load("connection_sync {\n key /etc/sluice/key\n peer 192.0.2.2\n}\n").onIpvs())
+        .isEmpty();
+  }
+
+  @Test
   void linesElsewhere() {
     String text =
         """

@@ -498,7 +498,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     } else {
       vrrp.withoutBfd(next);
     }
-    sync.apply(next.connectionSync() != null && choice.isIpvs() ? Configuration.empty() : next);
+    sync.apply(choice.forbidsConnectionSync() ? Configuration.empty() : next);
     announced.configure(options.checkers() ? next : Configuration.empty());
     http.apply(next);
     snmp.apply(next);

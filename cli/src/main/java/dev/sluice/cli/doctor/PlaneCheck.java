@@ -5,6 +5,8 @@ import dev.sluice.api.StatusReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.PlaneWish;
 import dev.sluice.core.plane.PlaneDecision;
+import dev.sluice.linux.Capabilities;
+import dev.sluice.linux.Capability;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,14 +33,14 @@ public record PlaneCheck(boolean ipvs, @Nullable Finding finding) {
       return new PlaneCheck(
           plane.kind().equals("ipvs"), Finding.ok("plane", plane.kind() + " forwards" + reason));
     }
-    if (configuration != null
-        && configuration.virtualServers().isEmpty()
-        && configuration.selectedServices().isEmpty()) {
+    PlaneWish wish =
+        configuration == null ? PlaneWish.AUTO : configuration.global().lvs().lvsPlane();
+    // An ordinary user may use neither plane, which says nothing of the machine.
+    if ((configuration != null && !configuration.hasServices())
+        || (wish == PlaneWish.AUTO && Capabilities.lacks(Capability.NET_ADMIN))) {
       return XDP;
     }
-    PlaneDecision next =
-        PlaneDecision.here(
-            configuration == null ? PlaneWish.AUTO : configuration.global().lvs().lvsPlane());
+    PlaneDecision next = PlaneDecision.here(wish);
     String lack = next.ipvs() ? PlaneDecision.ipvsLack().orElse(null) : null;
     return new PlaneCheck(
         next.ipvs(),

@@ -75,6 +75,11 @@ public record Configuration(
         api);
   }
 
+  /** Whether it has a virtual server of any kind. */
+  public boolean hasServices() {
+    return !virtualServers.isEmpty() || !selectedServices.isEmpty();
+  }
+
   /** Whether it asks for IPVS's sync daemon, by the new keyword or the old one. */
   public boolean hasSyncDaemon() {
     return global.lvs().syncDaemon() != null

@@ -146,7 +146,7 @@ public final class SyncDaemons {
       kernel.stopLeftBehind(next.settings());
     }
     // connection_sync has a wait of its own.
-    if (choice.isIpvs() || configuration.connectionSync() == null) {
+    if (configuration.connectionSync() == null || choice.forbidsConnectionSync()) {
       awaited.accept(PlaneChoice.RELEARNING);
       // VRRP counts from the master's first advert, which may come after a slow start.
       relearning = 3 * PlaneChoice.RELEARNING.toSeconds();

@@ -65,6 +65,12 @@ public final class PlaneChoice implements PlaneFactory {
     return option != RunOptions.PlaneKind.NONE && decision(by).ipvs();
   }
 
+  /** IPVS cannot take part in it; a director without services has it for {@code switchover}. */
+  public boolean forbidsConnectionSync() {
+    Configuration by = configuration;
+    return by.connectionSync() != null && by.hasServices() && isIpvs(by);
+  }
+
   /** Takes the configuration that runs. */
   public void configure(Configuration next) {
     configuration = next;

@@ -113,7 +113,8 @@ public final class IpvsLint {
           "it is ignored",
           "net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
     }
-    if (config.connectionSync != null) {
+    if (config.connectionSync != null
+        && config.virtualServers.stream().anyMatch(b -> b.server != null)) {
       ignored(
           config.connectionSync.at,
           "the kernel's IPVS cannot share its connections by connection_sync",
