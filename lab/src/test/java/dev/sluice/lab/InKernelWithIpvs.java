@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.junit.jupiter.api.extension.ParameterContext;
@@ -20,7 +21,10 @@ final class InKernelWithIpvs implements ParameterResolver, InvocationInterceptor
   private static final ExtensionContext.Namespace STORE =
       ExtensionContext.Namespace.create(InKernelWithIpvs.class);
 
-  /** A scenario takes some ten seconds; a machine can stall. */
+  /**
+   * A scenario takes some ten seconds; a machine can stall. A {@link Timeout} of the method
+   * replaces it.
+   */
   private static final Duration LIMIT = Duration.ofMinutes(5);
 
   private static final int MEGABYTES = 2048;
@@ -79,7 +83,9 @@ final class InKernelWithIpvs implements ParameterResolver, InvocationInterceptor
             GuestTest.class,
             GuestTest.FLAGS,
             List.of(test.getTargetClass().getName(), test.getExecutable().getName()));
-    Command.Result result = guest.kernel().run(command, LIMIT);
+    Timeout own = test.getExecutable().getAnnotation(Timeout.class);
+    Duration limit = own == null ? LIMIT : Duration.of(own.value(), own.unit().toChronoUnit());
+    Command.Result result = guest.kernel().run(command, limit);
     switch (result.status()) {
       case 0 -> {}
       case GuestTest.SKIPPED -> Assumptions.abort(result.out().strip());

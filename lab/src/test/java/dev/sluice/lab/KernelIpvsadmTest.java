@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -68,11 +70,13 @@ class KernelIpvsadmTest {
           "-Ln");
 
   @Test
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void withoutADaemonItIsTheRealOne(Lab lab) {
     compare(lab, lab.host("ours"));
   }
 
   @Test
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void throughTheDaemonItIsTheRealOne(Lab lab) {
     Host host = lab.host("ours");
     Director director =
