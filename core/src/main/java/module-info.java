@@ -1,10 +1,10 @@
 /** The daemon: lifecycle, reconcile, journal, scripts, answers. It wires the protocols. */
 module dev.sluice.core {
+  requires transitive dev.sluice.announce;
   requires transitive dev.sluice.api;
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.lvs;
   requires transitive dev.sluice.vrrp;
-  requires dev.sluice.announce;
   requires dev.sluice.bfd;
   requires dev.sluice.check;
   requires dev.sluice.discovery;
@@ -26,5 +26,6 @@ module dev.sluice.core {
   exports dev.sluice.core.firewall;
   exports dev.sluice.core.ipvs.table;
   exports dev.sluice.core.plane;
+  exports dev.sluice.core.simulation;
   exports dev.sluice.core.symptom;
 }

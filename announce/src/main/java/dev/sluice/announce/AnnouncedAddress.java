@@ -10,8 +10,11 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One address: what was decided, what the kernel made of it, and the words for both. */
-final class AnnouncedAddress {
+/**
+ * One address: what was decided, what the kernel made of it, and the words for both. It touches
+ * nothing; {@code now} is nanoseconds of any monotonic clock.
+ */
+public final class AnnouncedAddress {
   /** The name of the condition that is the operator's order. */
   static final String DRAIN = "drain";
 
@@ -26,13 +29,13 @@ final class AnnouncedAddress {
    *
    * @param found null: nothing
    */
-  AnnouncedAddress(Announce.Address address, @Nullable RouteClass found, long now) {
+  public AnnouncedAddress(Announce.Address address, @Nullable RouteClass found, long now) {
     standing = found == null ? Standing.WITHDRAWN : Standing.adopted(found, now);
     told = new Announcement(address.address(), found, Instant.now(), List.of(), null, List.of());
   }
 
   /** Decides on the class; null: none. */
-  @Nullable RouteClass decide(
+  public @Nullable RouteClass decide(
       Announce.Address address, List<Condition> given, boolean drained, Duration holdUp, long now) {
     RouteClass own = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
     standing = standing.next(given, own, drained, holdUp, now);
@@ -61,7 +64,7 @@ final class AnnouncedAddress {
   }
 
   /** Nanoseconds until {@code hold_up} next ends; 0: it does not run. */
-  long holdsFor(long now) {
+  public long holdsFor(long now) {
     return standing.holdsFor(now);
   }
 
@@ -70,7 +73,7 @@ final class AnnouncedAddress {
    *
    * @param refusal why the kernel does not have the address; null: it is as decided
    */
-  Announcement settled(@Nullable String refusal, Consumer<AnnounceEvent> events) {
+  public Announcement settled(@Nullable String refusal, Consumer<AnnounceEvent> events) {
     RouteClass is = refusal == null ? standing.announced() : null;
     if (refusal != null) {
       conditions.add(new Condition("kernel", Effect.FAILS, refusal));

@@ -3,18 +3,20 @@ package dev.sluice.core.announce;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
 import dev.sluice.announce.RouteClass;
+import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Judges plane, table and quorum for an address. Pure. A director that still serves somebody is
  * only weakened: the same fault may be on all directors, and then routers keep using them.
  */
-final class AddressConditions {
+public final class AddressConditions {
   private AddressConditions() {}
 
   /**
@@ -22,13 +24,16 @@ final class AddressConditions {
    *
    * @param inPlane whether the plane has it
    * @param serves whether a server has clients, or gets them: the sorry server counts, too
+   * @param proven whether one that gets clients has passed its checks, or has none
    */
-  record Service(VirtualServer.Key key, boolean inPlane, boolean quorate, boolean serves) {
-    static Service of(ServiceTable.Service service, boolean inPlane, boolean quorate) {
+  public record Service(
+      VirtualServer.Key key, boolean inPlane, boolean quorate, boolean serves, boolean proven) {
+    static Service of(
+        ServiceTable.Service service, boolean inPlane, boolean quorate, boolean proven) {
       boolean serves =
           service.reals().stream()
               .anyMatch(real -> real.weight() > 0 || real.lost() == ServiceTable.Lost.DRAINED);
-      return new Service(service.key(), inPlane, quorate && serves, serves);
+      return new Service(service.key(), inPlane, quorate && serves, serves, proven);
     }
   }
 
@@ -60,7 +65,7 @@ final class AddressConditions {
    *
    * @param refusal why the plane runs by an older table; empty: it does not
    */
-  static Condition table(List<Service> services, String refusal) {
+  public static Condition table(List<Service> services, String refusal) {
     List<String> out = names(services, s -> !s.inPlane);
     if (services.isEmpty()) {
       return new Condition(
@@ -84,20 +89,52 @@ final class AddressConditions {
    *
    * @param ofAll {@code quorum_of all}
    */
-  static Condition quorum(List<Service> services, boolean ofAll) {
+  public static Condition quorum(List<Service> services, boolean ofAll) {
     List<String> without = names(services, s -> !s.quorate);
+    boolean holds = without.isEmpty() || (!ofAll && without.size() < services.size());
+    List<String> presumed = names(services, s -> s.quorate && !s.proven);
+    // Servers count as alive until their first checks, which is no reason to take clients from
+    // other directors. After a power cut a director is back before its servers.
+    if (holds
+        && !presumed.isEmpty()
+        && (ofAll || presumed.size() + without.size() == services.size())) {
+      return new Condition(
+          "quorum", Effect.WAITS, "no server of " + some(presumed) + " has passed its checks yet");
+    }
     if (without.isEmpty()) {
       return new Condition(
           "quorum", Effect.HOLDS, services.isEmpty() ? "no service" : "every service has it");
     }
     String fact = "no quorum in " + some(without);
-    if (!ofAll && without.size() < services.size()) {
+    if (holds) {
       return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it");
     }
     String remedy = "; remedy: see why by 'sluice why service " + quoted(without.getFirst()) + "'";
     return services.stream().anyMatch(Service::serves)
         ? new Condition("quorum", Effect.WEAKENS, fact + ", but some clients are served" + remedy)
         : new Condition("quorum", Effect.FAILS, fact + ", and no server takes clients" + remedy);
+  }
+
+  /**
+   * Of the peers' connections.
+   *
+   * @param awaitedNanos for how long they have been awaited; null: they are not
+   */
+  public static Condition connections(
+      @Nullable ConnectionSync shared, @Nullable Long awaitedNanos) {
+    if (shared == null || awaitedNanos == null) {
+      return new Condition(
+          "connections",
+          Effect.HOLDS,
+          shared == null
+              ? "not shared: there is no connection_sync"
+              : "those of the peers are known");
+    }
+    return awaitedNanos < shared.syncWait().toNanos()
+        ? new Condition(
+            "connections", Effect.WAITS, "those of the peers are awaited, at most for sync_wait")
+        : new Condition(
+            "connections", Effect.HOLDS, "not in step with the peers, but sync_wait is over");
   }
 
   private static String quoted(String name) {

@@ -13,20 +13,14 @@ import dev.sluice.core.StateFile;
 import dev.sluice.core.journal.JournalEvent;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.sync.SyncService;
-import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
-import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.lvs.pool.ServiceState;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -148,57 +142,17 @@ public final class AnnounceService implements AutoCloseable {
     ConnectionSync shared = running.connectionSync();
     if (shared == null || !sync.awaitsConnections()) {
       awaitedSince = null;
-      return new Condition(
-          "connections",
-          Effect.HOLDS,
-          shared == null
-              ? "not shared: there is no connection_sync"
-              : "those of the peers are known");
+      return AddressConditions.connections(shared, null);
     }
     long now = System.nanoTime();
     long since = awaitedSince == null ? now : awaitedSince;
     awaitedSince = since;
-    return now - since < shared.syncWait().toNanos()
-        ? new Condition(
-            "connections", Effect.WAITS, "those of the peers are awaited, at most for sync_wait")
-        : new Condition(
-            "connections", Effect.HOLDS, "not in step with the peers, but sync_wait is over");
+    return AddressConditions.connections(shared, now - since);
   }
 
-  /** The services of each address; one by firewall mark belongs to those that its rules match. */
   private Map<InetAddress, List<AddressConditions.Service>> servicesOf(Announce settings) {
-    Map<InetAddress, List<AddressConditions.Service>> found = new HashMap<>();
-    settings.addresses().forEach(a -> found.put(a.address(), new ArrayList<>()));
-    Set<VirtualServer.Key> below = new HashSet<>();
-    for (ServicePool pool : services.all()) {
-      if (pool.state() == ServiceState.BELOW_QUORUM || pool.state() == ServiceState.DOWN) {
-        below.addAll(services.members(pool.key()));
-      }
-    }
-    ServiceTable table = services.inForce();
-    for (ServiceTable.Service service : table.services()) {
-      VirtualServer.Key key = service.key();
-      for (InetAddress address : key.mark() == 0 ? Set.of(key.address()) : found.keySet()) {
-        List<AddressConditions.Service> its = found.get(address);
-        if (its != null && isFor(key, address)) {
-          its.add(
-              AddressConditions.Service.of(service, services.inPlane(key), !below.contains(key)));
-        }
-      }
-    }
-    return found;
-  }
-
-  private boolean isFor(VirtualServer.Key service, InetAddress address) {
-    if (service.mark() == 0) {
-      return service.address().equals(address);
-    }
-    boolean ipv6 = Addresses.width(address) == 128;
-    return service.ipv6() == ipv6
-        && services.markRules().stream()
-            .filter(rule -> rule.mark() == service.mark() && (rule.ipVersion() == 6) == ipv6)
-            .map(ServiceTable.MarkRule::destination)
-            .anyMatch(to -> to == null || to.contains(address));
+    return new AddressServices(services::members, services.markRules(), services::inPlane)
+        .of(settings, services.all(), services.inForce().services());
   }
 
   /** The packets that clients have sent to the services of announced addresses. */

@@ -10,6 +10,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.core.script.ScriptUsers;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -96,6 +97,16 @@ public record ServicePlan(
       case SelectedService.Selector.Mark _ -> List.of(service.service().key());
       case SelectedService.Selector.Group _ -> ServiceGroups.members(in, service);
     };
+  }
+
+  /** The services of a pool: itself, or the entries of its group. */
+  public List<VirtualServer.Key> members(VirtualServer.Key pool) {
+    return groups.members(pool);
+  }
+
+  /** The services that the plane gets for a pool. */
+  public List<ServiceTable.Service> services(ServiceTable.Service pool) {
+    return groups.services(pool);
   }
 
   /** This plan with other virtual servers. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param servers all that are known here, alive or not
  */
-record TableDigest(Table told, List<RealKey> servers) {
+public record TableDigest(Table told, List<RealKey> servers) {
   /**
    * Of a service as the plane has it.
    *
@@ -37,6 +37,11 @@ record TableDigest(Table told, List<RealKey> servers) {
             living.size(),
             checked),
         Stream.concat(service.reals().stream(), configured.stream()).map(Real::key).toList());
+  }
+
+  /** The number that is equal where directors choose alike. */
+  public static long ofChoice(ServiceTable.Service service) {
+    return of(service, List.of(), true).told.table();
   }
 
   /** Only the proportions of weights count. */

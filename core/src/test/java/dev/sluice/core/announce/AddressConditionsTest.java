@@ -2,6 +2,7 @@ package dev.sluice.core.announce;
 
 import static dev.sluice.announce.Condition.Effect.FAILS;
 import static dev.sluice.announce.Condition.Effect.HOLDS;
+import static dev.sluice.announce.Condition.Effect.WAITS;
 import static dev.sluice.announce.Condition.Effect.WEAKENS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,10 +17,11 @@ import org.junit.jupiter.api.Test;
 
 /** An address is withdrawn only where nobody is served. */
 class AddressConditionsTest {
-  private static final Service GOOD = new Service(key(80), true, true, true);
-  private static final Service SORRY = new Service(key(81), true, false, true);
-  private static final Service DEAD = new Service(key(82), true, false, false);
-  private static final Service LEFT_OUT = new Service(key(83), false, true, true);
+  private static final Service GOOD = new Service(key(80), true, true, true, true);
+  private static final Service SORRY = new Service(key(81), true, false, true, true);
+  private static final Service DEAD = new Service(key(82), true, false, false, true);
+  private static final Service LEFT_OUT = new Service(key(83), false, true, true, true);
+  private static final Service UNCHECKED = new Service(key(84), true, true, true, false);
 
   private static VirtualServer.Key key(int port) {
     return new VirtualServer.Key(InetAddress.ofLiteral("198.51.100.10"), port, Protocol.TCP);
@@ -31,6 +33,13 @@ class AddressConditionsTest {
     assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), true).effect()).isEqualTo(WEAKENS);
     assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false).effect()).isEqualTo(WEAKENS);
     assertThat(AddressConditions.quorum(List.of(DEAD), false).effect()).isEqualTo(FAILS);
+  }
+
+  @Test
+  void serversThatNobodyHasCheckedBeginNoAnnouncement() {
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, DEAD), false).effect()).isEqualTo(WAITS);
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), false).effect()).isEqualTo(HOLDS);
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), true).effect()).isEqualTo(WAITS);
   }
 
   @Test

@@ -162,6 +162,18 @@ public final class ServicePool {
     return false;
   }
 
+  /**
+   * Whether a server gets clients that is more than presumed alive: it has passed its checks, or
+   * has none.
+   */
+  public boolean proven() {
+    Set<RealKey> serving = new HashSet<>();
+    desired().reals().stream().filter(r -> r.weight() > 0).forEach(r -> serving.add(r.key()));
+    return members.stream()
+        .filter(m -> serving.contains(m.key()))
+        .anyMatch(m -> m.checks().stream().allMatch(c -> c.decided() && c.up()));
+  }
+
   /** Whether a weight grows, so that {@link PoolInput.Tick} is wanted. */
   public boolean growing() {
     for (Member m : members) {
