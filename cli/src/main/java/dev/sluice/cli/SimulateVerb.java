@@ -4,6 +4,7 @@ import dev.sluice.cli.simulate.Simulation;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -20,7 +21,10 @@ final class SimulateVerb implements Verb {
           "--partition",
           "--one-way",
           "--fault",
-          "--priority");
+          "--priority",
+          "--crash",
+          "--cut",
+          "--drain");
 
   @Override
   public void declare(CommandSpec spec) {
@@ -35,7 +39,14 @@ final class SimulateVerb implements Verb {
                 + " folders that differ. Instances of one virtual_router_id"
                 + " and family belong together; where one router has several such, those of the"
                 + " same interface. Scripts and processes that are tracked count as well. All"
-                + " start at 0s unless --start says otherwise.")
+                + " start at 0s unless --start says otherwise.",
+            "",
+            "Of files with a block announce and no vrrp_instance, or with --announced, it plays"
+                + " the announced addresses: checks, classes, and routers that spread the clients."
+                + " Then --kill, --stop, --start, --freeze and --partition also take a site's"
+                + " name, --kill, --start and --partition a server's address, and every fault may"
+                + " have an end: --kill north@30s..60s. --one-way, --fault, --priority, --address,"
+                + " --loss and --delay are for VRRP only.")
         .footer(
             "",
             "A router's address decides between equal priorities. It is --address, else"
@@ -43,9 +54,10 @@ final class SimulateVerb implements Verb {
                 + " else 192.0.2.1, 192.0.2.2, ... (fe80::1, ...) in the order of the files.",
             "",
             "Exit codes: 0 each instance has one master at the end, 1 failed, 2 bad usage, 3 one"
-                + " has none or several, or an address has.",
+                + " has none or several, or an address has. With announced addresses 3 means that clients get no answer at the end, or for longer than it takes to notice while a director could serve them.",
             "",
-            "Example: sluice simulate a.conf b.conf --kill a@5s --partition a,b@10s..12s");
+            "Example: sluice simulate a.conf b.conf --kill a@5s --partition a,b@10s..12s",
+            "Example: sluice simulate lb1.conf lb2.conf lb3.conf --runs 1000");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0..*")
@@ -71,6 +83,15 @@ final class SimulateVerb implements Verb {
         "--priority",
         "ROUTER:INSTANCE:CHANGE@TIME",
         "a tracker adds this to the priority (a:VI_1:-20@4s)");
+    spec.addOption(
+        OptionSpec.builder("--announced")
+            .description("play announced addresses, not VRRP; so do the next five")
+            .build());
+    many(spec, "--crash", "ROUTER@TIME..TIME", "its daemon dies; plane and leases stay");
+    many(spec, "--cut", "ROUTER@TIME..TIME", "its link to the routers is lost; of a site, all");
+    many(spec, "--drain", "ROUTER@TIME..TIME", "as 'drain director', or 'drain site'");
+    one(spec, "--detect", "TIME", "until routers miss a silent director (default: 300ms)");
+    one(spec, "--runs", "NUMBER", "so many runs with random faults, from --seed on");
     many(spec, "--address", "ROUTER=ADDRESS", "the address a router sends from");
     one(spec, "--loss", "SHARE", "adverts that are lost (default: 0%%)");
     one(spec, "--delay", "TIME", "how long an advert travels (default: 1ms)");
@@ -119,7 +140,10 @@ final class SimulateVerb implements Verb {
             line.matchedOptionValue("--loss", "0%"),
             line.matchedOptionValue("--delay", "1ms"),
             line.matchedOptionValue("--until", ""),
+            line.matchedOptionValue("--detect", "300ms"),
+            line.matchedOptionValue("--runs", ""),
             seed(line.matchedOptionValue("--seed", "1")),
+            line.matchedOptions().stream().map(OptionSpec::longestName).collect(Collectors.toSet()),
             Output.of(line) == Output.JSON),
         context.terminal().out());
   }

@@ -2,8 +2,10 @@ package dev.sluice.cli.simulate;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.CommandException;
+import dev.sluice.cli.simulate.fabric.FabricSimulation;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.vrrp.simulation.Cluster;
 import dev.sluice.vrrp.simulation.ClusterSpec;
 import dev.sluice.vrrp.simulation.Conditions;
@@ -16,8 +18,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
+import java.util.Set;
 import java.util.function.BiConsumer;
 
 /** Plays a planned failure with real configurations. */
@@ -30,6 +35,7 @@ public final class Simulation {
    * A simulation's options, in the words of the command line.
    *
    * @param items option and text; what starts a router comes after what ends it
+   * @param given the options that were typed
    */
   public record Request(
       List<Path> files,
@@ -38,17 +44,25 @@ public final class Simulation {
       String loss,
       String delay,
       String until,
+      String detect,
+      String runs,
       long seed,
+      Set<String> given,
       boolean json) {
     public Request {
       files = List.copyOf(files);
       addresses = List.copyOf(addresses);
       items = List.copyOf(items);
+      given = Set.copyOf(given);
     }
   }
 
   /** One thing that shall happen. */
   public record Item(String option, String text) {}
+
+  /** Options that ask for the announced addresses of files that have VRRP instances, too. */
+  private static final List<String> FOR_ANNOUNCED =
+      List.of("--announced", "--crash", "--cut", "--drain", "--detect", "--runs");
 
   /** How each option of a plan is read. */
   private static final Map<String, BiConsumer<SimulationPlan, String>> READERS =
@@ -65,10 +79,37 @@ public final class Simulation {
   /**
    * Plays it and prints the timeline.
    *
-   * @return 3 when at the end an instance has not exactly one master, or an address not one router
+   * @return 3 when at the end an instance has not exactly one master, or an address not one router;
+   *     for announced addresses as {@link FabricSimulation#run} says
    */
   public static int run(Request request, PrintStream out) {
-    List<ConfiguredCluster.Member> members = members(request);
+    SequencedMap<String, Configuration> files = load(request.files());
+    boolean announced =
+        FOR_ANNOUNCED.stream().anyMatch(request.given()::contains)
+            || (files.values().stream().anyMatch(file -> file.vrrpInstances().isEmpty())
+                && files.values().stream().anyMatch(file -> file.announce() != null));
+    int place = 0;
+    for (Configuration file : files.values()) {
+      Path path = request.files().get(place++);
+      if (announced && file.announce() == null) {
+        throw CommandException.failed(
+            "announced addresses are played, and there is no block announce in " + path);
+      }
+      if (!announced && file.vrrpInstances().isEmpty()) {
+        throw CommandException.failed("there is no vrrp_instance in " + path);
+      }
+    }
+    return announced ? FabricSimulation.run(files, request, out) : vrrp(files, request, out);
+  }
+
+  private static int vrrp(
+      SequencedMap<String, Configuration> files, Request request, PrintStream out) {
+    Map<String, List<InetAddress>> addresses =
+        addresses(request.addresses(), List.copyOf(files.keySet()));
+    List<ConfiguredCluster.Member> members = new ArrayList<>();
+    files.forEach((name, file) ->
+        members.add(
+            new ConfiguredCluster.Member(name, file, addresses.getOrDefault(name, List.of()))));
     ClusterSpec spec = ConfiguredCluster.of(members);
     SimulationPlan plan = new SimulationPlan(spec);
     for (Item item : request.items()) {
@@ -117,22 +158,20 @@ public final class Simulation {
     return Math.ceilDiv(last + Math.max(2 * down, 5 * SECOND), SECOND) * SECOND;
   }
 
-  private static List<ConfiguredCluster.Member> members(Request request) {
-    if (request.files().size() < 2) {
+  private static SequencedMap<String, Configuration> load(List<Path> paths) {
+    if (paths.size() < 2) {
       throw CommandException.usage(
           "simulate: name the keepalived.conf of two routers or more ('sluice help simulate')");
     }
-    List<String> names = RouterNames.of(request.files());
-    Map<String, List<InetAddress>> addresses = addresses(request.addresses(), names);
-    List<ConfiguredCluster.Member> members = new ArrayList<>();
+    List<String> names = RouterNames.of(paths);
+    SequencedMap<String, Configuration> files = new LinkedHashMap<>();
     for (int i = 0; i < names.size(); i++) {
-      String name = names.get(i);
-      LoadResult result = load(request.files().get(i), name);
-      members.add(
-          new ConfiguredCluster.Member(
-              name, result.configuration(), addresses.getOrDefault(name, List.of())));
+      if (files.put(names.get(i), load(paths.get(i), names.get(i)).configuration()) != null) {
+        throw CommandException.usage(
+            "simulate: two routers would be called " + names.get(i) + ": rename " + paths.get(i));
+      }
     }
-    return members;
+    return files;
   }
 
   private static LoadResult load(Path file, String name) {
@@ -143,9 +182,6 @@ public final class Simulation {
     if (!result.verdict().startable()) {
       throw CommandException.failed(
           "no daemon starts with " + file + ": 'sluice check " + file + "' says why");
-    }
-    if (result.configuration().vrrpInstances().isEmpty()) {
-      throw CommandException.failed("there is no vrrp_instance in " + file);
     }
     return result;
   }

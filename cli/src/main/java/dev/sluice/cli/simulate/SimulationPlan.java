@@ -1,6 +1,5 @@
 package dev.sluice.cli.simulate;
 
-import dev.sluice.cli.CommandException;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.simulation.ClusterEvent;
 import dev.sluice.vrrp.simulation.ClusterSpec;
@@ -14,9 +13,6 @@ import java.util.TreeSet;
 final class SimulationPlan {
   /** Something at a moment. */
   record Planned(long atNanos, ClusterEvent happening) {}
-
-  /** {@code WHAT@FROM..UNTIL}; {@code until} is -1 without an end. */
-  private record Item(String option, String text, String what, long from, long until) {}
 
   private final ClusterSpec spec;
   private final List<Planned> planned = new ArrayList<>();
@@ -45,18 +41,18 @@ final class SimulationPlan {
   }
 
   void kill(String text) {
-    Item item = moment("--kill", text);
+    TimedItem item = TimedItem.moment("--kill", text);
     add(item.from(), new ClusterEvent.Killed(router(item, item.what())));
   }
 
   void stop(String text) {
-    Item item = moment("--stop", text);
+    TimedItem item = TimedItem.moment("--stop", text);
     add(item.from(), new ClusterEvent.Stopped(router(item, item.what())));
   }
 
   /** A router whose first word is its start is off until then. */
   void start(String text) {
-    Item item = moment("--start", text);
+    TimedItem item = TimedItem.moment("--start", text);
     int router = router(item, item.what());
     boolean ended =
         planned.stream()
@@ -71,7 +67,7 @@ final class SimulationPlan {
   }
 
   void freeze(String text) {
-    Item item = item("--freeze", text);
+    TimedItem item = TimedItem.of("--freeze", text);
     int router = router(item, item.what());
     add(item.from(), new ClusterEvent.Frozen(router));
     if (item.until() >= 0) {
@@ -81,7 +77,7 @@ final class SimulationPlan {
 
   /** {@code a,b}: none of them hears another; {@code a,b/c}: the two sides do not. */
   void partition(String text) {
-    Item item = item("--partition", text);
+    TimedItem item = TimedItem.of("--partition", text);
     List<List<Integer>> sides = new ArrayList<>();
     Set<Integer> all = new HashSet<>();
     boolean each = item.what().indexOf('/') < 0;
@@ -90,14 +86,14 @@ final class SimulationPlan {
       for (String name : side.split(",", -1)) {
         int router = router(item, name);
         if (!all.add(router)) {
-          throw bad(item, name + " stands there twice");
+          throw item.bad(name + " stands there twice");
         }
         routers.add(router);
       }
       sides.add(routers);
     }
     if (sides.size() < 2) {
-      throw bad(item, "name two routers or more, as in a,b or a,b/c");
+      throw item.bad("name two routers or more, as in a,b or a,b/c");
     }
     for (int s = 0; s < sides.size(); s++) {
       for (int o = 0; o < sides.size(); o++) {
@@ -111,15 +107,15 @@ final class SimulationPlan {
 
   /** {@code a,b}: b no longer hears a. */
   void deaf(String text) {
-    Item item = item("--one-way", text);
+    TimedItem item = TimedItem.of("--one-way", text);
     String[] names = item.what().split(",", -1);
     if (names.length != 2) {
-      throw bad(item, "name two routers: in a,b the second no longer hears the first");
+      throw item.bad("name two routers: in a,b the second no longer hears the first");
     }
     cut(item, router(item, names[0]), router(item, names[1]));
   }
 
-  private void cut(Item item, int from, int to) {
+  private void cut(TimedItem item, int from, int to) {
     add(item.from(), new ClusterEvent.Cut(from, to, null));
     if (item.until() >= 0) {
       add(item.until(), new ClusterEvent.Mended(from, to, null));
@@ -127,7 +123,7 @@ final class SimulationPlan {
   }
 
   void fault(String text) {
-    Item item = item("--fault", text);
+    TimedItem item = TimedItem.of("--fault", text);
     String[] parts = item.what().split(":", 2);
     int router = router(item, parts[0]);
     Set<String> devices = new TreeSet<>();
@@ -140,8 +136,7 @@ final class SimulationPlan {
           .forEach(tracked -> devices.add(tracked.name()));
     }
     if (parts.length < 2 || !devices.contains(parts[1])) {
-      throw bad(
-          item,
+      throw item.bad(
           (parts.length < 2 ? "which interface?" : "nothing in it depends on " + parts[1])
               + " (known for "
               + parts[0]
@@ -157,16 +152,15 @@ final class SimulationPlan {
 
   /** {@code a:VI_1:-20}: as if a tracker of that weight spoke. */
   void priority(String text) {
-    Item item = item("--priority", text);
+    TimedItem item = TimedItem.of("--priority", text);
     String[] parts = item.what().split(":", -1);
     if (parts.length != 3) {
-      throw bad(item, "expected ROUTER:INSTANCE:CHANGE, as in a:VI_1:-20");
+      throw item.bad("expected ROUTER:INSTANCE:CHANGE, as in a:VI_1:-20");
     }
     int router = router(item, parts[0]);
     int instance = spec.routers().get(router).indexOf(parts[1]);
     if (instance < 0) {
-      throw bad(
-          item,
+      throw item.bad(
           parts[0]
               + " has no instance "
               + parts[1]
@@ -182,10 +176,10 @@ final class SimulationPlan {
     try {
       value = Integer.parseInt(parts[2]);
     } catch (NumberFormatException e) {
-      throw bad(item, "'" + parts[2] + "' is no number");
+      throw item.bad("'" + parts[2] + "' is no number");
     }
     if (value < -254 || value > 254) {
-      throw bad(item, "a change lies between -254 and 254");
+      throw item.bad("a change lies between -254 and 254");
     }
     add(item.from(), new ClusterEvent.TermSet(router, instance, Source.SCRIPT, "simulated", value));
     if (item.until() >= 0) {
@@ -197,46 +191,12 @@ final class SimulationPlan {
     planned.add(new Planned(at, happening));
   }
 
-  private int router(Item item, String name) {
+  private int router(TimedItem item, String name) {
     List<String> names = spec.routers().stream().map(ClusterSpec.Router::name).toList();
     int router = names.indexOf(name);
     if (router < 0) {
-      throw bad(
-          item, "there is no router '" + name + "' (known: " + String.join(", ", names) + ")");
+      throw item.bad("there is no router '" + name + "' (known: " + String.join(", ", names) + ")");
     }
     return router;
-  }
-
-  private static CommandException bad(Item item, String why) {
-    return bad(item.option(), item.text(), why);
-  }
-
-  private static CommandException bad(String option, String text, String why) {
-    return CommandException.usage("simulate: " + option + " '" + text + "': " + why);
-  }
-
-  private static Item moment(String option, String text) {
-    Item item = item(option, text);
-    if (item.until() >= 0) {
-      throw bad(item, "this happens at a moment, not for a while: one time after the @");
-    }
-    return item;
-  }
-
-  private static Item item(String option, String text) {
-    int at = text.lastIndexOf('@');
-    if (at <= 0) {
-      throw bad(option, text, "when? Add @5s, or @5s..8s for a while");
-    }
-    String when = text.substring(at + 1);
-    int dots = when.indexOf("..");
-    long from =
-        DurationParser.nanos("simulate: " + option, dots < 0 ? when : when.substring(0, dots));
-    long until =
-        dots < 0 ? -1 : DurationParser.nanos("simulate: " + option, when.substring(dots + 2));
-    if (until >= 0 && until <= from) {
-      throw bad(option, text, "it ends before it begins");
-    }
-    return new Item(option, text, text.substring(0, at), from, until);
   }
 }

@@ -1,0 +1,94 @@
+package dev.sluice.cli.simulate.fabric;
+
+import static dev.sluice.cli.simulate.fabric.Agenda.MILLI;
+import static dev.sluice.cli.simulate.fabric.Agenda.SECOND;
+
+import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.core.simulation.AnnouncedServices;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * The longest that a director may take by its file, in nanoseconds. They are worked out from the
+ * keywords and not from the logic that is played, which is measured against them.
+ *
+ * @param checks until its checks know that a server has gone, or has come
+ * @param lease until the addresses of a dead daemon are gone
+ * @param announcing from a living server to the announcement: {@code sync_wait}, {@code hold_up}
+ */
+record Delays(long checks, long lease, long announcing) {
+  /** From an address on a device to the route in the router. */
+  static final long ROUTE = 10 * MILLI;
+
+  /** From a link that is back to the BGP session. */
+  static final long SESSION = 5 * SECOND;
+
+  /** The answer of a server that lives. */
+  static final long ANSWER = MILLI;
+
+  /** Between two looks of the daemon at its addresses. */
+  static final long LOOK = SECOND;
+
+  static Delays of(AnnouncedServices services) {
+    long checks =
+        services.pools().stream()
+            .flatMap(pool -> pool.realServers().stream())
+            .flatMap(server -> server.checkers().stream())
+            .mapToLong(Delays::verdict)
+            .max()
+            .orElse(0);
+    ConnectionSync sync = services.sync();
+    return new Delays(
+        checks + LOOK,
+        services.settings().vipLeaseSeconds() * SECOND,
+        services.settings().holdUp().toNanos()
+            + (sync == null ? 0 : sync.syncWait().toNanos() + LOOK));
+  }
+
+  private static long verdict(Checker checker) {
+    Checker.Pace pace = checker.pace();
+    Checker.Rhythm rhythm =
+        Objects.requireNonNullElse(pace.rhythm(), new Checker.Rhythm(1, null, null));
+    long pause =
+        ANSWER
+            + Stream.of(
+                    pace.delayLoop(),
+                    pace.delayBeforeRetry(),
+                    rhythm.whileDown(),
+                    rhythm.whileRising())
+                .filter(Objects::nonNull)
+                .mapToLong(Duration::toNanos)
+                .max()
+                .orElse(0);
+    long first = Math.max(pause, pace.warmup().toNanos() + ANSWER);
+    long timeout = timeout(checker);
+    long gone = timeout + pace.retry() * (pace.delayBeforeRetry().toNanos() + timeout);
+    int places =
+        switch (checker) {
+          case Checker.Http http -> http.urls().size();
+          case Checker.Smtp smtp -> smtp.hosts().size();
+          default -> 1;
+        };
+    long passes = (long) Math.max(1, places) * rhythm.rise() - (places > 1 ? 0 : 1);
+    return first + Math.max(gone, timeout + passes * pause);
+  }
+
+  /** How long a check waits for a server that is silent. */
+  static long timeout(Checker checker) {
+    Duration timeout =
+        switch (checker) {
+          case Checker.Tcp tcp -> tcp.connection().timeout();
+          case Checker.Http http -> http.connection().timeout();
+          case Checker.Greeting greeting -> greeting.connection().timeout();
+          case Checker.Smtp smtp -> smtp.hosts().getFirst().timeout();
+          case Checker.Dns dns -> dns.connection().timeout();
+          case Checker.Udp udp -> udp.connection().timeout();
+          case Checker.Ping ping -> ping.connection().timeout();
+          case Checker.Misc misc -> misc.timeout();
+          case Checker.FileValue _ -> Duration.ZERO;
+        };
+    return Math.max(ANSWER, timeout.toNanos());
+  }
+}

@@ -1,0 +1,176 @@
+package dev.sluice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code sluice simulate} with directors that announce: a and b, and c as their backup. */
+class SimulateAnnouncedTest {
+  private static final String CHECK = "TCP_CHECK {\n connect_timeout 1\n}";
+
+  @TempDir Path folder;
+  private final List<String> files = new ArrayList<>();
+
+  @BeforeEach
+  void threeDirectors() throws IOException {
+    write("", "", CHECK);
+  }
+
+  private void write(String blocks, String service, String check) throws IOException {
+    String text =
+        """
+        %s
+        announce {
+            virtual_ipaddress {
+                @^c 198.51.100.10
+                @c 198.51.100.10 backup
+            }
+        }
+        virtual_server 198.51.100.10 80 {
+            lb_algo maglev
+            lb_kind DR
+            protocol TCP
+            delay_loop 5
+            %s
+            real_server 192.0.2.21 80 {
+                %s
+            }
+            real_server 192.0.2.22 80 {
+                %s
+            }
+        }
+        """
+            .formatted(blocks, service, check, check);
+    write(text, List.of("a", "b", "c"));
+  }
+
+  private void write(String text, List<String> directors) throws IOException {
+    files.clear();
+    for (String name : directors) {
+      files.add(Files.writeString(folder.resolve(name + ".conf"), text).toString());
+    }
+  }
+
+  private CommandLine simulate(String options) {
+    List<String> line = new ArrayList<>(List.of("simulate"));
+    line.addAll(files);
+    line.addAll(List.of(options.split(" ", -1)));
+    return CommandLine.run(line.toArray(String[]::new));
+  }
+
+  /** What it prints, with one space for many. */
+  private String played(String options, int status) {
+    CommandLine result = simulate(options);
+    assertThat(result.err()).isEmpty();
+    assertThat(result.exitCode()).as(result.out()).isEqualTo(status);
+    return result.out().replaceAll(" +", " ");
+  }
+
+  @Test
+  void routersSpreadTheClientsAndTheBackupComesLast() {
+    assertThat(played("--kill a@20s --cut b@30s..40s", ExitCode.OK))
+        .contains(
+            "20.000 s - 20.300 s b 50% of the clients go to a in vain for 300 ms",
+            "20.300 s - 30.000 s b\n",
+            "30.000 s - 30.300 s nobody outage 300 ms",
+            "30.300 s - 45.010 s c as backup",
+            "no warnings");
+  }
+
+  @Test
+  void aDrainCostsNothingEvenIfAllAreDrained() {
+    assertThat(played("--drain a@20s --drain b@21s --drain c@22s", ExitCode.OK))
+        .contains("21.010 s - 22.010 s c as backup", "a, b, c as drain")
+        .doesNotContain("outage", "in vain");
+  }
+
+  @Test
+  void aLeaseOutlastsARestartButNoDeadDaemon() {
+    assertThat(played("--crash a@20s --start a@22s --crash b@40s", ExitCode.OK))
+        .contains("the leases of b end")
+        .doesNotContain("the leases of a end", "a withdrawn", "outage");
+  }
+
+  @Test
+  void tablesDifferWhereOneDirectorMissesAServer() {
+    assertThat(played("--partition a,192.0.2.21@20s", ExitCode.OK))
+        .contains("a finds 192.0.2.21:80 down", "at the end the maglev tables differ");
+  }
+
+  /** As after a power cut, when directors are back before their servers. */
+  @Test
+  void aDirectorThatStartsWithoutServersTakesNoClients() {
+    assertThat(
+            played("--start a@20s --kill b@0s --partition a/192.0.2.21,192.0.2.22@0s", ExitCode.OK))
+        .doesNotContain("a up: ", "outage");
+  }
+
+  @Test
+  void thousandsOfRunsLeaveNoAddressUncarried() {
+    assertThat(played("--runs 2000", ExitCode.OK))
+        .contains("2000 runs", "no client went unserved")
+        .doesNotContain("in 0 the maglev");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"alpha", "quorum 2", "inhibit_on_failure", "slow_start 5"})
+  void norDoTheyWith(String keyword) throws IOException {
+    write("", keyword, CHECK);
+    played("--runs 200", ExitCode.OK);
+  }
+
+  @Test
+  void runsFindServersWithoutChecksAndSayHowToPlayThatAgain() throws IOException {
+    write("", "", "");
+    String found = played("--runs 200", ExitCode.NO);
+    assertThat(found).contains("which has no check");
+    List<String> example = found.substring(found.indexOf("as with\n")).lines().toList();
+    assertThat(played(example.get(1).strip(), ExitCode.NO)).contains(example.get(2));
+  }
+
+  @Test
+  void vrrpIsPlayedWhereFilesHaveBothUnlessAsked() throws IOException {
+    write(
+        "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n"
+            + " virtual_ipaddress {\n 198.51.100.10\n}\n}",
+        "",
+        CHECK);
+    assertThat(played("--kill a@20s", ExitCode.OK)).contains("MASTER");
+    assertThat(played("--kill a@20s --announced", ExitCode.OK)).contains("the routers miss a");
+  }
+
+  @Test
+  void json() {
+    assertThat(played("--kill a@20s --kill b@20s --kill c@30s --json", ExitCode.NO))
+        .contains("\"longest_outage_ms\":300.0", "\"class\":\"backup\"", "\"ok\":false");
+    assertThat(played("--runs 5 --json", ExitCode.OK)).contains("\"runs\":5", "\"ok\":true");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--kill d@5s | no director, site or server 'd' (known: a, b, c, 192.0.2.21, 192.0.2.22)",
+        "--drain 192.0.2.21@5s | no director or site",
+        "--partition a@5s | name two",
+        "--fault a:eth0@5s | --fault is for VRRP instances",
+        "--loss 5% | --loss is for VRRP instances",
+        "--runs 0 | expected a number from 1",
+        "--runs 5 --until 9s | does not go with --runs"
+      })
+  void mistakesAreNamed(String options, String complaint) {
+    CommandLine result = simulate(options);
+    assertThat(result.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(result.err()).contains(complaint);
+  }
+}
