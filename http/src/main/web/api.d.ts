@@ -95,6 +95,7 @@ export type ServiceDetail = {
   persistence: number;
   /** What servers with full NAT see; null: the clients'. */
   local_addresses?: string[] | null;
+  syn_proxy?: boolean;
   /** By verdict. */
   drops?: Record<string, number> | null;
 };

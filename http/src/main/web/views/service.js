@@ -34,6 +34,7 @@ export function Service() {
     `quorum ${service.quorum}`,
     service.persistence ? `a client stays with its server for ${lasting(service.persistence)}` : "",
     service.local_addresses ? `servers see ${service.local_addresses.join(", ")}` : "",
+    service.syn_proxy ? "SYN proxy on" : "",
     service.by_hand ? "made by ipvsadm" : "",
     elsewhere(service.serving),
   ];

@@ -102,7 +102,7 @@ static __always_inline struct local_port *find_caller(struct __sk_buff *skb, __u
 	if (find_reply(&p) == STAGE_OK)
 		is_proxied_reply(p.real_number, p.source_port);
 	at = find_port_of_reply(&p);
-	return at && at->local & GIVEN_PROXIED && p.answers ? at : 0;
+	return answers_proxy(at, p.event) && (p.answers || p.event == EV_ACK) ? at : 0;
 }
 
 /*
@@ -148,6 +148,11 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 	complete = is_complete(skb, d, family, h);
 	d->tcp.source = h->source_port;
 	d->tcp.dest = h->destination_port;
+	if (h->event == EV_ACK) {
+		end_old_connection(d, s, family);
+		return hook_put(skb, d, family, h->l3, complete) && swap_macs(skb) ? bpf_redirect(skb->ifindex, 0) :
+										     TC_ACT_SHOT;
+	}
 	if (proxied->state == PROXIED_WAITS)
 		connect_sides(at, proxied, s);
 	greet_server(d, s, family, at, proxied);

@@ -209,7 +209,7 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 	if (verdict != STAGE_OK)
 		return xdp_end(ctx, verdict, 0, 0);
 	at = find_port_of_reply(&p);
-	if (at && at->local & GIVEN_PROXIED && p.event == EV_SYN)
+	if (answers_proxy(at, p.event))
 		return xdp_hand_up(ctx, 0, 0, NEXT_BY_ANSWER);
 	verdict = at ? find_return(&p, at) : VERDICT_NO_SERVICE;
 	if (verdict != STAGE_OK) {

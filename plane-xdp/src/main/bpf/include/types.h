@@ -385,6 +385,7 @@ struct given_port {
 #define HEADER_AWAITED 0x2000 /* the server has not acknowledged what is in front of the client's data */
 #define HEADER_SENT 0x1000
 #define TOLD_SHIFT 10 /* two bits: TELLS_… */
+#define TOLD_ALL 0x3c00
 
 struct given_set {
 	struct given_port way[WAYS];
@@ -405,7 +406,7 @@ struct local_port {
 	__u32 sequence;
 	__u32 stamp;
 	__u32 answer; /* and to the server's sequence numbers for the client */
-	/* After a FIN: what the server expects next; 0: nobody knows. */
+	/* After the client's FIN or reset: about what the server expects next | SERVER_ENDED; 0: nobody knows. */
 	__u32 next_sequence;
 	__u32 next_stamp;
 	__u16 server_port;
@@ -413,6 +414,8 @@ struct local_port {
 	__u8 header; /* so many bytes are in front of the client's; part of `sequence` */
 	__u32 first; /* the client's first byte, as the client counts */
 };
+
+#define SERVER_ENDED 1U /* it has sent a FIN or a reset, too */
 
 /* What the SYN proxy needs of a port, too, as long as that has GIVEN_PROXIED. */
 struct proxied_port {
@@ -425,6 +428,7 @@ struct proxied_port {
 #define PROXIED_WAITS 1 /* for the server's answer */
 #define PROXIED_OPEN 2
 #define PROXIED_STATE 3
+#define PROXIED_UNSCALED 4 /* the server has no window scale, and that is the client's */
 #define PROXIED_SCALE 4
 
 /* A call that a client of a service with SERVICE_SIP has: behind the key of its template. */

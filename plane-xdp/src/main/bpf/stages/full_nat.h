@@ -32,6 +32,58 @@ static __always_inline int is_open(struct proxied_port *proxied)
 	return (proxied->state & PROXIED_STATE) == PROXIED_OPEN;
 }
 
+/* By so many bits a client's window is shifted for its server. */
+static __always_inline __s32 widen_for_server(struct proxied_port *proxied)
+{
+	return proxied->state & PROXIED_UNSCALED ? proxied->state >> PROXIED_SCALE : 0;
+}
+
+/* And the server's for its client. */
+static __always_inline __s32 widen_for_client(struct proxied_port *proxied)
+{
+	return (proxied->state & PROXIED_UNSCALED ? 0 : proxied->state >> PROXIED_SCALE) - PROXY_SCALE;
+}
+
+/* Is the server's packet its answer to a SYN of the SYN proxy, and no refusal? */
+static __always_inline int answers_proxy(struct local_port *at, __u32 event)
+{
+	struct proxied_port *proxied = at && (event == EV_SYN || event == EV_ACK) ? proxied_of(at) : 0;
+
+	return proxied && !at->next_sequence && (event == EV_SYN || !is_open(proxied));
+}
+
+/* The server accepts a SYN that followed its client's reset: what was the old connection's begins anew. */
+static __always_inline void begin_by_server(struct local_port *at, struct segment *s)
+{
+	struct proxied_port *proxied = proxied_of(at);
+
+	at->answer = 0;
+	if (proxied) {
+		proxied->answer_stamp = 0;
+		proxied->state = PROXIED_OPEN | PROXY_SCALE << PROXIED_SCALE;
+	}
+	if (at->header) {
+		at->first = s->acknowledges - at->sequence + at->header;
+		at->local = (at->local & ~HEADER_SENT) | HEADER_AWAITED;
+	}
+}
+
+/* Notes what the server's packet, that of head_space(), says of the connection's end. */
+__noinline int note_end(HOOK_CTX *ctx, struct local_port *at)
+{
+	struct headers *h = head_space();
+	struct segment *s;
+
+	if (!at || !h || h->protocol != IPPROTO_TCP)
+		return 0;
+	if (h->event == EV_FIN || h->event == EV_RST)
+		at->next_sequence |= SERVER_ENDED;
+	s = h->event == EV_SYN && at->next_sequence ? read_segment(ctx, h->l4) : 0;
+	if (s)
+		begin_by_server(at, s);
+	return 0;
+}
+
 /*
  * Writes down where the packet goes, for the program that changes its source. 0: its server has no full NAT. Numbers
  * only: the stack of the stages has no room for more.
@@ -133,6 +185,7 @@ static __always_inline int resume(struct packet *p, struct outgoing *g)
 /* Reads the numbers of a SYN, by which its port may go on, and of a reset. */
 static __always_inline void read_numbers(HOOK_CTX *ctx, struct outgoing *g)
 {
+	struct proof *proof = proof_space();
 	struct segment *s;
 	int proven;
 
@@ -148,7 +201,7 @@ static __always_inline void read_numbers(HOOK_CTX *ctx, struct outgoing *g)
 	s = read_segment(ctx, g->l4);
 	if (!s)
 		return;
-	g->first = s->first - proven;
+	g->first = proven && proof ? proof->first - 1 : s->first;
 	g->stamped = s->stamped;
 }
 
@@ -166,13 +219,16 @@ static __always_inline __u32 count_for_server(HOOK_CTX *ctx, struct outgoing *g)
 	s->sequence = ahead_of_client(at, g);
 	s->stamp = at->stamp;
 	s->acknowledged = -at->answer;
-	if (proxied)
+	if (proxied) {
 		s->echo = -proxied->answer_stamp;
+		s->widen = widen_for_server(proxied);
+	}
 	if (!shift_segment(ctx, g->l4))
 		return 0;
 	g->tells = told_with(at, g, s);
 	if (ends) {
-		at->next_sequence = (s->first + g->ip_bytes - g->headers + 1) ?: 1;
+		at->next_sequence = ((s->first + g->ip_bytes - g->headers + 1) & ~SERVER_ENDED ?: 2) |
+				    (at->next_sequence & SERVER_ENDED);
 		at->next_stamp = s->stamped;
 		at->seen = g->flow.now;
 	}
@@ -200,7 +256,7 @@ static __always_inline __u32 count_for_client(HOOK_CTX *ctx, struct local_port *
 	}
 	if (proxied && is_open(proxied)) {
 		s->stamp = again ? -proxied->answer_stamp : proxied->answer_stamp;
-		s->widen = (proxied->state >> PROXIED_SCALE) - PROXY_SCALE;
+		s->widen = widen_for_client(proxied);
 	}
 	if (!shift_segment(ctx, h->l4))
 		return 0;
@@ -332,6 +388,7 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	p->real_number = number;
 	p->real = real;
 	p->service = service;
+	note_end(p->ctx, at);
 	return STAGE_OK;
 }
 

@@ -106,8 +106,10 @@ __noinline int take_port_along(struct flow *f, __u32 from)
 	if (!f || !given || !to || given == to)
 		return 0;
 	had = read_given(given);
-	if (had.owner != owner_of(f->hash, meta))
+	if (had.owner != owner_of(f->hash, meta)) {
+		write_given(to, 0, 0, 0); /* the same client may have been here before */
 		return 0;
+	}
 	write_given(to, had.port, had.local, owner_of(f->hash, meta_at(MAIN, new)));
 	return 1;
 }

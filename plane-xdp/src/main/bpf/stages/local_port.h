@@ -56,7 +56,8 @@ static __always_inline void await_answer(struct local_port *at, struct outgoing 
  */
 static __always_inline void continue_numbers(struct local_port *at, struct outgoing *o)
 {
-	__u32 recent = o->flow.now - at->seen < PORT_RESTS && at->next_sequence && !sees_client(o->real);
+	__u32 recent = o->flow.now - at->seen < PORT_RESTS && at->next_sequence > SERVER_ENDED &&
+		       !sees_client(o->real);
 
 	at->header = 0;
 	at->answer = 0;
@@ -109,15 +110,26 @@ static __always_inline int is_port_at(struct outgoing *o, const struct given_por
 	       !((at->local ^ given->local) & (LOCALS - 1));
 }
 
-/* A client that opens a connection once more from the same port goes on above the numbers of the last one. */
+/*
+ * A client that opens a connection once more from the same port goes on above the numbers of the last one. Anybody can
+ * forge a reset and a SYN, so the numbers stay until the server has ended the old connection, or accepts the new one
+ * (begin_by_server).
+ */
 static __always_inline void begin_again(struct outgoing *o, struct holder *h)
 {
 	struct local_port *at = AT(local_ports, o->place);
+	struct proxied_port *proxied = o->local & GIVEN_PROXIED ? AT(proxied_ports, o->place) : 0;
+	int proven = o->event == EV_SYN && is_proven(&o->flow);
 
-	if (!at || o->event != EV_SYN || !(at->next_sequence || is_proven(&o->flow)))
+	if (!at || o->event != EV_SYN || !(at->next_sequence || proven))
 		return;
-	continue_numbers(at, o);
-	at->local = o->local;
+	if (proven || at->next_sequence & SERVER_ENDED || (proxied && proxied->state == PROXIED_WAITS)) {
+		continue_numbers(at, o);
+		at->local = o->local;
+	} else {
+		o->local |= pace_of(at, o->real);
+		at->local |= o->local;
+	}
 	write_given(h->given, o->port, o->local, h->owner);
 }
 

@@ -15,6 +15,7 @@
 #define SLUICE_MIGRATE_H
 
 #include "claim.h"
+#include "free_port.h"
 #include "sharing.h"
 #include "states.h"
 
@@ -70,6 +71,16 @@ static __always_inline int make_migrated_flow(struct flow *f, const struct migra
 	return 1;
 }
 
+/* The flow's entry is new, and the same client may have had a local port at its place before. */
+__noinline int forget_port(struct flow *f)
+{
+	struct holder h = {};
+
+	if (f && find_holder(f, &h))
+		write_given(h.given, 0, 0, 0);
+	return 0;
+}
+
 /* Enters the flow, which is locked, unless what is here is as new. 0: there was no room. */
 static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h)
 {
@@ -77,8 +88,12 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 
 	if (!gives_way(MAIN, f, slack) || !gives_way(EMBRYONIC, f, slack))
 		return 1;
-	return h->kind == MIGRATED_HALF_OPEN ? claim_embryo(f, h->real, h->state | PLACED) :
-					       claim_conn(f, h->real, h->state | PLACED);
+	if (!(h->kind == MIGRATED_HALF_OPEN ? claim_embryo(f, h->real, h->state | PLACED) :
+					      claim_conn(f, h->real, h->state | PLACED)))
+		return 0;
+	if (config.features & FEATURE_FULL)
+		forget_port(f);
+	return 1;
 }
 
 /* 1; 0: there was no room. */

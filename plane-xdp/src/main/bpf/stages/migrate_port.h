@@ -31,6 +31,10 @@ struct migrated_port {
 	__u8 protocol;
 	__u8 proxied; /* the state in struct proxied_port */
 	__u32 answer_stamp;
+	__u32 first;
+	__u16 told; /* of `local`: what the server is told of its client, and how far that is */
+	__u8 header;
+	__u8 spare;
 };
 
 #define PORTS_AT_ONCE 48
@@ -79,7 +83,8 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	at->real = m->conn.real;
 	at->seen = m->conn.seen;
 	at->port = m->port;
-	at->header = 0;
+	at->header = m->header;
+	at->first = m->first;
 	at->sequence = m->sequence;
 	at->stamp = m->stamp;
 	at->answer = m->answer;
@@ -94,6 +99,7 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 		proxied->state = m->proxied;
 	}
 	write_given(h.given, m->port, at->local, h.owner);
+	at->local |= m->told & TOLD_ALL;
 	PUBLISH(at->key, f->key);
 	return 1;
 }

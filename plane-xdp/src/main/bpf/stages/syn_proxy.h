@@ -196,14 +196,30 @@ static __always_inline __u32 end_draft(struct draft *d, __u32 family, int comple
 	return bytes + (family == FAMILY_IPV6 ? sizeof(d->ip6) : sizeof(d->ip));
 }
 
-/* The kernel's cookie for a client whose SYN says this segment size; above it the size that it remembers. */
-static __always_inline __s64 make_cookie(struct draft *d, __u32 family, __u32 size)
+/*
+ * What the kernel is told as a SYN's sequence number. Some add that and the number of the segment size to the
+ * cookie (secure_tcp_syn_cookie), and would take one of two numbers that follow each other for the other.
+ */
+#define COOKIE_FIRST(number) ((number) << 4)
+
+/* The kernel's cookie for a client whose SYN says this; above it the segment size that it remembers. */
+static __always_inline __s64 make_cookie(struct draft *d, __u32 family, __u32 first, __u32 size)
 {
+	d->tcp.seq = bpf_htonl(COOKIE_FIRST(first));
 	d->tcp.doff = 6;
 	d->option[0] = size_option(size);
 	if (family == FAMILY_IPV6)
 		return bpf_tcp_raw_gen_syncookie_ipv6(&d->ip6, &d->tcp, 24);
 	return bpf_tcp_raw_gen_syncookie_ipv4(&d->ip, &d->tcp, 24);
+}
+
+/* Has the kernel made it for a SYN with this sequence number? */
+static __always_inline int is_cookie(struct draft *d, __u32 family, __u32 first, __u32 cookie)
+{
+	d->tcp.seq = bpf_htonl(COOKIE_FIRST(first) + 1);
+	d->tcp.ack_seq = bpf_htonl(cookie + 1);
+	return !(family == FAMILY_IPV6 ? bpf_tcp_raw_check_syncookie_ipv6(&d->ip6, &d->tcp) :
+					 bpf_tcp_raw_check_syncookie_ipv4(&d->ip, &d->tcp));
 }
 
 /* The answer to a client's SYN; 0: there is none. */
@@ -213,8 +229,7 @@ static __always_inline int answer_syn(struct draft *d, struct segment *s, __u32 
 	__u32 offer = 0, stamp;
 	__s64 cookie;
 
-	d->tcp.seq = bpf_htonl(s->first);
-	cookie = make_cookie(d, family, s->mss);
+	cookie = make_cookie(d, family, s->first, s->mss);
 	if (cookie < 0 || !proof)
 		return 0;
 	if (s->stamped)
@@ -230,10 +245,10 @@ static __always_inline int answer_syn(struct draft *d, struct segment *s, __u32 
 }
 
 /* The number of the segment size that the client's SYN named. After a minute's end nobody knows: the smallest. */
-static __always_inline __u32 size_in_cookie(struct draft *d, __u32 family, __u32 cookie)
+static __always_inline __u32 size_in_cookie(struct draft *d, __u32 family, __u32 first, __u32 cookie)
 {
 	for (__u32 i = SIZES - 1; i; i--)
-		if ((__u32)make_cookie(d, family, segment_sizes[family == FAMILY_IPV6][i]) == cookie)
+		if ((__u32)make_cookie(d, family, first, segment_sizes[family == FAMILY_IPV6][i]) == cookie)
 			return i;
 	return 0;
 }
@@ -242,22 +257,18 @@ static __always_inline __u32 size_in_cookie(struct draft *d, __u32 family, __u32
 static __always_inline int accept_cookie(struct draft *d, struct segment *s, __u32 family)
 {
 	struct proof *proof = proof_space();
-	long fault;
+	__u32 cookie = s->acknowledges - 1, first = s->first - 1;
 
 	if (!proof)
 		return 0;
-	d->tcp.seq = bpf_htonl(s->first);
-	d->tcp.ack_seq = bpf_htonl(s->acknowledges);
-	fault = family == FAMILY_IPV6 ? bpf_tcp_raw_check_syncookie_ipv6(&d->ip6, &d->tcp) :
-					bpf_tcp_raw_check_syncookie_ipv4(&d->ip, &d->tcp);
-	if (fault)
+	/* Where the ACK got lost, a probe of the closed window is next; Linux gives it the SYN's own number. */
+	if (!is_cookie(d, family, first, cookie) && !is_cookie(d, family, ++first, cookie))
 		return 0;
-	d->tcp.seq = bpf_htonl(s->first - 1);
-	proof->cookie = s->acknowledges - 1;
+	proof->cookie = cookie;
 	proof->stamp = s->echoed;
-	proof->first = s->first;
+	proof->first = first + 1;
 	proof->window = s->window;
-	proof->offer = size_in_cookie(d, family, proof->cookie) << OFFER_SIZE_SHIFT |
+	proof->offer = size_in_cookie(d, family, first, cookie) << OFFER_SIZE_SHIFT |
 		       (s->stamped ? s->echoed & OFFER_IN_STAMP : OFFER_NO_SCALE);
 	proof->key = proof->asked;
 	return 1;
@@ -294,29 +305,44 @@ static __always_inline void refuse(struct draft *d, __u32 family, struct local_p
 	d->tcp.doff = 5;
 }
 
+/*
+ * What a client would say to a server that answers its SYN by an ACK, as it still has a connection of before (RFC
+ * 9293, 3.5.1). The next SYN gets through.
+ */
+static __always_inline void end_old_connection(struct draft *d, struct segment *s, __u32 family)
+{
+	return_draft(d, family);
+	d->tcp.seq = bpf_htonl(s->acknowledges);
+	d->tcp.rst = 1;
+	d->tcp.doff = 5;
+}
+
 /* From now on both sides are one connection. */
 static __always_inline void connect_sides(struct local_port *at, struct proxied_port *proxied,
 					  struct segment *s)
 {
-	__u32 scaled = (proxied->offer & OFFER_SCALE) != OFFER_NO_SCALE;
-	__u32 scale = !scaled ? PROXY_SCALE : s->scale ? s->scale - 1 : 0;
+	__u32 offered = proxied->offer & OFFER_SCALE, scales = PROXY_SCALE << PROXIED_SCALE;
 
+	if (offered != OFFER_NO_SCALE)
+		scales = s->scale ? (s->scale - 1) << PROXIED_SCALE : offered << PROXIED_SCALE | PROXIED_UNSCALED;
 	at->answer = at->answer - 1 - s->first;
 	proxied->answer_stamp = s->stamped ? proxied->answer_stamp - s->stamped : 0;
 	if (told_by(at) == TELLS_TOA)
 		at->first = s->first + 1; /* as in note_progress() */
-	proxied->state = PROXIED_OPEN | scale << PROXIED_SCALE;
+	proxied->state = PROXIED_OPEN | scales;
 }
 
 /* The end of the handshake, for the server. Its number is that of the client's data: a header goes in front. */
 static __always_inline void greet_server(struct draft *d, struct segment *s, __u32 family,
 					 struct local_port *at, struct proxied_port *proxied)
 {
+	__u32 window = proxied->window << widen_for_server(proxied);
+
 	return_draft(d, family);
 	d->tcp.seq = bpf_htonl(s->acknowledges + at->header);
 	d->tcp.ack_seq = bpf_htonl(s->first + 1);
 	d->tcp.ack = 1;
-	d->tcp.window = bpf_htons(proxied->window);
+	d->tcp.window = bpf_htons(window > 0xffff ? 0xffff : window);
 	write_stamps(d, s->stamped ? s->echoed : 0, s->stamped);
 }
 

@@ -322,6 +322,7 @@ public record StatusReport(
    *     does not count them
    * @param localAddresses of this machine, that its servers see with {@code lb_kind FNAT}; null:
    *     they see the clients'
+   * @param synProxy whether its SYN proxy answers SYNs now
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -345,7 +346,8 @@ public record StatusReport(
       long outPackets,
       long outBytes,
       @Nullable Map<String, Long> drops,
-      @Nullable List<String> localAddresses) {
+      @Nullable List<String> localAddresses,
+      boolean synProxy) {
     /** No answer of a server passes here, and nothing was dropped. */
     public Service(
         String vip,
@@ -386,7 +388,8 @@ public record StatusReport(
           0,
           0,
           null,
-          null);
+          null,
+          false);
     }
   }
 

@@ -404,6 +404,7 @@ public final class StatusText {
         + (wide ? traffic(s.inPackets(), s.inBytes()) : "")
         + (s.persistence() == 0 ? "" : "  persistent " + persistence(s))
         + seen(s)
+        + (s.synProxy() ? "  SYN proxy on" : "")
         + (s.byHand() ? "  by hand (ipvsadm)" : "");
   }
 

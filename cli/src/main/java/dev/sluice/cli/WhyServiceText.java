@@ -27,6 +27,10 @@ final class WhyServiceText {
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
           .append(whoGoesTogether(s))
           .append(whatServersSee(s))
+          .append(
+              s.synProxy()
+                  ? "  its SYN proxy is on: servers hear only of clients that have answered a cookie\n"
+                  : "")
           .append(whereClientsGo(s));
     }
     return text.toString();
@@ -38,7 +42,7 @@ final class WhyServiceText {
         ? ""
         : "  its servers see "
             + String.join(", ", s.localAddresses())
-            + " of this director (lb_kind FNAT), and answer it\n";
+            + " of this director (lb_kind FNAT), and need a way back to it\n";
   }
 
   /** Why one server may have them all; empty: each connection is scheduled. */

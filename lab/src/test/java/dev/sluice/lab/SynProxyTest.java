@@ -15,6 +15,7 @@ import java.net.SocketException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
@@ -114,13 +115,19 @@ class SynProxyTest {
       sluice.process().awaitLog("1 service added", Lab.PATIENCE);
     }
 
-    /** A socket belongs to the network of the thread that connects it. */
     Socket connect() throws Exception {
+      return connect(0);
+    }
+
+    /** A socket belongs to the network of the thread that connects it. */
+    Socket connect(int port) throws Exception {
       Socket socket =
           NetworkNamespace.in(
               client.namespaceFile(),
               () -> {
                 Socket made = new Socket();
+                made.setReuseAddress(true);
+                made.bind(new InetSocketAddress(port));
                 made.setSoTimeout(PATIENCE_MILLIS);
                 made.connect(new InetSocketAddress(family.vip, PORT), PATIENCE_MILLIS);
                 return made;
@@ -254,11 +261,65 @@ class SynProxyTest {
           });
       try (Socket client = net.connect();
           Socket served = listener.accept()) {
+        assertThat(net.sluice.verb("status").out()).contains("SYN proxy on");
+        assertThat(net.sluice.verb("which", Family.IPV4.client, "10.93.1.100:25").out())
+            .contains("by NAT");
         assertThat(net.sluice.verb("events", "--no-wait", "-o", "json").out())
             .contains("\"syn_proxy\"");
         assertThat(net.sluice.status().get("plane").get("verdicts").get("proxied").number())
             .isPositive();
         talk(client, served);
+      }
+    }
+  }
+
+  /** A gateway in front of many clients uses a port again at once. */
+  @Test
+  void aClientComesAgainFromTheSamePort(Lab lab) throws Exception {
+    Net net = new Net(lab, "tc", Family.IPV4, "NAT", "syn_proxy");
+    net.server.sysctl("net.ipv4.tcp_window_scaling", "0");
+    net.start();
+    assertReset(() -> net.connect(5000).getInputStream().read());
+    try (ServerSocket listener = net.listen()) {
+      listener.setSoTimeout(PATIENCE_MILLIS);
+      for (String after : List.of("a refusal", "a reset")) {
+        try (Socket next = net.connect(5000)) {
+          try (Socket served = listener.accept()) {
+            talk(next, served);
+            served.setSoLinger(true, 0);
+          }
+          assertThatThrownBy(next.getInputStream()::read).as(after).hasMessageContaining("reset");
+        }
+      }
+      for (int time = 0; time < 2; time++) {
+        Socket aborts = net.connect(5002);
+        try (aborts;
+            Socket served = listener.accept()) {
+          talk(aborts, served);
+          aborts.setSoLinger(true, 0);
+          aborts.close();
+          assertReset(served.getInputStream()::read);
+        }
+      }
+      Socket client = net.connect(5001);
+      try (client;
+          Socket served = listener.accept()) {
+        talk(client, served);
+        assertThat(net.server.exec("ss", "-Hti", "dport", "5001"))
+            .as("a server without window scale")
+            .containsPattern("snd_wnd:\\d{5}");
+        // Only the server keeps this connection.
+        assertThat(net.sluice.verb("stop").status()).isZero();
+        client.setSoLinger(true, 0);
+        client.close();
+        net.start();
+        try (Socket again = net.connect(5001)) {
+          again.getOutputStream().write('x');
+          try (Socket anew = listener.accept()) {
+            assertThat(anew.getInputStream().read()).isEqualTo('x');
+            talk(again, anew);
+          }
+        }
       }
     }
   }

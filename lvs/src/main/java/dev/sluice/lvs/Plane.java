@@ -98,6 +98,11 @@ public interface Plane extends AutoCloseable {
     return List.of();
   }
 
+  /** Whether the service's SYNs are answered with cookies now; on the core thread. */
+  default boolean isProxying(VirtualServer.Key service) {
+    return false;
+  }
+
   /** How full the connection table was at the last {@link #tick}; null: nobody knows. */
   default @Nullable TableUse tableUse() {
     return null;

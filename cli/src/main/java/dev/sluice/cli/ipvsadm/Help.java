@@ -24,7 +24,7 @@ final class Help {
     Commands
       -A --add-service      -E --edit-service     -D --delete-service
       -a --add-server       -e --edit-server      -d --delete-server
-      -P --add-laddr        -Q --del-laddr        -G --get-laddr: what servers with -b see
+      -P --add-laddr        -Q --del-laddr        -G --get-laddr: local addresses, for -b
       -L --list (-l)        -Z --zero             -C --clear: the rules made by hand
       -S --save: as lines that -R reads; with --full nothing is lost: thresholds, order, large marks
       -R --restore: a command per line from standard input; the first wrong line ends it

@@ -147,7 +147,8 @@ final class Answers {
         9 * connections,
         9_000 * connections,
         null,
-        null);
+        null,
+        false);
   }
 
   private static Vrrp vrrp(String name, String state, String since) {

@@ -123,6 +123,12 @@ final class ClientSymptoms {
       if (s.reals().isEmpty() || counted.isEmpty()) {
         continue;
       }
+      if (plane != null && plane.isProxying(s.key())) {
+        // What is half open is the flood's, and all that comes now counts as established.
+        judges.remove(s.key());
+        watched.remove(s.key());
+        continue;
+      }
       HandshakeMonitor judge = judge(s, counted, now);
       // A list for each service: ten thousand services may each have a symptom, and are searched.
       var its = new ArrayList<Symptom>(judge.signs());

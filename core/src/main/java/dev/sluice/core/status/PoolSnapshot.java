@@ -31,7 +31,8 @@ record PoolSnapshot(
     List<Place> places,
     @Nullable String unreached,
     Serving serving,
-    List<String> seen) {
+    List<String> seen,
+    boolean synProxy) {
 
   /**
    * The address where the service's packets reach a server, and whether new clients are kept from
@@ -76,6 +77,7 @@ record PoolSnapshot(
         counted == null ? Map.of() : counted.drops(),
         reals,
         seen,
+        synProxy,
         false,
         serving,
         pool.desired().persistence());

@@ -47,7 +47,8 @@ final class ServiceReports {
         s.counted().outPackets(),
         s.counted().outBytes(),
         s.drops().isEmpty() ? null : new TreeMap<>(s.drops()),
-        s.seen().isEmpty() ? null : s.seen());
+        s.seen().isEmpty() ? null : s.seen(),
+        s.synProxy());
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param counted by the plane; zeros where there is none
  * @param drops packets that were dropped, by the plane's verdict
  * @param seen addresses of this machine that servers with full NAT see
+ * @param synProxy whether its SYN proxy is on now
  * @param byHand made by ipvsadm, not by the configuration
  */
 public record ServiceSnapshot(
@@ -38,6 +39,7 @@ public record ServiceSnapshot(
     Map<String, Long> drops,
     List<Real> reals,
     List<String> seen,
+    boolean synProxy,
     boolean byHand,
     Serving serving,
     Persistence persistence) {

@@ -322,6 +322,7 @@ public final class ServiceSnapshots {
               place, services.silent(service, place), services.returning(service, place)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;
+    Plane plane = services.plane();
     var reading =
         new PoolSnapshot(
             pool,
@@ -330,7 +331,8 @@ public final class ServiceSnapshots {
             places,
             unreached,
             services.serving(service),
-            services.localPorts().addresses(service));
+            services.localPorts().addresses(service),
+            plane != null && plane.isProxying(service));
     return () -> reading.of(services.checks(pool.key()));
   }
 
@@ -368,6 +370,7 @@ public final class ServiceSnapshots {
         counted == null ? Map.of() : counted.drops(),
         reals,
         services.localPorts().addresses(s.key()),
+        false,
         true,
         services.serving(s.key()),
         s.persistence());

@@ -2,7 +2,6 @@ package dev.sluice.core.symptom;
 
 import static dev.sluice.core.symptom.SymptomText.on;
 import static dev.sluice.core.symptom.SymptomText.port;
-import static dev.sluice.core.symptom.SymptomText.text;
 import static dev.sluice.core.symptom.SymptomText.whose;
 
 import dev.sluice.lvs.symptom.Symptom.Scope;
@@ -11,8 +10,7 @@ import dev.sluice.lvs.symptom.Symptom.Scope;
 final class FullNatText {
   private FullNatText() {}
 
-  static Explanation unanswered(Scope scope, String fact, NetworkContext scene) {
-    String here = scene.director() == null ? "LOCAL-ADDRESS" : text(scene.director());
+  static Explanation unanswered(Scope scope, String fact) {
     String ip = SymptomText.ip(scope);
     return new Explanation(
         "unanswered",
@@ -21,11 +19,10 @@ final class FullNatText {
         whose(scope)
             + " knows no way back to the local address that it sees with full NAT, a firewall drops"
             + " packets from there, or no device here has it; checks come from another address",
-        "sluice why service "
-            + SymptomText.vip(scope)
-            + "  (names the local addresses); "
-            + on(scope, ip + " route get " + here),
-        "give local addresses a device here: static_ipaddress { ADDRESS dev DEVICE }",
+        on(scope, ip + " route get LOCAL-ADDRESS")
+            + "  (status names it behind 'servers see'; each router on the way back needs a route)",
+        "route the local addresses to this director, and give them a device here: static_ipaddress"
+            + " { ADDRESS dev DEVICE }",
         on(scope, "open the firewall for port " + port(scope) + " from the local addresses"));
   }
 }

@@ -45,7 +45,7 @@ public final class SymptomText {
       return unansweredNat(s, fact, scene);
     }
     if (scope.method() == ForwardingMethod.FULLNAT) {
-      return FullNatText.unanswered(scope, fact, scene);
+      return FullNatText.unanswered(scope, fact);
     }
     return scope.method() == ForwardingMethod.DR && scene.router() != null
         ? routed("unanswered", scope, fact, scene.router())

@@ -78,7 +78,8 @@ class PoolSnapshotTest {
       places.add(new PoolSnapshot.Place(server, false, false));
     }
     var counters = new Plane.ServiceCounters(SERVICE.key(), Plane.Counters.NONE, counted);
-    return new PoolSnapshot(POOL, SERVICE.key(), counters, places, null, Serving.LOCAL, List.of())
+    return new PoolSnapshot(
+            POOL, SERVICE.key(), counters, places, null, Serving.LOCAL, List.of(), false)
         .of(checks);
   }
 

@@ -83,6 +83,9 @@ public record SharedConnection(
    *     plane writes it; 0: there was none
    * @param nextSequence after the connection's end: what the server expects on this port; else 0
    * @param nextTimestamp likewise
+   * @param first the sequence number at which the server learns who its client is
+   * @param told how it does and how far that is, as the plane writes it; the lowest eight bits are
+   *     the length of the PROXY header
    */
   public record Numbers(
       int sequence,
@@ -91,5 +94,7 @@ public record SharedConnection(
       int answerTimestamp,
       int proxied,
       int nextSequence,
-      int nextTimestamp) {}
+      int nextTimestamp,
+      int first,
+      int told) {}
 }

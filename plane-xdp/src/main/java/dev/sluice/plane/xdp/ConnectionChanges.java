@@ -98,6 +98,11 @@ final class ConnectionChanges {
     taken.add(said(key, real | state.number() << Layout.STATE_SHIFT));
   }
 
+  /** Has the next look report the entry as a new one. */
+  void again(long way) {
+    marks.set(JAVA_LONG, way * Long.BYTES, 0);
+  }
+
   /** The number of ways in which entries may lie. */
   private long ways() {
     long setsInUse = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);

@@ -31,6 +31,9 @@ final class ConnectionWriter {
   private static final int PROTOCOL = 58;
   private static final int PROXIED = 59;
   private static final int ANSWER_TIMESTAMP = 60;
+  private static final int FIRST = 64;
+  private static final int TOLD = 68;
+  private static final int HEADER = 70;
 
   /** The kind of an entry; as in {@code stages/migrate.h}. */
   enum Kind {
@@ -91,7 +94,7 @@ final class ConnectionWriter {
     this.maps = maps;
     this.tables = tables;
     plain = new Batch("sluice_inherit", 32, 96, arena);
-    withPorts = new Batch("sluice_inherit_ports", 64, 48, arena);
+    withPorts = new Batch("sluice_inherit_ports", 72, 48, arena);
   }
 
   /**
@@ -140,6 +143,9 @@ final class ConnectionWriter {
       packet.set(JAVA_BYTE, at + PROTOCOL, (byte) local.protocol().number());
       packet.set(JAVA_BYTE, at + PROXIED, (byte) numbers.proxied());
       packet.set(JAVA_INT, at + ANSWER_TIMESTAMP, numbers.answerTimestamp());
+      packet.set(JAVA_INT, at + FIRST, numbers.first());
+      packet.set(JAVA_SHORT, at + TOLD, (short) numbers.told());
+      packet.set(JAVA_BYTE, at + HEADER, (byte) numbers.told());
     }
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import dev.sluice.config.model.FullNat;
 import dev.sluice.config.model.FullNat.ClientAddress;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.plane.xdp.layout.AddressBytes;
@@ -26,6 +27,11 @@ import java.util.concurrent.ThreadLocalRandom;
  * left.
  */
 final class LocalAddresses {
+  /** By their numbers in the programs. */
+  private static final List<ClientAddress> TELLS =
+      List.of(
+          ClientAddress.HIDDEN, ClientAddress.TOA, ClientAddress.PROXY_V1, ClientAddress.PROXY_V2);
+
   private final MemorySegment sources;
   private final MemorySegment addresses;
 
@@ -77,8 +83,8 @@ final class LocalAddresses {
     sources.set(JAVA_INT, line(real) + Layout.SOURCE_NEXT, next);
   }
 
-  /** Reads the row of a server that an adopted plane has. */
-  void adopt(int real, int family) {
+  /** Reads what a server of an adopted plane sees, so that nothing changes for it meanwhile. */
+  FullNat adopt(int real, int family) {
     long line = line(real);
     int range = sources.get(JAVA_INT, line + Layout.SOURCE_RANGE);
     int first = range & 0xffff;
@@ -92,6 +98,8 @@ final class LocalAddresses {
       ofReal.put(real, List.copyOf(row));
       end = Math.max(end, first + count);
     }
+    int tells = sources.get(JAVA_INT, line + Layout.SOURCE_TELLS);
+    return new FullNat(row, tells < TELLS.size() ? TELLS.get(tells) : ClientAddress.HIDDEN);
   }
 
   private static long line(int real) {
@@ -121,21 +129,19 @@ final class LocalAddresses {
 
   /** Sets how a server learns who its client is; open connections go on as they are. */
   void write(int real, ClientAddress tells, int room) {
-    int number =
-        switch (tells) {
-          case HIDDEN -> 0;
-          case TOA -> 1;
-          case PROXY_V1 -> 2;
-          case PROXY_V2 -> 3;
-        };
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_ROOM, room);
-    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, number);
+    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, TELLS.indexOf(tells));
   }
 
   /** Lets a server see its clients themselves: NAT behind a SYN proxy. */
   void showClients(int real) {
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_ROOM, 0);
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, Layout.TELLS_SOURCE);
+  }
+
+  /** Whether {@link #showClients} has been called for this server with full NAT. */
+  static boolean showsClients(PlaneMaps maps, int real) {
+    return maps.sources.get(JAVA_INT, line(real) + Layout.SOURCE_TELLS) == Layout.TELLS_SOURCE;
   }
 
   /** The most bytes of a packet that this takes. */

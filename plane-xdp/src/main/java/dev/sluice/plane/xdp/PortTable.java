@@ -50,6 +50,9 @@ final class PortTable {
   private final int state;
   private final int nextSequence;
   private final int nextTimestamp;
+  private final int header;
+  private final int first;
+  private final int told;
 
   /**
    * @param given the ports of connections
@@ -89,6 +92,9 @@ final class PortTable {
     state = proxies ? of.small("proxied.port.state") : 0;
     nextSequence = of.small("local.port.next.sequence");
     nextTimestamp = of.small("local.port.next.timestamp");
+    header = of.small("local.port.header");
+    first = of.small("local.port.first");
+    told = of.small("local.port.address.told");
     known = new InetAddress[addressMask + 1];
   }
 
@@ -153,7 +159,10 @@ final class PortTable {
             proxy == null ? 0 : proxy.get(JAVA_INT, place * proxiedBytes + answerTimestamp),
             proxy == null ? 0 : proxy.get(JAVA_BYTE, place * proxiedBytes + state) & 0xff,
             ports.get(JAVA_INT, at + nextSequence),
-            ports.get(JAVA_INT, at + nextTimestamp)),
+            ports.get(JAVA_INT, at + nextTimestamp),
+            ports.get(JAVA_INT, at + first),
+            (ports.get(JAVA_SHORT, at + address) & told)
+                | (ports.get(JAVA_BYTE, at + header) & 0xff)),
         null);
   }
 

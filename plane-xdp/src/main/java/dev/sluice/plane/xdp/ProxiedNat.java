@@ -5,7 +5,6 @@ import dev.sluice.config.model.FullNat;
 import dev.sluice.lvs.ServiceTable.Real;
 import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.util.List;
 import java.util.stream.IntStream;
 
 /**
@@ -51,11 +50,5 @@ final class ProxiedNat {
   /** Whether {@link #of} has made this. */
   static boolean is(FullNat fullNat) {
     return fullNat.equals(IPV4) || fullNat.equals(IPV6);
-  }
-
-  /** What an adopted plane's server with these local addresses has, as far as they say it. */
-  static FullNat adopted(List<InetAddress> locals) {
-    FullNat found = new FullNat(locals, FullNat.ClientAddress.HIDDEN);
-    return is(found) ? found : FullNat.PLAIN;
   }
 }

@@ -70,8 +70,7 @@ final class ServerForwarding {
     real.method = lines.method(real.number);
     real.tunnel = tunnels.read(real.number);
     if (real.method == ForwardingMethod.FULLNAT) {
-      locals.adopt(real.number, AddressBytes.family(real.key.address()));
-      real.fullNat = ProxiedNat.adopted(locals.of(real.number));
+      real.fullNat = locals.adopt(real.number, AddressBytes.family(real.key.address()));
     }
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
@@ -103,8 +104,16 @@ final class ServerQuestion {
         verdict.label(),
         names.service(service),
         names.real(real),
-        real == 0 ? null : new RealServerRecords(maps.reals).method(real),
+        real == 0 ? null : method(real),
         real == 0 ? null : reason(answer, service, readings, clock));
+  }
+
+  /** As the configuration has it. */
+  private ForwardingMethod method(int real) {
+    ForwardingMethod method = new RealServerRecords(maps.reals).method(real);
+    return method == ForwardingMethod.FULLNAT && LocalAddresses.showsClients(maps, real)
+        ? ForwardingMethod.NAT
+        : method;
   }
 
   private static Reason reason(

@@ -301,7 +301,12 @@ final class SharedConnections implements ConnectionStore {
       }
       SharedConnection made = connection(at, key, server, real, state, idle(now - seen));
       SharedMemory.keepReadsInOrder();
-      if (made != null && SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY) == key) {
+      if (made != null
+          && made.detail() instanceof LocalPort port
+          && port.numbers().proxied() == Layout.PROXIED_WAITS) {
+        marks.again(way); // its numbers are not known yet, and its state will not say when
+      } else if (made != null
+          && SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY) == key) {
         found.add(made);
       }
     }

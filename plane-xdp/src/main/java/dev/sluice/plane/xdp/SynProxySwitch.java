@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code syn_proxy auto}: switches by the handshakes that stay half open. Runs once a second.
@@ -36,6 +37,11 @@ final class SynProxySwitch {
 
   void listener(Consumer<PlaneEvent> next) {
     listener = next;
+  }
+
+  /** Also where it is always on; false: no such service. */
+  boolean isOn(@Nullable Service service) {
+    return service != null && !service.removed && records.isProxying(service.number);
   }
 
   /**

@@ -383,6 +383,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public boolean isProxying(VirtualServer.Key service) {
+    return synProxySwitch.isOn(tables.service(service));
+  }
+
+  @Override
   public TableUse tableUse() {
     return new TableUse(main.entries(), 2 * connectionTableSize(), full.lately());
   }

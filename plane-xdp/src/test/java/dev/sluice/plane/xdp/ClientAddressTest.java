@@ -28,6 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** How servers with full NAT learn who their client is, segment by segment. */
 @Tag("xdp")
@@ -203,6 +204,31 @@ class ClientAddressTest {
     return new Segment(
             family.client, port, family.vip, 80, FIRST - 1, 0, Frame.SYN, new byte[0], new byte[0])
         .with(HexFormat.of().parseHex("020405b40402080a0000000a0000000001030307"));
+  }
+
+  /** Anybody can send a reset and a SYN; only the server knows whether they were its client's. */
+  @ParameterizedTest
+  @EnumSource(names = {"TC", "NATIVE"})
+  void numbersStayUntilTheServerAcceptsAnotherConnection(XdpMode mode) {
+    serve(mode, Family.IPV4, ClientAddress.PROXY_V2);
+    byte[] header = Family.IPV4.header(ClientAddress.PROXY_V2, 4100);
+    Segment syn = syn(Family.IPV4, 4100);
+    Segment seen = toServer(syn);
+    Segment _ = toClient(seen.answer(ANSWER - 1, FIRST, Frame.SYN | Frame.ACK));
+    Segment _ = toServer(syn.next(FIRST, ANSWER, Frame.ACK));
+    Segment _ = toClient(seen.answer(ANSWER, FIRST + header.length, Frame.ACK));
+
+    Segment _ = toServer(syn.next(12345, 0, Frame.RST));
+    Segment again = toServer(syn.next(777, 0, Frame.SYN));
+    Segment data = toServer(syn.next(FIRST, ANSWER, DATA, bytes("GET")));
+    assertThat(data.sequence()).isEqualTo(FIRST + header.length);
+    assertThat(data.data()).isEqualTo(bytes("GET"));
+
+    Segment accepted = toClient(seen.answer(99, again.sequence() + 1, Frame.SYN | Frame.ACK));
+    assertThat(accepted.acknowledges()).isEqualTo(778);
+    Segment ack = toServer(syn.next(778, 100, Frame.ACK));
+    assertThat(ack.sequence()).isEqualTo(again.sequence() + 1);
+    assertThat(ack.data()).isEqualTo(header);
   }
 
   @ParameterizedTest

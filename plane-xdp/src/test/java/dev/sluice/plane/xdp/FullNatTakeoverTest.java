@@ -17,6 +17,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -207,6 +208,55 @@ class FullNatTakeoverTest {
       from = page.next();
     }
     return all;
+  }
+
+  private static ServiceTable withHeader() {
+    Real server =
+        new Real(
+            new RealKey(Rig.ip("10.3.0.11"), 8080),
+            1,
+            ForwardingMethod.FULLNAT,
+            0,
+            0,
+            Tunnel.ipip(),
+            new FullNat(List.of(Rig.ip("10.3.0.1")), ClientAddress.PROXY_V1),
+            Lost.NO);
+    return Rig.table(Rig.key(Protocol.TCP, VIP, 81), "rr", List.of(server));
+  }
+
+  /** What the server gets with the last ACK of this client's handshake. */
+  private static String withLastAck(BpfProgram xdp, int client) {
+    byte[] ack = segment(client, Frame.ACK);
+    ByteBuffer.wrap(ack).putInt(38, ByteBuffer.wrap(ack).getInt(38) + 1);
+    return new String(Rig.run(xdp, ack).bytes(), StandardCharsets.ISO_8859_1);
+  }
+
+  @Test
+  void aLargerPlaneSendsTheHeaderThatIsStillOwed() {
+    Options small = plain.withFullNat(true);
+    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+      before.apply(withHeader());
+      assertThat(seen(before.xdp(), 1, Frame.SYN)).isNotEmpty();
+      try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+        after.apply(withHeader());
+        assertThat(withLastAck(after.xdp(), 1)).contains("PROXY TCP4 10.0.0.1 " + VIP);
+      }
+    }
+  }
+
+  /** Else a client's own header would come first, and be believed. */
+  @Test
+  void anAdoptedPlaneSendsHeadersBeforeItHasItsTable() {
+    Options options = plain.withFullNat(true);
+    try (DetachedPlane before = DetachedPlane.pinned(options)) {
+      before.apply(withHeader());
+      try (DetachedPlane after = DetachedPlane.pinned(options)) {
+        assertThat(after.plane().status().adopted()).isTrue();
+        after.settle();
+        assertThat(seen(before.xdp(), 1, Frame.SYN)).startsWith("0a030001");
+        assertThat(withLastAck(before.xdp(), 1)).contains("PROXY TCP4 10.0.0.1 " + VIP);
+      }
+    }
   }
 
   @Test

@@ -132,11 +132,18 @@ class LayoutTest {
             "next_stamp", Layout.LOCAL_PORT_NEXT_STAMP,
             "server_port", Layout.LOCAL_PORT_SERVER_PORT,
             "protocol", Layout.LOCAL_PORT_PROTOCOL));
+    struct(
+        e,
+        "local_port",
+        Layout.LOCAL_PORT_BYTES,
+        Map.of("header", Layout.LOCAL_PORT_HEADER, "first", Layout.LOCAL_PORT_FIRST));
     put(e, "sizeof(struct proxied_port)", Layout.PROXIED_PORT_BYTES);
     put(e, "offsetof(struct proxied_port, answer_stamp)", Layout.PROXIED_PORT_ANSWER_STAMP);
     put(e, "offsetof(struct proxied_port, state)", Layout.PROXIED_PORT_STATE);
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);
     put(e, "SERVICE_PROXIED", Layout.SERVICE_PROXIED);
+    put(e, "TOLD_ALL", Layout.TOLD_ALL);
+    put(e, "PROXIED_WAITS", Layout.PROXIED_WAITS);
     put(e, "SERVICE_CALM", Layout.SERVICE_CALM);
     put(e, "TELLS_SOURCE", Layout.TELLS_SOURCE);
     put(e, "REAL_FULL", Layout.REAL_FULL);

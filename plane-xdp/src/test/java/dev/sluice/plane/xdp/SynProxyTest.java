@@ -11,6 +11,7 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.Trace;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -93,7 +94,11 @@ class SynProxyTest {
   @EnumSource
   void aServerHearsOfAClientThatHasAnsweredOnly(Hook hook) {
     try (Rig rig = open()) {
+      Trace before = rig.plane.trace(new Trace.Filter(null, 0), -1);
       Outcome answer = rig.send(hook, syn(1001));
+      assertThat(rig.plane.trace(new Trace.Filter(null, 0), before.last()).packets())
+          .extracting(Trace.Packet::verdict)
+          .containsExactly("proxied");
       ByteBuffer cookie = ByteBuffer.wrap(answer.bytes());
       assertThat(rig.verdict(Verdict.PROXIED)).as(rig.plane.status().verdicts().toString()).isOne();
       assertThat(rig.verdict(Verdict.FORWARDED)).isZero();
@@ -153,6 +158,21 @@ class SynProxyTest {
     }
   }
 
+  /** The next thing that Linux sends is a probe of the closed window, with the SYN's number. */
+  @ParameterizedTest
+  @CsvSource({"1460, 1460", "1440, 1440", "1400, 1300", "600, 536"})
+  void theHandshakesLastAckMayGetLost(int size, int remembered) {
+    try (Rig rig = open()) {
+      byte[] syn = segment(1001, Frame.SYN, FIRST, 0, 0x02040000 | size);
+      int cookie = ByteBuffer.wrap(rig.send(Hook.XDP, syn).bytes()).getInt(38);
+      Outcome opens = rig.send(Hook.XDP, segment(1001, Frame.ACK, FIRST, cookie + 1));
+      ByteBuffer call = ByteBuffer.wrap(opens.bytes());
+      assertThat(call.get(47)).isEqualTo((byte) Frame.SYN);
+      assertThat(call.getInt(38)).isEqualTo(FIRST);
+      assertThat(call.getInt(54)).isEqualTo(0x02040000 | remembered);
+    }
+  }
+
   /** After a takeover its connection may be on its way here, and the stack would reset it. */
   @ParameterizedTest
   @EnumSource
@@ -191,6 +211,7 @@ class SynProxyTest {
 
       IntStream.range(3000, 3150).forEach(client -> assertThat(passes(rig, client)).isTrue());
       nextSecond(rig, 2);
+      assertThat(rig.plane.isProxying(Rig.WEB)).isTrue();
       assertThat(events).containsExactly(new PlaneEvent.SynProxySwitched(Rig.WEB, true, 150));
       IntStream.range(4000, 4060).forEach(client -> assertThat(passes(rig, client)).isFalse());
       Outcome old = rig.send(Hook.XDP, segment(2000, Frame.ACK, FIRST + 1, 1));

@@ -119,13 +119,13 @@ final class FrameFormat {
 
   /**
    * With full NAT: the protocol, the lengths of the address and of a destination (8 bits each), two
-   * ports, seven numbers of 32 bits, the address, the destination as of its own kind. The first
+   * ports, nine numbers of 32 bits, the address, the destination as of its own kind. The first
    * releases skip such connections, and what a later one writes behind it is skipped.
    */
   static final int LOCAL_PORT = 3;
 
   /** What of it comes before the address. */
-  static final int LOCAL_PORT_HEAD = 35;
+  static final int LOCAL_PORT_HEAD = 43;
 
   private FrameFormat() {}
 

@@ -275,6 +275,8 @@ public final class FrameReader {
             body.getInt(),
             body.getInt(),
             body.getInt(),
+            body.getInt(),
+            body.getInt(),
             body.getInt());
     if (body.remaining() < addressBytes + destinationBytes) {
       return null;

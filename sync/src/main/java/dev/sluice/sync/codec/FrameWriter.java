@@ -218,6 +218,8 @@ public final class FrameWriter {
         .putInt(port.numbers().proxied())
         .putInt(port.numbers().nextSequence())
         .putInt(port.numbers().nextTimestamp())
+        .putInt(port.numbers().first())
+        .putInt(port.numbers().told())
         .put(address)
         .put(destination)
         .array();

@@ -1,6 +1,5 @@
 package dev.sluice.sync.codec;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class CodecTest {
@@ -144,19 +144,19 @@ class CodecTest {
             + "00000000000000000000000000000000 20010db8000500000000000000000001";
     String port =
         "06 04 00 ee48 20fb fffffff9 7fffffff 0000001c fffffff7 00000072 80000000 00000005"
-            + "0a000001";
+            + "fffffffd 00003c1c 0a000001";
     String port6 =
         "11 10 13 0400 0035 00000000000000000000000000000000000000000000000000000000"
-            + "20010db8000500000000000000000002 11 0035 20010db8000900000000000000000009";
+            + "00000000 00000000 20010db8000500000000000000000002 11 0035 20010db8000900000000000000000009";
     same(
         far
             + marked
-            + "00000098 07"
-            + ("04 02 c351 0000 0003 c6336407 0028 03" + port)
-            + ("0b 03 0003 0001 0000 0000000000000001 0000000000000002 0047 03" + port6),
+            + "000000a8 07"
+            + ("04 02 c351 0000 0003 c6336407 0030 03" + port)
+            + ("0b 03 0003 0001 0000 0000000000000001 0000000000000002 004f 03" + port6),
         new Message.Connections(List.of(Samples.FULL, Samples.FULL_MARKED)));
     // With something behind it, as a later version may say more.
-    assertThat(read(far + "0000003a 07 04 02 c351 0000 0003 c6336407 002b 03" + port + "777777"))
+    assertThat(read(far + "00000042 07 04 02 c351 0000 0003 c6336407 0033 03" + port + "777777"))
         .containsExactly(new Message.Connections(List.of(Samples.FULL)));
   }
 

@@ -75,7 +75,7 @@ final class Samples {
           61_000,
           Protocol.TCP,
           8443,
-          new Numbers(-7, 0x7fffffff, 28, -9, 0x72, 0x80000000, 5),
+          new Numbers(-7, 0x7fffffff, 28, -9, 0x72, 0x80000000, 5, -3, 0x3c1c),
           null);
 
   /** With full NAT. */
@@ -99,7 +99,7 @@ final class Samples {
               1024,
               Protocol.UDP,
               53,
-              new Numbers(0, 0, 0, 0, 0, 0, 0),
+              new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0),
               new Destination(Protocol.UDP, ip("2001:db8:9::9"), 53)));
 
   static final List<SharedConnection> ALL = List.of(PLAIN, IPV6, TEMPLATE, CALL, DESTINATION);

@@ -281,7 +281,8 @@ public final class CheckerCompletion {
     return switch (method) {
       case DR -> "the server is of another address family than the virtual one";
       case TUN -> "a check is not put into a tunnel";
-      case NAT, FULLNAT -> "with NAT a server is asked at its own address by clients, too";
+      case NAT -> "with NAT a server is asked at its own address by clients, too";
+      case FULLNAT -> "with FNAT a server is asked at its own address by clients, too";
     };
   }
 

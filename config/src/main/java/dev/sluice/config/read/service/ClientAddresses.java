@@ -36,8 +36,16 @@ final class ClientAddresses {
             "With proxy_protocol: clients in these networks, such as load balancers in front, send"
                 + " a PROXY header of their own, which the server gets instead; may be repeated.");
     table
-        .rowAt("toa", Types.flag(), (b, _, a) -> set(b, ClientAddress.TOA, a.at()))
+        .rowAt(
+            "toa",
+            Types.optionalBool(),
+            (b, on, a) -> {
+              if (on) {
+                set(b, ClientAddress.TOA, a.at());
+              }
+            })
         .since("sluice")
+        .standard("off")
         .meaning(
             "With lb_kind FNAT: servers learn the client's address by a TCP option, which the"
                 + " kernel module toa of Alibaba and DPVS reads.");

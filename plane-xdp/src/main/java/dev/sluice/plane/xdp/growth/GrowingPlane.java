@@ -262,6 +262,11 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
+  public boolean isProxying(VirtualServer.Key service) {
+    return plane.isProxying(service);
+  }
+
+  @Override
   public TableUse tableUse() {
     return plane.tableUse();
   }

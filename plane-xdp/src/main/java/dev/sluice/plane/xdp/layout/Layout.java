@@ -180,6 +180,10 @@ public final class Layout {
   public static final int LOCAL_PORT_NEXT_STAMP = 52;
   public static final int LOCAL_PORT_SERVER_PORT = 56;
   public static final int LOCAL_PORT_PROTOCOL = 58;
+  public static final int LOCAL_PORT_HEADER = 59;
+  public static final int LOCAL_PORT_FIRST = 60;
+  public static final int TOLD_ALL = 0x3c00;
+  public static final int PROXIED_WAITS = 1;
   public static final int PROXIED_PORT_BYTES = 8;
   public static final int PROXIED_PORT_ANSWER_STAMP = 0;
   public static final int PROXIED_PORT_STATE = 7;
@@ -410,6 +414,8 @@ public final class Layout {
           table("local_addresses", ADDRESS_BYTES),
           new MapShape("outgoings", "outgoings", MapType.PERCPU_ARRAY, 4, OUTGOING_BYTES, 0),
           new MapShape("proofs", "proofs", MapType.PERCPU_ARRAY, 4, PROOF_BYTES, 0),
+          new MapShape(
+              "trace_records", "trace_records", MapType.PERCPU_ARRAY, 4, TRACE_RECORD_BYTES, 0),
           shared("rules", RULE_BYTES),
           new MapShape("places", "places", MapType.LRU_HASH, PLACE_KEY_BYTES, PLACE_BYTES, 0),
           shared("watches", TRACE_FILTER_BYTES),

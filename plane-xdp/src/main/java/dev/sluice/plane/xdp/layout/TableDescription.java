@@ -128,6 +128,9 @@ public final class TableDescription {
     n.put("local.port.shift.answer", (long) Layout.LOCAL_PORT_ANSWER);
     n.put("local.port.next.sequence", (long) Layout.LOCAL_PORT_NEXT_SEQUENCE);
     n.put("local.port.next.timestamp", (long) Layout.LOCAL_PORT_NEXT_STAMP);
+    n.put("local.port.header", (long) Layout.LOCAL_PORT_HEADER);
+    n.put("local.port.first", (long) Layout.LOCAL_PORT_FIRST);
+    n.put("local.port.address.told", (long) Layout.TOLD_ALL);
     n.put("local.port.address.proxied", (long) Layout.GIVEN_PROXIED);
     n.put("proxied.port.bytes", (long) Layout.PROXIED_PORT_BYTES);
     n.put("proxied.port.shift.answer.timestamp", (long) Layout.PROXIED_PORT_ANSWER_STAMP);
