@@ -19,6 +19,7 @@ class OutputTest {
           "ipvsadm",
           "genhash",
           "sync-key",
+          "announce-config",
           "realserver",
           "demo",
           "help",
