@@ -4,6 +4,8 @@ import dev.sluice.config.model.ServerSource.Origin;
 import dev.sluice.discovery.DnsMessage.Host;
 import dev.sluice.discovery.DnsMessage.Service;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.netlink.SourceAddress;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -119,7 +121,7 @@ final class DnsLookup {
         failure = "it answers " + code(answer.code()) + " for " + name;
       } catch (EOFException _) {
         failure = "it closed the connection";
-      } catch (IOException e) {
+      } catch (IOException | SyscallException e) {
         failure = String.valueOf(e.getMessage());
       }
       failures.add(Addresses.endpoint(at.getAddress(), at.getPort()) + ": " + failure);
@@ -143,6 +145,10 @@ final class DnsLookup {
     int id = ThreadLocalRandom.current().nextInt(1 << 16);
     byte[] question = DnsMessage.question(id, name, type);
     try (var socket = new Socket(Proxy.NO_PROXY)) {
+      InetAddress from = SourceAddress.to(at.getAddress());
+      if (from != null) {
+        socket.bind(new InetSocketAddress(from, 0));
+      }
       socket.connect(at, PATIENCE_MILLIS);
       socket.setSoTimeout(PATIENCE_MILLIS);
       ByteBuffer framed = ByteBuffer.allocate(2 + question.length);

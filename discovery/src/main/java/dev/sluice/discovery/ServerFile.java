@@ -18,7 +18,8 @@ final class ServerFile {
   static List<FoundServer> read(Path file) throws SourceException {
     List<FoundServer> servers = new ArrayList<>();
     int number = 0;
-    for (String whole : text(file).lines().toList()) {
+    String text = text(file);
+    for (String whole : text.lines().toList()) {
       number++;
       String line = whole.split("#", 2)[0].strip();
       if (line.isEmpty()) {
@@ -31,6 +32,12 @@ final class ServerFile {
             "line " + number + " is no server", "write ADDRESS [PORT] [weight N] on each line");
       }
       servers.add(server);
+    }
+    // What a full disk leaves of 192.0.2.21 may be 192.0.2.2, and the rest would look removed.
+    if (!text.substring(text.lastIndexOf('\n') + 1).isBlank()) {
+      throw new SourceException(
+          "line " + number + " has no end, as if the file were cut off",
+          "end the last line with a line break, too; if its writer does, see whether the disk is full");
     }
     return servers;
   }

@@ -2,6 +2,7 @@ package dev.sluice.discovery;
 
 import dev.sluice.config.model.ServerSource.Kind;
 import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.linux.ErrorText;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * stays; a list without a server counts as wrong.
  */
 public final class Source implements AutoCloseable {
-  /** A file that is written in place is half there for a moment. */
+  private static final System.Logger LOG = System.getLogger(Source.class.getName());
+
+  /** A file that is written in place is empty or half there for a moment. */
   private static final Duration SETTLES = Duration.ofMillis(200);
 
   private final Origin origin;
@@ -72,20 +75,39 @@ public final class Source implements AutoCloseable {
   private void run() {
     while (!closed) {
       try {
-        List<FoundServer> found = look();
-        if (origin.kind() == Kind.FILE
-            && !found.equals(state.servers)
-            && !state.servers.isEmpty()) {
+        List<FoundServer> found = lookPatiently();
+        if (maySettle() && !found.equals(state.servers)) {
           pause(SETTLES);
-          if (!found.equals(look())) {
+          if (!found.equals(lookPatiently())) {
             continue;
           }
         }
         answered(found);
       } catch (SourceException e) {
         failed(e);
+      } catch (RuntimeException e) {
+        // Else the thread would end, and the list grow old without a warning.
+        failed(new SourceException(ErrorText.of(e, LOG), "correct its real_server line"));
       }
       pause(origin.interval());
+    }
+  }
+
+  /** A service without servers does not wait. */
+  private boolean maySettle() {
+    return origin.kind() == Kind.FILE && !state.servers.isEmpty();
+  }
+
+  /** A fault of a file counts when it is seen twice. */
+  private List<FoundServer> lookPatiently() throws SourceException {
+    try {
+      return look();
+    } catch (SourceException e) {
+      if (!maySettle() || state.fault != null) {
+        throw e;
+      }
+      pause(SETTLES);
+      return look();
     }
   }
 

@@ -51,7 +51,13 @@ class SourceTest {
 
       for (String bad :
           List.of(
-              "", "2001:db8::1", "192.0.2.21\n192.0.2", "web01", "192.0.2.21 70000", "0.0.0.0")) {
+              "",
+              "2001:db8::1\n",
+              "192.0.2.21\n192.0.2\n",
+              "192.0.2.21\n192.0.2.2",
+              "web01\n",
+              "192.0.2.21 70000\n",
+              "0.0.0.0\n")) {
         write(file, bad);
         assertThat(next()).as(bad).startsWith("Failed").contains("its last 2 servers stay; remedy");
         assertThat(lines(source)).isEqualTo(good);
@@ -59,9 +65,17 @@ class SourceTest {
         assertThat(next()).startsWith("Recovered");
       }
 
-      write(file, "192.0.2.23");
+      write(file, "192.0.2.23\n");
       assertThat(next()).isEqualTo("changed");
       assertThat(lines(source)).containsExactly("192.0.2.23");
+    }
+  }
+
+  @Test
+  void aPathThatCannotBeIsAWarning() throws InterruptedException {
+    var origin = new Origin(Kind.FILE, "/web\0", false, null, 53, Duration.ofMinutes(1));
+    try (var _ = Source.follow(origin, List.of(), e -> heard.add(e.toString()), () -> {})) {
+      assertThat(next()).startsWith("Failed").contains("remedy");
     }
   }
 }
