@@ -140,6 +140,10 @@ public final class AnnounceService implements AutoCloseable {
 
   private Condition connections() {
     ConnectionSync shared = running.connectionSync();
+    if (shared != null && !sync.runs()) {
+      awaitedSince = null;
+      return new Condition("connections", Effect.HOLDS, "not shared: connection_sync does not run");
+    }
     if (shared == null || !sync.awaitsConnections()) {
       awaitedSince = null;
       return AddressConditions.connections(shared, null);
@@ -153,6 +157,11 @@ public final class AnnounceService implements AutoCloseable {
   private Map<InetAddress, List<AddressConditions.Service>> servicesOf(Announce settings) {
     return new AddressServices(services::members, services.markRules(), services::inPlane)
         .of(settings, services.all(), services.inForce().services());
+  }
+
+  /** Whether {@link #packets} moves every two seconds only, as the counters of IPVS do. */
+  boolean countsLate() {
+    return services.behindFirewall();
   }
 
   /** The packets that clients have sent to the services of announced addresses. */

@@ -132,8 +132,9 @@ public final class AnnouncedDrain {
   /** Only the packets prove that the routers have acted. */
   private boolean clientsLeave() {
     long before = core.take(service::packets);
-    for (int look = 0; look < MOST_LOOKS; look++) {
-      long end = System.nanoTime() + QUIET.toNanos();
+    int step = service.countsLate() ? 3 : 1;
+    for (int look = 0; look < MOST_LOOKS; look += step) {
+      long end = System.nanoTime() + step * QUIET.toNanos();
       while (end - System.nanoTime() > 0) {
         LockSupport.parkNanos(end - System.nanoTime());
       }
