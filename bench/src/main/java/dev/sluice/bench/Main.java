@@ -1,6 +1,5 @@
 package dev.sluice.bench;
 
-import dev.sluice.bench.sync.FabricBench;
 import dev.sluice.bench.bfd.BfdBench;
 import dev.sluice.bench.checks.CheckBench;
 import dev.sluice.bench.checks.RemovalBench;
@@ -15,6 +14,7 @@ import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.RestartBench;
 import dev.sluice.bench.start.StartBench;
+import dev.sluice.bench.sync.FabricBench;
 import dev.sluice.bench.sync.SyncBench;
 import dev.sluice.bench.traffic.SynCookieBench;
 import dev.sluice.bench.traffic.TrafficBench;

@@ -1,13 +1,12 @@
 package dev.sluice.cli;
 
-import java.util.stream.Stream;
 import dev.sluice.api.AnnounceReport;
-import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.Api;
 import dev.sluice.api.Request;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.StatusReport.Vrrp;
 import dev.sluice.api.Why;
+import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
@@ -16,6 +15,7 @@ import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;

@@ -1,9 +1,9 @@
 package dev.sluice.sync;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Set;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a director tells the others of itself: VRRP's backups say nothing.

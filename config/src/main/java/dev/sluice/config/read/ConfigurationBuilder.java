@@ -1,6 +1,5 @@
 package dev.sluice.config.read;
 
-import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.model.ClientCertificate;
 import dev.sluice.config.model.LvsSetting;
 import dev.sluice.config.model.ProcessSettings.CarrierDelay;
@@ -9,6 +8,7 @@ import dev.sluice.config.model.RouteSpec;
 import dev.sluice.config.model.RuleSpec;
 import dev.sluice.config.model.TrackGroup;
 import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;

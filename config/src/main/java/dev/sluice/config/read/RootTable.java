@@ -1,12 +1,12 @@
 package dev.sluice.config.read;
 
-import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.model.ProcessSettings.CarrierDelay;
 import dev.sluice.config.model.ProcessSettings.PolledInterface;
 import dev.sluice.config.model.TrackGroup;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;
+import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.ServiceBlocks;

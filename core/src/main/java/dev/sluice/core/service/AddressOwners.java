@@ -1,6 +1,5 @@
 package dev.sluice.core.service;
 
-import org.jspecify.annotations.Nullable;
 import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.VirtualAddress;
 import dev.sluice.config.model.VirtualServer;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The VRRP instances that own each address.

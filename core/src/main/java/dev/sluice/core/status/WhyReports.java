@@ -1,15 +1,15 @@
 package dev.sluice.core.status;
 
-import dev.sluice.api.WhyAnnounced;
-import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.api.Failure;
 import dev.sluice.api.StatusReport.Service;
 import dev.sluice.api.StatusReport.Symptom;
 import dev.sluice.api.Why;
+import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.core.CoreTurns;
+import dev.sluice.core.announce.AnnounceReports;
 import dev.sluice.core.bfd.BfdService;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.splitbrain.RivalWatch;

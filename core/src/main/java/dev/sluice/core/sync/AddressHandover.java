@@ -1,15 +1,15 @@
 package dev.sluice.core.sync;
 
-import org.jspecify.annotations.Nullable;
-import java.net.InetAddress;
-import java.util.Set;
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An orderly change of virtual addresses from one director to another, in which no connection is

@@ -1,11 +1,11 @@
 package dev.sluice.core.sync;
 
-import dev.sluice.core.service.Services;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.LoggedTask;
 import dev.sluice.core.journal.JournalEvent;
+import dev.sluice.core.service.Services;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RouteNetlink;

@@ -1,11 +1,11 @@
 package dev.sluice.http.answer;
 
 import dev.sluice.api.AnnounceReport;
-import java.util.List;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

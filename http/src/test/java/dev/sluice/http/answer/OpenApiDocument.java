@@ -1,6 +1,5 @@
 package dev.sluice.http.answer;
 
-import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.Api;
 import dev.sluice.api.DiffAnswer;
 import dev.sluice.api.EventList;
@@ -18,6 +17,7 @@ import dev.sluice.api.TraceAnswer;
 import dev.sluice.api.TrafficHistory;
 import dev.sluice.api.WhichAnswer;
 import dev.sluice.api.Why;
+import dev.sluice.api.WhyAnnounced;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.api.token.SignIn;

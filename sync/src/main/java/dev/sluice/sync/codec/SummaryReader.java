@@ -1,7 +1,5 @@
 package dev.sluice.sync.codec;
 
-import java.util.HashSet;
-import java.util.Set;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
@@ -9,7 +7,9 @@ import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Puts a {@link Message.Summary} together, whose frames come one by one. */
