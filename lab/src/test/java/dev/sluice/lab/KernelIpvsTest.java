@@ -60,6 +60,8 @@ class KernelIpvsTest {
     second.close();
     lab.await("the dead server to go", () -> !host.exec("ipvsadm", "-Sn").contains("10.98.2.12"));
     assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web1", 4));
+    host.exec("ipvsadm", "-a", "-t", NAT + ":80", "-r", "10.98.2.12:80", "-m");
+    lab.await("it to go again", () -> !host.exec("ipvsadm", "-Sn").contains("10.98.2.12"));
 
     try (var call = NamedServer.Call.open(client, NAT)) {
       assertThat(call.ask()).isEqualTo("web1");

@@ -6,6 +6,7 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,14 @@ public interface Plane extends AutoCloseable {
   default boolean behindFirewall() {
     return false;
   }
+
+  /**
+   * Says which servers the configuration has, also while no table has them, as they are down. A
+   * plane that shares its table with others takes these out, whoever has put them there.
+   *
+   * @param configured asked on the thread that owns the plane
+   */
+  default void claim(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {}
 
   /**
    * Says what the kernel's firewall translates. Called again and again, as a plane may be a new

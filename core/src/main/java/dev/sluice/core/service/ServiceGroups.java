@@ -9,6 +9,7 @@ import dev.sluice.config.model.VirtualServerGroup;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.ServicePool;
 import java.net.Inet6Address;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The virtual servers by group. A group is one pool, under the key of its first entry, so each
@@ -79,6 +81,24 @@ final class ServiceGroups {
   List<VirtualServer.Key> members(VirtualServer.Key pool) {
     Group group = byPool.get(pool);
     return group == null ? List.of(pool) : group.members;
+  }
+
+  /** The pool of a group's service; of any other one, itself. */
+  VirtualServer.Key pool(VirtualServer.Key service) {
+    return byPool.entrySet().stream()
+        .filter(e -> e.getValue().members.contains(service))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse(service);
+  }
+
+  /** Whether a pool has a server for one of its services, alive or not; the sorry server, too. */
+  boolean has(ServicePool pool, VirtualServer.Key member, RealKey server) {
+    return Stream.concat(
+            pool.configured().stream().map(Real::key),
+            Stream.ofNullable(pool.config().pool().sorryServer())
+                .map(sorry -> new RealKey(sorry.address(), sorry.port())))
+        .anyMatch(key -> place(pool.key(), member, key).equals(server));
   }
 
   /** Whether a service is one of a group. */

@@ -172,8 +172,14 @@ public final class Services {
   public void use(Plane next) {
     plane = next;
     next.listen(this::heard);
+    next.claim(this::has);
     judgeServers();
     TableResult _ = give();
+  }
+
+  private boolean has(VirtualServer.Key service, RealKey server) {
+    ServicePool pool = pools.get(pools.get(service) == null ? groups.pool(service) : service);
+    return pool != null && groups.has(pool, service, server);
   }
 
   /** Records why there is no plane; empty: none is wanted. */

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,13 +24,13 @@ record Difference(List<KernelChange> changes, List<RealKey> servers, List<RealKe
    *
    * @param present null: the kernel does not have the service
    * @param presentServers those that it has
-   * @param ours servers that we have added
+   * @param ours servers that we have added, or that the configuration has
    */
   static Difference of(
       ServiceTable.Service wanted,
       @Nullable KernelService present,
       List<KernelServer> presentServers,
-      Set<RealKey> ours) {
+      Predicate<RealKey> ours) {
     VirtualServer.Key key = wanted.key();
     List<KernelChange> changes = new ArrayList<>();
     KernelService service = KernelService.of(wanted);
@@ -58,7 +58,7 @@ record Difference(List<KernelChange> changes, List<RealKey> servers, List<RealKe
     }
     List<RealKey> foreign = new ArrayList<>();
     for (RealKey server : rest.keySet()) {
-      if (ours.contains(server)) {
+      if (ours.test(server)) {
         losses.add(new KernelChange.DeleteServer(key, server));
       } else {
         foreign.add(server);

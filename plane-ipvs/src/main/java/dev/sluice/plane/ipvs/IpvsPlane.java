@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -52,6 +53,9 @@ final class IpvsPlane implements Plane {
 
   /** Modules that the kernel did not find since the last configuration. */
   private final Set<String> missing = new HashSet<>();
+
+  /** Services that run on with their former scheduler, as the new one's module is missing. */
+  private final Set<VirtualServer.Key> kept = new HashSet<>();
 
   /** Services whose turn in the comparison is still to come. */
   private final Deque<VirtualServer.Key> round = new ArrayDeque<>();
@@ -87,6 +91,7 @@ final class IpvsPlane implements Plane {
   @Override
   public synchronized void configure(PlaneSpec spec) {
     missing.clear();
+    kept.clear();
     run(() -> settings.configure(spec.settings()));
     warn();
   }
@@ -94,6 +99,11 @@ final class IpvsPlane implements Plane {
   @Override
   public synchronized void listen(Consumer<PlaneEvent> next) {
     listener = next;
+  }
+
+  @Override
+  public synchronized void claim(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {
+    table.claim(configured);
   }
 
   @Override
@@ -124,13 +134,18 @@ final class IpvsPlane implements Plane {
     if (refused.errno() == Errno.ENOENT
         && refused.change() instanceof KernelChange.AddService(KernelService service)) {
       missing.add(IpvsLimits.modules(service));
+    } else if (refused.errno() == Errno.ENOENT
+        && refused.change() instanceof KernelChange.EditService(KernelService service)) {
+      kept.add(service.key());
     }
   }
 
   @Override
   public synchronized List<Unsupported> unsupported(ServiceTable desired) {
     List<Unsupported> found = new ArrayList<>();
-    desired.services().forEach(s -> IpvsLimits.of(s, version, missing).ifPresent(found::add));
+    for (ServiceTable.Service s : desired.services()) {
+      IpvsLimits.of(s, version, kept.contains(s.key()) ? Set.of() : missing).ifPresent(found::add);
+    }
     return found;
   }
 

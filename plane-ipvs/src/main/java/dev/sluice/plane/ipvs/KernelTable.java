@@ -16,6 +16,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,7 @@ final class KernelTable {
   private final KernelIpvs kernel;
   private final OwnEntries own;
   private Map<VirtualServer.Key, Service> wanted = Map.of();
+  private BiPredicate<VirtualServer.Key, RealKey> claimed = (_, _) -> false;
 
   /** Services of which the kernel has refused a part, or may have. */
   private final Set<VirtualServer.Key> unsettled = new HashSet<>();
@@ -62,6 +65,11 @@ final class KernelTable {
     int count(Class<? extends KernelChange> kind) {
       return (int) done.values().stream().filter(c -> kind.isInstance(c.getFirst())).count();
     }
+  }
+
+  /** These servers are ours, whoever has added them. */
+  void claim(BiPredicate<VirtualServer.Key, RealKey> configured) {
+    claimed = configured;
   }
 
   /** The services of the last table. */
@@ -169,7 +177,8 @@ final class KernelTable {
   }
 
   private Difference difference(Service service, KernelService.@Nullable Listed present) {
-    Set<RealKey> ours = own.servers(service.key());
+    Set<RealKey> added = own.servers(service.key());
+    Predicate<RealKey> ours = s -> added.contains(s) || claimed.test(service.key(), s);
     return present == null
         ? Difference.of(service, null, List.of(), ours)
         : Difference.of(

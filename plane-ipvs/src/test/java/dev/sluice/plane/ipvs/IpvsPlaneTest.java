@@ -162,6 +162,18 @@ class IpvsPlaneTest {
   }
 
   @Test
+  void aConfiguredServerThatIsDownGoesWhoeverAddedIt() {
+    byHand(WEB);
+    String alive = WEB.replace("-a -t 192.0.2.10:80 -r 10.2.0.12:80 -g -w 1\n", "");
+    try (Plane plane = open()) {
+      plane.claim((_, server) -> server.toString().equals("10.2.0.12:80"));
+      var _ = plane.apply(Tables.of(alive));
+      assertThat(saved()).isEqualTo(alive);
+      assertThat(plane.warnings()).isEmpty();
+    }
+  }
+
+  @Test
   void whatOthersDoToOurEntriesIsUndoneAndTold() {
     List<PlaneEvent> events = new ArrayList<>();
     try (Plane plane = open()) {
