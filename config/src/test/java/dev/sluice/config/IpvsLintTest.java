@@ -58,6 +58,34 @@ class IpvsLintTest {
   }
 
   @Test
+  void fullNatToServersThatAreLookedUp() {
+    String text = service("lb_kind FNAT").replace("192.0.2.21 80", "dns web.example 80");
+    assertThat(load(text).onIpvs())
+        .extracting(Diagnostic::code)
+        .containsExactly(LoadResult.UNSERVED_BY_IPVS);
+  }
+
+  @Test
+  void noAcceptComesBeforeIpvs() {
+    String instance =
+        """
+        vrrp_instance web {
+          interface eth0
+          virtual_router_id 7
+          no_accept
+          virtual_ipaddress {
+            192.0.2.10
+          }
+        }
+        """;
+    assertThat(load(instance + service("")).onIpvs())
+        .singleElement()
+        .satisfies(d -> assertThat(d.message()).contains("192.0.2.10", "web", "no_accept"));
+    assertThat(load(instance.replace("no_accept", "") + service("")).onIpvs()).isEmpty();
+    assertThat(load(instance.replace(".10", ".11") + service("")).onIpvs()).isEmpty();
+  }
+
+  @Test
   void whatKeepalivedHasIsFine() {
     assertThat(
             load(service("persistence_timeout 50") + "lvs_settings {\n conntrack 1\n}\n").onIpvs())

@@ -200,7 +200,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     this.dbus = new BusService(vrrp, orders);
     this.discovery =
         new DiscoveryService(runtime.state(), core::soon, this::append, this::serversFound);
-    this.overrides = new OverrideKeeper(runtime.state());
+    this.overrides = new OverrideKeeper(runtime.state(), choice::isIpvs);
     this.answers =
         new EngineAnswers(
             options,

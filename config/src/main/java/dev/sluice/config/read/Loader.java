@@ -101,7 +101,8 @@ public final class Loader {
     if (config.announce != null) {
       config.announce.lint(configuration, context.diagnostics());
     }
-    return new Loaded(configuration, UnchangedServices.of(config), IpvsLint.of(config));
+    return new Loaded(
+        configuration, UnchangedServices.of(config), IpvsLint.of(config, configuration));
   }
 
   private static ProcessSettings process(ConfigurationBuilder config) {

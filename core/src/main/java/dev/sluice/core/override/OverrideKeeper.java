@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,7 @@ public final class OverrideKeeper {
   private static final long LATE_SECONDS = 3;
 
   private final StateFile store;
+  private final BooleanSupplier ipvs;
   private Overrides overrides = Overrides.NONE;
   private @Nullable Instant deadline;
 
@@ -59,8 +61,13 @@ public final class OverrideKeeper {
     TableResult apply(ServicePlan plan);
   }
 
-  /** Nothing is changed until {@link #load}. */
-  public OverrideKeeper(Path directory) {
+  /**
+   * Nothing is changed until {@link #load}.
+   *
+   * @param ipvs whether the kernel's IPVS forwards: a block with what that cannot do is refused
+   */
+  public OverrideKeeper(Path directory, BooleanSupplier ipvs) {
+    this.ipvs = ipvs;
     this.store =
         new StateFile(
             directory.resolve("overrides.json"),
@@ -82,7 +89,7 @@ public final class OverrideKeeper {
         try {
           Overrides.check(o);
           if (o.block() != null) {
-            VirtualServer service = read(o.block());
+            VirtualServer service = read(o.block(), false);
             added.put(service.key(), service);
           }
           kept.add(o);
@@ -217,7 +224,7 @@ public final class OverrideKeeper {
     try {
       next =
           OverrideEditor.change(
-              overrides, wanted.changes(), file.pools(), OverrideKeeper::read, now);
+              overrides, wanted.changes(), file.pools(), b -> read(b, ipvs.getAsBoolean()), now);
     } catch (IllegalArgumentException e) {
       return refused(generation, false, String.valueOf(e.getMessage()));
     }
@@ -296,13 +303,13 @@ public final class OverrideKeeper {
   }
 
   /** The service of an added block. */
-  private static VirtualServer read(String block) {
+  private static VirtualServer read(String block, boolean ipvs) {
     LoadResult read = ConfigLoader.parse(ADDED, block, ConfigEnvironment.ofThisMachine(null));
     if (INCLUDE.matcher(block).find()
         || read.diagnostics().stream().anyMatch(OverrideKeeper::isElsewhere)) {
       throw new IllegalArgumentException("the added block cannot include other files");
     }
-    List<Diagnostic> faults = read.losses();
+    List<Diagnostic> faults = ipvs && read.losses().isEmpty() ? read.onIpvs() : read.losses();
     if (!faults.isEmpty()) {
       Diagnostic first = faults.getFirst();
       SourcePosition at = first.position();

@@ -39,18 +39,30 @@ class OverrideKeeperTest {
 
   @Test
   void theNextDaemonHasThem() {
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
     assertThat(keeper.await()).isNull();
-    var next = new OverrideKeeper(folder);
+    var next = new OverrideKeeper(folder, () -> false);
     next.load();
     assertThat(next.over(FILE).pools()).hasSize(1);
     assertThat(next.all().getFirst().block()).as("may have passwords").isNull();
   }
 
   @Test
+  void whatIpvsWouldIgnoreIsRefusedButNotLostAtAChangeOfThePlane() {
+    String block = BLOCK.formatted("max_new_connections 5", "");
+    var ipvs = new OverrideKeeper(folder, () -> true);
+    assertThat(add(ipvs, block).refused()).contains("max_new_connections", "limit rate");
+    var xdp = new OverrideKeeper(folder, () -> false);
+    assertThat(add(xdp, block).refused()).isNull();
+    assertThat(xdp.await()).isNull();
+    ipvs.load();
+    assertThat(ipvs.over(FILE).pools()).hasSize(1);
+  }
+
+  @Test
   void aDiskThatRefusesThemIsTold() throws IOException {
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     assertThat(keeper.faults()).isEmpty();
     Path inTheWay = Files.createDirectories(folder.resolve("overrides.json/in the way"));
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
@@ -70,7 +82,7 @@ class OverrideKeeperTest {
   void aBlockFromOutsideIsHarmless(String line) throws IOException {
     Files.writeString(folder.resolve("secret"), "root:password\n");
     Files.writeString(folder.resolve("harmless"), "lb_algo rr\n");
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     String refused = add(keeper, BLOCK.formatted(line.formatted(folder), "")).refused();
     assertThat(refused).isNotNull().doesNotContain("password");
     String check = "MISC_CHECK {\n misc_path /bin/true\n }";
@@ -80,7 +92,7 @@ class OverrideKeeperTest {
 
   @Test
   void whatThePlaneCannotDoIsUndone() {
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     var result = new TableResult("", Shortage.NONE, List.of("not that"));
     ServiceChangesAnswer answer = add(keeper, BLOCK.formatted("", ""), result);
     assertThat(answer.refused()).isEqualTo("not that");
@@ -98,7 +110,7 @@ class OverrideKeeperTest {
       })
   void aDamagedFileIsSetAside(String text) throws IOException {
     Files.writeString(folder.resolve("overrides.json"), text);
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     keeper.load();
     assertThat(keeper.all()).isEmpty();
     assertThat(folder.resolve("overrides.json.damaged")).hasContent(text);
@@ -112,7 +124,7 @@ class OverrideKeeperTest {
     Files.writeString(
         folder.resolve("overrides.json"),
         "{\"overrides\":[" + drain.formatted("80/tcq") + "," + drain.formatted("80/tcp") + "]}");
-    var keeper = new OverrideKeeper(folder);
+    var keeper = new OverrideKeeper(folder, () -> false);
     keeper.load();
     assertThat(keeper.all())
         .singleElement()

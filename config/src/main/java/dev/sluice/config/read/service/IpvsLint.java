@@ -2,15 +2,21 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionLimits;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
+import java.net.InetAddress;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a file asks for and the kernel's IPVS cannot do. A service that would serve the wrong
@@ -25,26 +31,50 @@ public final class IpvsLint {
   private IpvsLint() {}
 
   /** The complaints, which hold only where IPVS forwards; asked when services are complete. */
-  public static List<Diagnostic> of(ConfigurationBuilder config) {
+  public static List<Diagnostic> of(ConfigurationBuilder config, Configuration built) {
     var lint = new IpvsLint();
+    Map<InetAddress, String> refusing = refusing(built);
     for (VirtualServerBuilder b : config.virtualServers) {
       VirtualServer server = b.server;
       if (server != null) {
         lint.unserved(b, server);
         lint.ignored(b, server);
+        lint.refused(b, refusing.get(server.address()));
       }
     }
     lint.settings(config);
     return lint.found.list();
   }
 
+  /** The instances with {@code no_accept}, by address; strict mode has a warning of its own. */
+  private static Map<InetAddress, String> refusing(Configuration in) {
+    Map<InetAddress, String> found = new HashMap<>();
+    for (VrrpInstance i : in.vrrpInstances()) {
+      if (!i.held().accept() && !i.election().strict() && i.election().priority() != 255) {
+        i.held().addresses().forEach(a -> found.put(a.address(), i.name()));
+        i.held().excludedAddresses().forEach(a -> found.put(a.address(), i.name()));
+      }
+    }
+    return found;
+  }
+
+  private void refused(VirtualServerBuilder b, @Nullable String instance) {
+    if (instance != null) {
+      ignored(
+          b.at,
+          "virtual_server " + b.label() + " is on an address of " + instance + ", with no_accept",
+          "the firewall drops its clients' packets before the kernel's IPVS gets them",
+          "remove no_accept" + OR_XDP);
+    }
+  }
+
   private void unserved(VirtualServerBuilder b, VirtualServer server) {
     if (server.scheduling().scheduler().equals("maglev")) {
-      unserved(b, "lb_algo maglev", "'lb_algo mh' on all directors");
+      unserved(b, "lb_algo maglev", "'lb_algo mh' with 'mh-fallback' on all directors");
     }
     VirtualServer.SorryServer sorry = server.pool().sorryServer();
     if ((sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
-        || server.realServers().stream()
+        || server.writtenServers().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT)) {
       unserved(
           b,
