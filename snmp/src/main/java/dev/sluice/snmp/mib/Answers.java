@@ -17,7 +17,9 @@ public final class Answers {
   private static final int COMMIT_FAILED = 14;
   private static final int UNDO_FAILED = 15;
 
-  private static final int MOST_REPETITIONS = 1_000;
+  /** Repeated objects of an answer; the agent asks again for the rest. */
+  private static final int MOST_REPEATED = 1_000;
+
   private static final System.Logger LOG = System.getLogger(Answers.class.getName());
 
   private final Mib objects;
@@ -93,7 +95,10 @@ public final class Answers {
     int single = Math.min(bulk.single(), ranges.size());
     ranges.subList(0, single).forEach(range -> values.add(objects.next(state, range)));
     List<Pdu.Range> others = new ArrayList<>(ranges.subList(single, ranges.size()));
-    int rounds = others.isEmpty() ? 0 : Math.min(bulk.repetitions(), MOST_REPETITIONS);
+    int rounds =
+        others.isEmpty()
+            ? 0
+            : Math.min(bulk.repetitions(), Math.ceilDiv(MOST_REPEATED, others.size()));
     for (int round = 0; round < rounds; round++) {
       for (int i = 0; i < others.size(); i++) {
         Pdu.Range range = others.get(i);

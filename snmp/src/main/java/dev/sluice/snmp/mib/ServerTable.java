@@ -55,21 +55,20 @@ final class ServerTable {
       return service.config().realServers().get(place);
     }
 
-    @Nullable ServiceState running() {
-      State state = service.state();
-      return state.service(
-          service.place(), state.configuration().global().lvs().rsStatisticsInterval());
-    }
-
     PoolStatus.@Nullable Real status() {
-      ServiceState running = running();
+      ServiceState running = service.running();
       return running == null || place >= running.status().reals().size()
           ? null
           : running.status().reals().get(place);
     }
 
     @Nullable Server numbers() {
-      ServiceState running = running();
+      State state = service.state();
+      Duration age = state.configuration().global().lvs().rsStatisticsInterval();
+      return numbers(state.service(service.place(), age));
+    }
+
+    @Nullable Server numbers(@Nullable ServiceState running) {
       if (running == null) {
         return null;
       }
@@ -145,7 +144,7 @@ final class ServerTable {
         .column(
             13,
             r -> {
-              Server numbers = r.numbers();
+              Server numbers = r.numbers(r.service.running());
               return r.real == null || numbers == null
                   ? null
                   : Values.gauge(numbers.failedChecks());

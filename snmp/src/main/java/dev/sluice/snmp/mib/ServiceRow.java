@@ -24,11 +24,12 @@ record ServiceRow(State state, int place) {
 
   /** Null: it does not run. */
   @Nullable ServiceState running() {
-    return state.service(place, state.configuration().global().lvs().vsStatisticsInterval());
+    return state.health(place);
   }
 
   Statistics traffic() {
-    ServiceState running = running();
+    ServiceState running =
+        state.service(place, state.configuration().global().lvs().vsStatisticsInterval());
     return running == null ? Statistics.ZERO : running.traffic();
   }
 

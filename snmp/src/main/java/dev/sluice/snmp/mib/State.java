@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The daemon at one moment, as the tables need it. Their rows are made when somebody asks. */
 public final class State {
+  private static final Duration HEALTH_AGE = Duration.ofSeconds(1);
+
   private final Subject.Situation now;
   private final ServicePages services;
   private final Map<Table<?>, Rows<?>> rows = new HashMap<>();
@@ -57,6 +59,11 @@ public final class State {
   /** A running instance; null: it does not run yet. */
   VrrpSnapshot.@Nullable Instance instance(String name) {
     return instances.get(name);
+  }
+
+  /** Who is up in a virtual server, however old counters may be; null: it does not run. */
+  Subject.@Nullable ServiceState health(int place) {
+    return service(place, HEALTH_AGE);
   }
 
   /**

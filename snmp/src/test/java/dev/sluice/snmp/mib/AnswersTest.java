@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -259,6 +260,32 @@ class AnswersTest {
     assertThat(answers.to(new Body.UndoSet())).isEqualTo(Body.Response.of(0, 0));
     assertThat(director.weights)
         .containsExactly("10.0.0.100:80/tcp 10.0.0.11:80 5", "10.0.0.100:80/tcp 10.0.0.11:80 3");
+  }
+
+  @Test
+  void manyAtOnceHaveALimit() {
+    var ranges = Collections.nCopies(500, new Pdu.Range(ALL, false, END));
+    assertThat(ask(answers(new Director(SITE)), new Body.GetBulk(0, 65_535, ranges))).hasSize(1000);
+  }
+
+  @Test
+  void onlyCountersAreAsOldAsTheirInterval() {
+    var director = new Director(SITE);
+    var nanos = new AtomicLong();
+    var state = new State(director.situation(), new ServicePages(director, nanos::get));
+    var mibs = Mibs.of(director.configuration.global().monitoring().snmp());
+    var answers = new Answers(mibs.objects(), () -> state);
+    Oid check = Oid.of("1.3.6.1.4.1.9586.100.5.3");
+    Oid connections = check.then(3, 1, 27, 1);
+    Oid quorum = check.then(3, 1, 23, 1);
+    Oid alive = check.then(4, 1, 6, 1, 2);
+    var reads = new ArrayList<Integer>();
+    for (Oid name : List.of(connections, connections, quorum, alive)) {
+      List<VarBind> _ = ask(answers, new Body.Get(List.of(name)));
+      reads.add(director.reads);
+      nanos.addAndGet(2_000_000_000L);
+    }
+    assertThat(reads).containsExactly(1, 1, 2, 3);
   }
 
   /** The core thread has other work: it is asked for hundreds of servers at a time. */
