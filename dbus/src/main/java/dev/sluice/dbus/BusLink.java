@@ -28,7 +28,9 @@ final class BusLink {
   /** A bus that has not answered by then is reported; we go on waiting. */
   private static final int PATIENCE_SECONDS = 5;
 
-  private static final Duration LAST_WORDS = Duration.ofMillis(300);
+  /** For the last signals; only a bus that takes nothing, or a busy machine, needs that long. */
+  private static final Duration LAST_WORDS = Duration.ofSeconds(2);
+
   private static final int MOST_WAITING = 10_000;
 
   private final String address;
@@ -132,7 +134,7 @@ final class BusLink {
       talk(connection);
     } catch (Connection.RefusedException e) {
       problem(
-          "the bus refuses the name %s: %s; it is tried again every %d s; remedy: a policy that allows it, as /usr/share/dbus-1/system.d/sluice.conf does for org.keepalived.Vrrp1"
+          "the bus refuses the name %s: %s; it is tried again every %d s; remedy: a dbus_service_name with dots, and a policy that allows it, as /usr/share/dbus-1/system.d/sluice.conf does for org.keepalived.Vrrp1"
               .formatted(name, e.getMessage(), REFUSED_SECONDS));
       return REFUSED_SECONDS;
     } catch (IOException | RuntimeException e) {

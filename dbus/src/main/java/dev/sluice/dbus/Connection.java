@@ -170,7 +170,11 @@ final class Connection implements AutoCloseable {
   }
 
   private synchronized void write(Message message) throws IOException {
-    transport.writeMessage(message);
+    try {
+      transport.writeMessage(message);
+    } catch (IOException e) {
+      throw new IOException("it closed the connection", e);
+    }
   }
 
   @Override
