@@ -52,10 +52,18 @@ public record AgentAddress(String text) {
     int colon = place.lastIndexOf(':');
     String port = place.substring(colon + 1);
     if (!port.matches("\\d{1,5}") || Integer.parseInt(port) > 0xffff) {
-      return new InetSocketAddress(place, PORT);
+      return resolved(place, PORT);
     }
     String host = colon < 0 ? "localhost" : place.substring(0, colon);
-    return new InetSocketAddress(host, Integer.parseInt(port));
+    return resolved(host, Integer.parseInt(port));
+  }
+
+  private static InetSocketAddress resolved(String host, int port) throws IOException {
+    var address = new InetSocketAddress(host, port);
+    if (address.isUnresolved()) {
+      throw new IOException("'" + host + "' is neither a known host nor a path from /");
+    }
+    return address;
   }
 
   @Override

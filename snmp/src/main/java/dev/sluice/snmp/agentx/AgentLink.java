@@ -25,6 +25,9 @@ public final class AgentLink implements AutoCloseable {
   /** For the last notifications. */
   private static final Duration LAST_WORDS = Duration.ofMillis(400);
 
+  /** For the urgent ones among them, which are few: a busy machine must not lose them. */
+  private static final Duration LAST_URGENT_WORDS = Duration.ofSeconds(2);
+
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final AgentAddress address;
@@ -94,7 +97,7 @@ public final class AgentLink implements AutoCloseable {
               + " cannot be used: "
               + message
               + "; it is tried again each second; remedy: start snmpd with 'master agentx' in its"
-              + " configuration");
+              + " configuration, or write its agentXSocket as snmp_socket");
     }
   }
 
@@ -129,12 +132,16 @@ public final class AgentLink implements AutoCloseable {
   }
 
   private boolean hasLastWords() {
-    return !waiting.isEmpty() && System.nanoTime() - endedNanos < LAST_WORDS.toNanos();
+    Duration limit = waiting.hasUrgent() ? LAST_URGENT_WORDS : LAST_WORDS;
+    return !waiting.isEmpty() && System.nanoTime() - endedNanos < limit.toNanos();
   }
 
   private void connect(SocketChannel channel, SelectionKey key) throws IOException {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (!channel.finishConnect()) {
+      if (ended) {
+        throw new IOException("it is no longer wanted");
+      }
       await(key, SelectionKey.OP_CONNECT, end);
     }
     key.interestOps(SelectionKey.OP_READ);
@@ -219,7 +226,7 @@ public final class AgentLink implements AutoCloseable {
 
   private void await() {
     try {
-      boolean _ = thread.join(Duration.ofMillis(TURN_MILLIS / 2));
+      boolean _ = thread.join(LAST_URGENT_WORDS);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }

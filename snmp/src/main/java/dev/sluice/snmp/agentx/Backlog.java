@@ -46,6 +46,10 @@ final class Backlog {
     }
   }
 
+  synchronized boolean hasUrgent() {
+    return !urgent.isEmpty();
+  }
+
   synchronized boolean isEmpty() {
     return urgent.isEmpty() && others.isEmpty();
   }
