@@ -37,13 +37,23 @@ public final class AnnouncedAddress {
   /** Decides on the class; null: none. */
   public @Nullable RouteClass decide(
       Announce.Address address, List<Condition> given, boolean drained, Duration holdUp, long now) {
+    String order = "an operator drains this director, until 'undrain director'";
+    return decide(address, given, drained ? order : null, holdUp, now);
+  }
+
+  /** The same with the operator's order in words; null: there is none. */
+  @Nullable RouteClass decide(
+      Announce.Address address,
+      List<Condition> given,
+      @Nullable String drained,
+      Duration holdUp,
+      long now) {
     RouteClass own = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
-    standing = standing.next(given, own, drained, holdUp, now);
+    standing = standing.next(given, own, drained != null, holdUp, now);
     conditions = new ArrayList<>(given);
     conditions.add(
-        drained
-            ? new Condition(
-                DRAIN, Effect.WEAKENS, "an operator drains this director, until 'undrain director'")
+        drained != null
+            ? new Condition(DRAIN, Effect.WEAKENS, drained)
             : new Condition(DRAIN, Effect.HOLDS, "no operator drains this director"));
     conditions.add(steady(holdUp, holdsFor(now)));
     return standing.announced();

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the announced addresses in the kernel as their conditions say. Its thread renews the
@@ -37,10 +38,10 @@ public final class Announcer implements AutoCloseable {
    * All that decides on the addresses.
    *
    * @param conditions of each address of the settings
-   * @param drained on an operator's order
+   * @param drained the operator's order, in words; null: there is none
    */
   public record Desired(
-      Announce settings, Map<InetAddress, List<Condition>> conditions, boolean drained) {
+      Announce settings, Map<InetAddress, List<Condition>> conditions, @Nullable String drained) {
     public Desired {
       conditions = Map.copyOf(conditions);
     }

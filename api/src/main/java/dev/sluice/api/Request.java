@@ -124,6 +124,9 @@ public sealed interface Request {
   /** The same for all instances at once; the answer is a {@link DirectorAnswer}. */
   record Director(DirectorOrder order) implements Request {}
 
+  /** Sends the clients of a site to other sites; the answer is a {@link DirectorAnswer}. */
+  record Site(String name, DirectorOrder order) implements Request {}
+
   /**
    * Read the configuration again; the answer is a {@link ReloadAnswer}.
    *
@@ -176,6 +179,7 @@ public sealed interface Request {
       case Events _ -> "events";
       case Switchover _ -> "switchover";
       case Director _ -> "director";
+      case Site _ -> "site";
       case Reload _ -> "reload";
       case Diff _ -> "diff";
       case Apply _ -> "apply";

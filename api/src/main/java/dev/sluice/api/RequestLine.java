@@ -70,6 +70,10 @@ public record RequestLine(
       case Request.Events(EventQuestion question) -> line.events = question;
       case Request.Switchover(SwitchoverOrder order) -> line.switchover = order;
       case Request.Director(DirectorOrder order) -> line.director = order;
+      case Request.Site(String name, DirectorOrder order) -> {
+        line.name = name;
+        line.director = order;
+      }
       case Request.Reload(boolean force) -> line.force = force;
       case Request.Diff(Candidate candidate) -> line.candidate = candidate;
       case Request.Apply apply -> {
@@ -177,6 +181,12 @@ public record RequestLine(
           throw new IllegalArgumentException("director: what is it to do?");
         }
         yield new Request.Director(director);
+      }
+      case "site" -> {
+        if (name == null || director == null) {
+          throw new IllegalArgumentException("site: which one, and what is it to do?");
+        }
+        yield new Request.Site(name, director);
       }
       case "reload" -> new Request.Reload(force);
       case "diff" -> new Request.Diff(candidate);

@@ -62,6 +62,11 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve("drained");
   }
 
+  /** The file with the orders about sites. */
+  public Path siteOrders() {
+    return directory.resolve("sites");
+  }
+
   /** The file with the notify scripts that run, for the successor of a killed daemon. */
   public Path standingScripts() {
     return directory.resolve("scripts");

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param overrides what was changed while the daemon ran, and holds over the file
  * @param announce the addresses that are announced to routers; null: there are none
  * @param sources the names in DNS and the files that real servers come from
+ * @param site of this director; null: it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -47,7 +48,8 @@ public record StatusReport(
     List<String> fileFaults,
     List<ServiceOverride> overrides,
     @Nullable AnnounceReport announce,
-    List<SourceReport> sources) {
+    List<SourceReport> sources,
+    @Nullable SiteReport site) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -99,7 +101,8 @@ public record StatusReport(
         fileFaults,
         List.of(),
         null,
-        List.of());
+        List.of(),
+        null);
   }
 
   /**
@@ -399,6 +402,7 @@ public record StatusReport(
    * @param weight in effect now; 0 while it is down
    * @param state {@code up}, {@code going_down}, {@code down}, {@code going_up}, {@code unchecked}
    * @param silent {@code passive_check} keeps new clients from it
+   * @param reserve it is another site's, and gets no new clients while this one has enough servers
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -414,7 +418,40 @@ public record StatusReport(
       long inBytes,
       @Nullable Check check,
       List<CheckDetail> checks,
-      boolean silent) {
+      boolean silent,
+      boolean reserve) {
+    /** One that is not in reserve. */
+    public Real(
+        String address,
+        int port,
+        int weight,
+        int configuredWeight,
+        String state,
+        int active,
+        int inactive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        @Nullable Check check,
+        List<CheckDetail> checks,
+        boolean silent) {
+      this(
+          address,
+          port,
+          weight,
+          configuredWeight,
+          state,
+          active,
+          inactive,
+          connections,
+          inPackets,
+          inBytes,
+          check,
+          checks,
+          silent,
+          false);
+    }
+
     /** Whether new clients come to it, as far as its state decides that. */
     public boolean carriesTraffic() {
       return switch (state) {

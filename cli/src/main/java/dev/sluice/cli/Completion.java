@@ -135,7 +135,7 @@ final class Completion {
     return switch (verb) {
       case "get" -> GetVerb.OBJECTS;
       case "why" -> WhyAnswer.KINDS;
-      case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND);
+      case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND, DirectorCall.SITE);
       case "maintenance", "set", "add", "remove" -> ServiceChangeCall.KINDS;
       case "reset" -> List.of("real", "service", "all");
       case "help" -> Verbs.names();

@@ -6,7 +6,10 @@ import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
 import dev.sluice.api.SwitchoverAnswer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -15,9 +18,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice drain director} and {@code undrain director}: all addresses of this machine. */
+/**
+ * {@code sluice drain director} and {@code undrain director}: all addresses of this machine. The
+ * same of {@code site NAME}.
+ */
 final class DirectorCall {
   static final String KIND = "director";
+  static final String SITE = "site";
   static final String FORCE = "--force";
   private static final long PERIOD_NANOS = 1_000_000_000L;
 
@@ -28,24 +35,31 @@ final class DirectorCall {
     spec.addOption(
         OptionSpec.builder(FORCE)
             .type(boolean.class)
-            .description("director: also if another one is not ready, or runs keepalived")
+            .description("director, site: also if another one is not ready, or runs keepalived")
             .build());
   }
 
-  /** Whether the line is about a director; ends the verb if it mixes that with other things. */
+  /**
+   * Whether the line is about a director or a site; ends the verb if it mixes that with other
+   * things.
+   */
   static boolean isMeant(String verb, ParseResult line, String... notForIt) {
-    if (!line.matchedPositionalValue(0, "").equals(KIND)) {
+    String kind = line.matchedPositionalValue(0, "");
+    if (!kind.equals(KIND) && !kind.equals(SITE)) {
       if (line.hasMatchedOption(FORCE)) {
-        throw CommandException.usage(verb + ": " + FORCE + " is for a director");
+        throw CommandException.usage(verb + ": " + FORCE + " is for a director or a site");
       }
       return false;
     }
     for (String option : notForIt) {
       if (line.hasMatchedOption(option)) {
-        throw CommandException.usage(verb + ": a director has no " + option);
+        throw CommandException.usage(verb + ": a " + kind + " has no " + option);
       }
     }
-    if (line.hasMatchedPositional(1)) {
+    if (kind.equals(SITE) && !line.hasMatchedPositional(1)) {
+      throw CommandException.usage(verb + ": which site? 'sluice status' has their names");
+    }
+    if (kind.equals(KIND) && line.hasMatchedPositional(1)) {
       throw CommandException.usage(
           verb
               + ": the director is this machine: leave '"
@@ -67,17 +81,19 @@ final class DirectorCall {
     var order =
         new DirectorOrder(
             back, line.hasMatchedOption(FORCE), waits, line.hasMatchedOption("--dry-run"));
+    String site = line.matchedPositionalValue(1, (String) null);
+    Request request = site == null ? new Request.Director(order) : new Request.Site(site, order);
     long end = System.nanoTime() + (nanos == null ? 0 : nanos);
     String told = "";
-    DirectorAnswer answer = ask(context, order);
+    DirectorAnswer answer = ask(context, request);
     while (answer.result().equals("refused") && end - System.nanoTime() > 0) {
-      String why = text(answer, back);
+      String why = text(answer, back, site);
       if (!why.equals(told)) {
         context.terminal().err().println("not yet: " + why);
         told = why;
       }
       LockSupport.parkNanos(PERIOD_NANOS);
-      answer = ask(context, order);
+      answer = ask(context, request);
     }
     int status =
         switch (answer.result()) {
@@ -88,15 +104,36 @@ final class DirectorCall {
     if (output == Output.JSON) {
       context.terminal().out().println(Api.toJson(answer));
     } else if (status == ExitCode.OK) {
-      context.terminal().out().println(text(answer, back));
+      context.terminal().out().println(text(answer, back, site));
     } else {
-      context.terminal().complain(text(answer, back));
+      context.terminal().complain(text(answer, back, site));
     }
     return status;
   }
 
-  private static DirectorAnswer ask(Verb.Context context, DirectorOrder order) {
-    return DaemonQuestion.ask(context.runtime(), new Request.Director(order), DirectorAnswer.class);
+  private static DirectorAnswer ask(Verb.Context context, Request request) {
+    return DaemonQuestion.ask(context.runtime(), request, DirectorAnswer.class);
+  }
+
+  private static String text(DirectorAnswer answer, boolean back, @Nullable String site) {
+    if (site == null || !Set.of("done", "possible").contains(answer.result())) {
+      return text(answer, back);
+    }
+    boolean tried = answer.result().equals("possible");
+    List<String> lines = new ArrayList<>();
+    answer.announced().forEach(one -> lines.add(text(one, answer.result(), back)));
+    if (answer.reason() != null) {
+      lines.add(answer.reason());
+    }
+    lines.add(
+        "site "
+            + site
+            + (back
+                ? tried ? " would no longer be drained" : " is no longer drained"
+                : tried
+                    ? " would be drained"
+                    : " is drained until 'sluice undrain site " + site + "'"));
+    return String.join("\n", lines);
   }
 
   /** The answer, a line for each instance or group. */

@@ -15,7 +15,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice drain real|service|director [NAME] [--deadline 10m] [--then reset] [--wait]}. */
+/**
+ * {@code sluice drain real|service|director|site [NAME] [--deadline 10m] [--then reset] [--wait]}.
+ */
 final class DrainVerb implements Verb {
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
@@ -31,7 +33,10 @@ final class DrainVerb implements Verb {
             + " 'sluice switchover' does for one. It asks them first: if one instance cannot go,"
             + " none does, and the exit status is 3. It stands back until 'sluice undrain director',"
             + " or until nobody else is MASTER. Announced addresses get the class drain: routers"
-            + " send their clients to other directors, as long as there is one.");
+            + " send their clients to other directors, as long as there is one.",
+        "",
+        "'drain site NAME', on a director of any site, does that for the announced addresses of all"
+            + " directors of the site, and its addresses are down for name servers, until 'sluice undrain site NAME'.");
     ServiceChangeCall.option(
         spec,
         "TIME",

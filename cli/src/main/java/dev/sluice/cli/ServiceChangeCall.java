@@ -40,14 +40,15 @@ final class ServiceChangeCall {
   /** The same for a verb that also takes the director, which has no name. */
   static void declareWithDirector(CommandSpec spec, String... description) {
     options(spec, description);
-    word(spec, "0", "KIND", "real, service or director");
+    word(spec, "0", "KIND", "real, service, director or site");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("1")
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description("an address, with or without its port; a director is this machine")
+            .description(
+                "an address, with or without its port; a site's name; a director is this machine")
             .build());
     DirectorCall.declare(spec);
   }
@@ -99,7 +100,9 @@ final class ServiceChangeCall {
               + ": there is no kind '"
               + kind
               + "'; expected real or service"
-              + (line.commandSpec().findOption(DirectorCall.FORCE) == null ? "" : " or director"));
+              + (line.commandSpec().findOption(DirectorCall.FORCE) == null
+                  ? ""
+                  : ", director or site"));
     }
     return kind;
   }

@@ -63,6 +63,9 @@ public final class StatusText {
     if (report.announce() != null) {
       section(out, "Announced", AnnounceText.status(report.announce(), now));
     }
+    if (report.site() != null) {
+      section(out, "Site", SiteText.status(report.site()));
+    }
     if (!report.bfd().isEmpty()) {
       section(out, "BFD", bfd());
     }
@@ -454,6 +457,7 @@ public final class StatusText {
             + HumanUnits.amount(r.connections())
             + (wide ? traffic(r.inPackets(), r.inBytes()) : ""),
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
+            + (r.reserve() ? "another site's, in reserve; " : "")
             + (r.silent() ? "silent to clients (passive_check); " : "")
             + (check == null ? "not checked" : evidence(check)));
   }

@@ -65,6 +65,10 @@ final class WhyRealText {
               + WhyReal.endpoint(r.address(), r.port())
               + "' ends that\n");
     }
+    if (r.reserve()) {
+      text.append(
+          "    it is another site's: in reserve until too few own servers are left (borrow_below)\n");
+    }
     if (r.configuredWeight() == 0) {
       text.append(drained(p));
     }

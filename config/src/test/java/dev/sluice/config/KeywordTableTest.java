@@ -24,6 +24,7 @@ final class KeywordTableTest {
           "track_file", "track_file A",
           "bfd_instance", "bfd_instance A",
           "track_group", "track_group A",
+          "site", "site A",
           "virtual_server", "virtual_server 10.0.0.1 80",
           "real_server", "real_server 10.0.0.2 80");
 

@@ -60,6 +60,7 @@ final class BlockComparison {
           ConnectionLimits.SynProxy.class,
           HmacAuthentication.class,
           PoolPolicy.FailOpen.class,
+          PoolPolicy.Share.class,
           Regex.class,
           RouteSpec.class,
           RuleSpec.class,

@@ -94,6 +94,9 @@ final class BlockKeywords {
           Map.entry("lowerPrioDelay", "garp_lower_prio_delay"),
           Map.entry("lowerPrioRepeat", "garp_lower_prio_repeat"),
           Map.entry("GarpSettings.interval", "vrrp_garp_interval"),
+          // site
+          Map.entry("Site.backup", "backup"),
+          Map.entry("Tiers.networks", "network"),
           // announce
           Map.entry("quorumOfAll", "quorum_of"),
           // tracking and notifications

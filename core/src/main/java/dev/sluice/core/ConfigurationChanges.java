@@ -188,6 +188,9 @@ final class ConfigurationChanges {
     if (c.announce() != null) {
       blocks.put("announce", c.announce());
     }
+    if (c.site() != null) {
+      blocks.put("site " + c.site().name(), c.site());
+    }
     if (c.api() != null) {
       blocks.put("api", c.api());
     }

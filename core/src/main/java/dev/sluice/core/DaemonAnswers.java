@@ -100,6 +100,8 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Switchover(SwitchoverOrder order) -> asked(network, e -> e.switchover(order));
       case Request.Director(DirectorOrder order) ->
           asked(network, e -> Answer.of(e.director(order)));
+      case Request.Site(String name, DirectorOrder order) ->
+          asked(network, e -> Answer.of(e.site(name, order)));
       case Request.Trace(TraceQuestion question) -> asked(network, e -> e.trace(question));
       case Request.Which(WhichQuestion question) -> asked(network, e -> e.which(question));
       case Request.Events(EventQuestion question) ->

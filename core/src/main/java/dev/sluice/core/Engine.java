@@ -34,6 +34,7 @@ import dev.sluice.core.script.ScriptUsers;
 import dev.sluice.core.service.ServicePlan;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.service.TableResult;
+import dev.sluice.core.site.SiteService;
 import dev.sluice.core.snmp.SnmpService;
 import dev.sluice.core.snmp.SnmpSubject;
 import dev.sluice.core.splitbrain.RivalWatch;
@@ -169,8 +170,14 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             services::doubtsDown,
             vrrp::awaitConnections);
     this.plane = new ForwardingPlane(options, services, vrrp, core::soon, choice, this::prepare);
+    var site = new SiteService(services, sync, runtime.siteOrders(), this::append);
     this.announced =
-        new AnnounceService(services, sync, plane::absence, runtime.drained(), this::append);
+        new AnnounceService(services, sync, site, plane::absence, runtime.drained(), this::append);
+    sync.atEachLook(peers -> {
+      if (site.hear(peers)) {
+        core.soon(announced::look);
+      }
+    });
     this.daemons = new SyncDaemons(services, sync.access(), choice, vrrp::awaitConnections);
     this.http = new HttpService(api, new Tokens(runtime), options.api());
     this.rivals = new RivalWatch(vrrp, services, core::soon, this::append);

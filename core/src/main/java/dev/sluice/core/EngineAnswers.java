@@ -37,6 +37,7 @@ import dev.sluice.core.notify.Notifier;
 import dev.sluice.core.service.Choosing;
 import dev.sluice.core.service.Services;
 import dev.sluice.core.service.Tracing;
+import dev.sluice.core.site.SiteDrain;
 import dev.sluice.core.splitbrain.RivalWatch;
 import dev.sluice.core.status.FirewallWatch;
 import dev.sluice.core.status.OverviewReports;
@@ -194,6 +195,12 @@ final class EngineAnswers implements CommandTexts.Subject {
             () -> new DirectorDrain(parts.switchover, parts.vrrp).answer(order, connections));
   }
 
+  /** Sends the clients of a site to other sites, or ends that. */
+  DirectorAnswer site(String name, DirectorOrder order) {
+    var here = new AnnouncedDrain(parts.announced, parts.switchover, core);
+    return new SiteDrain(parts.announced.site(), parts.switchover, here).answer(name, order);
+  }
+
   /** The fate of the packets that somebody watches, or the reason why it is not known. */
   Answer trace(TraceQuestion question) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
@@ -314,12 +321,17 @@ final class EngineAnswers implements CommandTexts.Subject {
             now.refusal,
             fileFaults(now),
             parts.notifier.longRuns(),
-            Stream.of(parts.ipvs.warnings(), parts.http.faults(), now.overrideFaults)
+            Stream.of(
+                    parts.ipvs.warnings(),
+                    parts.http.faults(),
+                    parts.announced.site().warnings(),
+                    now.overrideFaults)
                 .flatMap(List::stream)
                 .toList(),
             now.overrides,
             parts.announced.reports(),
-            parts.discovery.reports());
+            parts.discovery.reports(),
+            parts.announced.site().report());
   }
 
   /** Parts of the file in force that do not run, and keys that expire soon. */

@@ -28,6 +28,7 @@ public final class StateFile {
 
   private final Path path;
   private final String content;
+  private final String loss;
   private final String permissions;
   private final Executor disk;
 
@@ -48,6 +49,21 @@ public final class StateFile {
    * @param disk runs the write operations, one after the other
    */
   public StateFile(Path path, String content, String permissions, Executor disk) {
+    this(
+        path,
+        content,
+        "changes of " + content + " would not survive a kill of this daemon",
+        permissions,
+        disk);
+  }
+
+  /**
+   * One that another program reads.
+   *
+   * @param loss what it means that it cannot be written, in a sentence
+   */
+  public StateFile(Path path, String content, String loss, String permissions, Executor disk) {
+    this.loss = loss;
     this.path = path;
     this.content = content;
     this.permissions = permissions;
@@ -138,9 +154,8 @@ public final class StateFile {
         refusal = reason;
         LOG.log(
             System.Logger.Level.WARNING,
-            "changes of {0} would not survive a kill of this daemon: cannot write {1}: {2}; it is"
-                + " tried again each second",
-            content,
+            "{0}: cannot write {1}: {2}; it is tried again each second",
+            loss,
             path,
             reason);
       }

@@ -114,7 +114,7 @@ public final class Fabric {
   /** A director's bird.conf: what {@code announce-config} prints, with its example in force. */
   public String birdOf(Host director, int number) {
     return "log stderr all;\nrouter id 192.0.2.%d;\nprotocol device {}\n".formatted(number)
-        + printed(director, "#", "bird")
+        + printed(launcher, director, "#", "bird")
             .replace("100 ms", bfdMillis + " ms")
             .replace("bfd on;", "bfd on; connect delay time 1; error wait time 1, 1;")
         + """
@@ -128,7 +128,7 @@ public final class Fabric {
 
   /** The same as frr.conf. */
   public String frrOf(Host director, int number) {
-    return printed(director, "!", "frr", "--as", "65010")
+    return printed(launcher, director, "!", "frr", "--as", "65010")
         + """
          exit-address-family
          bgp router-id 192.0.2.%d
@@ -146,7 +146,7 @@ public final class Fabric {
             .formatted(number);
   }
 
-  private String printed(Host on, String comment, String... words) {
+  static String printed(Path launcher, Host on, String comment, String... words) {
     var command = new ArrayList<>(List.of(launcher.toString(), "announce-config"));
     command.addAll(List.of(words));
     String[] parts = on.exec(command.toArray(String[]::new)).split("numbers:\n", 2);

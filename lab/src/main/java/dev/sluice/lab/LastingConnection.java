@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -20,6 +21,7 @@ final class LastingConnection implements AutoCloseable {
   private final Socket socket;
   private final AtomicInteger lines = new AtomicInteger();
   private volatile String end = "";
+  private volatile String server = "";
 
   private LastingConnection(Socket socket) {
     this.socket = socket;
@@ -57,6 +59,7 @@ final class LastingConnection implements AutoCloseable {
       boolean body = false;
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         if (body) {
+          server = line;
           int _ = lines.incrementAndGet();
         }
         body |= line.isEmpty(); // the answer's head ends with an empty line
@@ -72,6 +75,11 @@ final class LastingConnection implements AutoCloseable {
     return lines.get();
   }
 
+  /** The name of its server; empty before the first line. */
+  String server() {
+    return server;
+  }
+
   /** Why it has ended; empty: it goes on. */
   String end() {
     return end;
@@ -79,7 +87,18 @@ final class LastingConnection implements AutoCloseable {
 
   /** Waits for some more lines; fails when it has ended. */
   void awaitMore(Duration patience) {
-    int before = lines.get();
+    awaitMore(List.of(this), patience);
+  }
+
+  /** The same of several at once. */
+  static void awaitMore(List<LastingConnection> all, Duration patience) {
+    List<Integer> before = all.stream().map(LastingConnection::lines).toList();
+    for (int i = 0; i < all.size(); i++) {
+      all.get(i).awaitLines(before.get(i) + 5, patience);
+    }
+  }
+
+  private void awaitLines(int moreThan, Duration patience) {
     Await.until(
         "the download to go on",
         patience,
@@ -88,7 +107,7 @@ final class LastingConnection implements AutoCloseable {
             throw new LabException(
                 "the download broke off after %d lines: %s".formatted(lines(), end));
           }
-          return lines.get() > before + 5;
+          return lines.get() > moreThan;
         });
   }
 

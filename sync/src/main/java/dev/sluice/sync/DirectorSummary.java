@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param routers its VRRP instances
  * @param announced the addresses that it announces to routers, and not as a last resort
  * @param tables its services with {@code maglev}; null: it does not say, or has no table yet
+ * @param site its own; null: it has none
+ * @param orders what it knows of drained sites
  */
 public record DirectorSummary(
     String name,
@@ -22,7 +24,9 @@ public record DirectorSummary(
     boolean follows,
     List<Router> routers,
     Set<InetAddress> announced,
-    @Nullable List<Table> tables) {
+    @Nullable List<Table> tables,
+    @Nullable String site,
+    SiteOrders orders) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
 
@@ -37,7 +41,7 @@ public record DirectorSummary(
 
   /** Of a director that has VRRP instances alone to tell of. */
   public DirectorSummary(String name, boolean handsOver, boolean follows, List<Router> routers) {
-    this(name, handsOver, follows, routers, Set.of(), null);
+    this(name, handsOver, follows, routers, Set.of(), null, null, SiteOrders.NONE);
   }
 
   /**

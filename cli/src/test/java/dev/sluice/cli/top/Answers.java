@@ -231,6 +231,7 @@ final class Answers {
                 false,
                 null)),
         null,
-        List.of());
+        List.of(),
+        null);
   }
 }

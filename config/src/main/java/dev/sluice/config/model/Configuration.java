@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param selectedServices virtual servers by firewall mark or group
  * @param connectionSync null: connections are not shared with other directors
  * @param announce null: no address is announced to routers
+ * @param site null: the director belongs to none
  * @param api null: nothing is answered by HTTP
  */
 public record Configuration(
@@ -28,6 +29,7 @@ public record Configuration(
     LvsDefs lvs,
     @Nullable ConnectionSync connectionSync,
     @Nullable Announce announce,
+    @Nullable Site site,
     @Nullable ApiSettings api) {
 
   public Configuration {
@@ -72,6 +74,7 @@ public record Configuration(
         lvs,
         connectionSync,
         announce,
+        site,
         api);
   }
 
@@ -99,6 +102,7 @@ public record Configuration(
         List.of(),
         List.of(),
         LvsDefs.none(),
+        null,
         null,
         null,
         null);

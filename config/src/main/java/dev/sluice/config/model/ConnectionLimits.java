@@ -74,6 +74,17 @@ public record ConnectionLimits(
 
   /** Addresses that agree in their leading bits. */
   public record Net(InetAddress address, int bits) {
+    /** Whether an address is in it. */
+    public boolean contains(InetAddress one) {
+      byte[] ours = address.getAddress();
+      byte[] its = one.getAddress();
+      boolean same = ours.length == its.length;
+      for (int i = 0; same && 8 * i < bits; i++) {
+        same = ((ours[i] ^ its[i]) & 0xff) >> Math.max(0, 8 * (i + 1) - bits) == 0;
+      }
+      return same;
+    }
+
     @Override
     public String toString() {
       return Addresses.text(address) + "/" + bits;

@@ -12,16 +12,21 @@ import org.jspecify.annotations.Nullable;
  * @param passive after so many connections of which none was established, though others are, a
  *     server gets no new ones for a while; 0: never
  * @param sources where further servers are looked up
+ * @param tiers of the director's site; null: it has none
  */
 public record PoolPolicy(
-    Duration slowStart, @Nullable FailOpen failOpen, int passive, List<ServerSource> sources) {
+    Duration slowStart,
+    @Nullable FailOpen failOpen,
+    int passive,
+    List<ServerSource> sources,
+    Site.@Nullable Tiers tiers) {
   public PoolPolicy {
     sources = List.copyOf(sources);
   }
 
   /** Of written servers alone. */
   public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen, int passive) {
-    this(slowStart, failOpen, passive, List.of());
+    this(slowStart, failOpen, passive, List.of(), null);
   }
 
   /** Without a look at what the plane counts. */

@@ -6,6 +6,7 @@ import dev.sluice.config.model.ProcessSettings.CarrierDelay;
 import dev.sluice.config.model.ProcessSettings.PolledInterface;
 import dev.sluice.config.model.RouteSpec;
 import dev.sluice.config.model.RuleSpec;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.TrackGroup;
 import dev.sluice.config.model.VirtualAddress;
 import dev.sluice.config.read.announce.AnnounceBuilder;
@@ -22,6 +23,7 @@ import dev.sluice.config.read.track.TrackProcessBuilder;
 import dev.sluice.config.read.vrrp.GarpGroupBuilder;
 import dev.sluice.config.read.vrrp.InstanceBuilder;
 import dev.sluice.config.read.vrrp.SyncGroupBuilder;
+import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,5 +82,7 @@ public final class ConfigurationBuilder {
   public @Nullable ClientCertificate certificate;
   public @Nullable ConnectionSyncBuilder connectionSync;
   public @Nullable AnnounceBuilder announce;
+  public @Nullable Site site;
+  public @Nullable TextSpan siteAt;
   public final List<ApiBuilder> apis = new ArrayList<>();
 }

@@ -15,6 +15,7 @@ import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
 import dev.sluice.config.read.service.ServiceLint;
+import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.service.UnchangedServices;
 import dev.sluice.config.read.service.VirtualServerCompletion;
 import dev.sluice.config.read.service.VirtualServerGroups;
@@ -93,7 +94,8 @@ public final class Loader {
                 config.lvsSettings,
                 config.certificate),
             config.connectionSync == null ? null : config.connectionSync.build(instances, context),
-            config.announce == null ? null : config.announce.build(context),
+            config.announce == null ? null : config.announce.build(config.site, context),
+            config.site,
             ApiBuilder.build(config.apis, context));
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
@@ -101,6 +103,7 @@ public final class Loader {
     if (config.announce != null) {
       config.announce.lint(configuration, context.diagnostics());
     }
+    SiteBuilder.lint(config, configuration, context.diagnostics());
     return new Loaded(
         configuration, UnchangedServices.of(config), IpvsLint.of(config, configuration));
   }

@@ -10,6 +10,7 @@ import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.ServiceBlocks;
+import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.track.TrackerDefinitions;
 import dev.sluice.config.read.vrrp.VrrpBlocks;
 import dev.sluice.config.table.Args;
@@ -199,6 +200,7 @@ final class RootTable {
     VrrpBlocks.add(TABLE);
     ServiceBlocks.add(TABLE);
     AnnounceBuilder.add(TABLE);
+    SiteBuilder.add(TABLE);
     ApiBuilder.add(TABLE);
     dialects();
   }

@@ -12,6 +12,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.StateFile;
 import dev.sluice.core.journal.JournalEvent;
 import dev.sluice.core.service.Services;
+import dev.sluice.core.site.SiteService;
 import dev.sluice.core.sync.SyncService;
 import dev.sluice.lvs.Plane;
 import java.io.IOException;
@@ -23,10 +24,12 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class AnnounceService implements AutoCloseable {
   private final Services services;
   private final SyncService sync;
+  private final SiteService site;
   private final Function<Configuration, @Nullable String> noPlane;
   private final Consumer<JournalEvent> journal;
   private final StateFile drainFile;
@@ -56,11 +60,13 @@ public final class AnnounceService implements AutoCloseable {
   public AnnounceService(
       Services services,
       SyncService sync,
+      SiteService site,
       Function<Configuration, @Nullable String> noPlane,
       Path drained,
       Consumer<JournalEvent> journal) {
     this.services = services;
     this.sync = sync;
+    this.site = site;
     this.noPlane = noPlane;
     this.journal = journal;
     this.drainFile = new StateFile(drained, "orders to drain", "rw-r--r--", StateFile.thread());
@@ -79,6 +85,7 @@ public final class AnnounceService implements AutoCloseable {
   /** Takes the configuration that counts from the next {@link #look} on. */
   public void configure(Configuration next) {
     running = next;
+    site.configure(next);
   }
 
   /** Judges all addresses; the kernel has the result when it returns. */
@@ -86,6 +93,9 @@ public final class AnnounceService implements AutoCloseable {
     Announce settings = running.announce();
     Announcer of = announcer;
     drainFile.tick();
+    if (!closed) {
+      site.look(services.plane() == null && noPlane.apply(running) == null);
+    }
     if (settings == null || closed) {
       if (of != null) {
         announcer = null;
@@ -93,7 +103,7 @@ public final class AnnounceService implements AutoCloseable {
       }
       return;
     }
-    var desired = new Announcer.Desired(settings, conditions(settings), drainedSince != null);
+    var desired = new Announcer.Desired(settings, conditions(settings), order());
     if (of == null) {
       announcer =
           Announcer.start(
@@ -103,13 +113,30 @@ public final class AnnounceService implements AutoCloseable {
     }
   }
 
+  private @Nullable String order() {
+    if (site.isDrained()) {
+      return "an operator drains the site, until 'undrain site " + site.name() + "'";
+    }
+    return drainedSince == null
+        ? null
+        : "an operator drains this director, until 'undrain director'";
+  }
+
+  /** The director's site. */
+  public SiteService site() {
+    return site;
+  }
+
   private void tellPeers(List<Announcement> all) {
-    sync.handover()
-        .announced(
-            all.stream()
-                .filter(a -> a.announced() != null && a.announced() != RouteClass.DRAIN)
-                .map(Announcement::address)
-                .collect(Collectors.toSet()));
+    sync.handover().announced(wanted(all));
+  }
+
+  /** The addresses that are announced, and not as a last resort. */
+  static Set<InetAddress> wanted(List<Announcement> all) {
+    return all.stream()
+        .filter(a -> a.announced() != null && a.announced() != RouteClass.DRAIN)
+        .map(Announcement::address)
+        .collect(Collectors.toSet());
   }
 
   private Map<InetAddress, List<Condition>> conditions(Announce settings) {
@@ -130,11 +157,14 @@ public final class AnnounceService implements AutoCloseable {
         .forEach((address, its) ->
             all.put(
                 address,
-                List.of(
-                    forwards,
-                    AddressConditions.table(its, services.tableRefusal()),
-                    AddressConditions.quorum(its, settings.quorumOfAll()),
-                    connections)));
+                Stream.of(
+                        forwards,
+                        AddressConditions.table(its, services.tableRefusal()),
+                        AddressConditions.quorum(its, settings.quorumOfAll()),
+                        site.condition(its.stream().map(AddressConditions.Service::key).toList()),
+                        connections)
+                    .filter(Objects::nonNull)
+                    .toList()));
     return all;
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorAnswer.Announced;
 import dev.sluice.api.DirectorOrder;
 import dev.sluice.core.CoreTurns;
+import dev.sluice.core.site.SiteDrain;
 import dev.sluice.core.switchover.ConnectionFate;
 import dev.sluice.core.switchover.Switchover;
 import dev.sluice.linux.Addresses;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Carries {@code sluice drain director} out on a director with announced addresses: they get the
  * class drain, after the VRRP instances have gone. If one of either cannot go, none does.
  */
-public final class AnnouncedDrain {
+public final class AnnouncedDrain implements SiteDrain.Announcing {
   /** Without a packet for so long, the routers count as having moved the clients. */
   private static final Duration QUIET = Duration.ofSeconds(1);
 
@@ -107,7 +108,12 @@ public final class AnnouncedDrain {
     }
     return clientsLeave()
         ? new DirectorAnswer(vrrp.result(), vrrp.moves(), null, fate, moves)
-        : new DirectorAnswer("nobody", vrrp.moves(), stillCome(now), fate, moves);
+        : new DirectorAnswer(
+            "nobody",
+            vrrp.moves(),
+            stillCome(now) + ". The order holds until 'sluice undrain director'",
+            fate,
+            moves);
   }
 
   /** Why clients of an address would suffer if they were sent away; null: they would not. */
@@ -153,7 +159,28 @@ public final class AnnouncedDrain {
         + " s, and are served: the routers hear of no other director, or not of the class; compare"
         + " the routing daemon's file with 'sluice announce-config "
         + now.settings().routingDaemon().word()
-        + "'. The order holds until 'sluice undrain director'";
+        + "'";
+  }
+
+  @Override
+  public Set<InetAddress> wanted() {
+    AnnounceReports now = service.reports();
+    return now == null ? Set.of() : AnnounceService.wanted(now.addresses());
+  }
+
+  @Override
+  public void follow() {
+    boolean _ =
+        core.take(() -> {
+          service.look();
+          return true;
+        });
+  }
+
+  @Override
+  public @Nullable String awaitQuiet() {
+    AnnounceReports now = service.reports();
+    return now == null || clientsLeave() ? null : stillCome(now);
   }
 
   private DirectorAnswer comeBack(

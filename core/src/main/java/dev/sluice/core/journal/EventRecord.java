@@ -90,6 +90,8 @@ final class EventRecord {
       case JournalEvent.Bfd(BfdEvent e) -> about(e);
       case JournalEvent.Sync(SyncEvent e) -> about(e);
       case JournalEvent.Announce(AnnounceEvent e) -> about(e);
+      case JournalEvent.SiteDrained e -> About.of(e.site());
+      case JournalEvent.SiteUndrained e -> About.of(e.site());
       case JournalEvent.Discovery(DiscoveryEvent e) -> About.of(e.source());
       case JournalEvent.Pool(PoolEvent e) -> about(e);
       case JournalEvent.CheckFailed e ->
@@ -212,6 +214,8 @@ final class EventRecord {
           new About(e.sorry().toString(), e.service(), null, UP, null);
       case PoolEvent.SorryServerOut e ->
           new About(e.sorry().toString(), e.service(), null, DOWN, null);
+      case PoolEvent.BorrowingBegan e -> new About(null, e.service(), null, null, e.own().text());
+      case PoolEvent.BorrowingEnded e -> new About(null, e.service(), null, null, e.own().text());
       case PoolEvent.FailOpenBegan e -> new About(null, e.service(), null, null, null);
       case PoolEvent.FailOpenEnded e -> new About(null, e.service(), null, null, null);
     };

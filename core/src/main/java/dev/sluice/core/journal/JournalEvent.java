@@ -54,6 +54,12 @@ public sealed interface JournalEvent {
   /** Something about announced addresses, or the routing daemon. */
   record Announce(AnnounceEvent event) implements JournalEvent {}
 
+  /** An operator has drained a site, here or on another director. */
+  record SiteDrained(String site) implements JournalEvent {}
+
+  /** That order has ended. */
+  record SiteUndrained(String site) implements JournalEvent {}
+
   /** Something about a source of real servers. */
   record Discovery(DiscoveryEvent event) implements JournalEvent {}
 

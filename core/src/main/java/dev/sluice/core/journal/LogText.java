@@ -106,6 +106,12 @@ final class LogText {
           say(Level.DEBUG, "mail to " + e.recipients() + " sent: " + e.subject());
       case JournalEvent.Vrrp(VrrpEvent vrrp) -> vrrp(vrrp);
       case JournalEvent.Bfd(BfdEvent bfd) -> say(BfdLogText.level(bfd), BfdLogText.sentence(bfd));
+      case JournalEvent.SiteDrained e ->
+          say(
+              Level.INFO,
+              "site " + e.site() + " is drained, until 'sluice undrain site " + e.site() + "'");
+      case JournalEvent.SiteUndrained e ->
+          say(Level.INFO, "site " + e.site() + " is no longer drained");
       case JournalEvent.Announce(var e) ->
           say(AnnounceLogText.level(e), AnnounceLogText.sentence(e));
       case JournalEvent.Discovery(DiscoveryEvent.Failed e) ->
@@ -325,6 +331,17 @@ final class LogText {
           say(
               Level.WARNING,
               e.service() + ": the sorry server " + e.sorry() + " takes all traffic");
+      case PoolEvent.BorrowingBegan e ->
+          say(
+              Level.WARNING,
+              e.service()
+                  + ": the site has "
+                  + e.own().text()
+                  + ": those of other sites get clients");
+      case PoolEvent.BorrowingEnded e ->
+          say(
+              Level.INFO,
+              e.service() + ": the site has " + e.own().text() + ": only they get new clients");
       case PoolEvent.FailOpenBegan e ->
           say(
               Level.WARNING,

@@ -1,6 +1,7 @@
 package dev.sluice.core.metrics;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.SiteReport;
 import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
@@ -57,6 +58,9 @@ public final class Metrics {
     metrics.peers(report.peers());
     if (report.announce() != null) {
       metrics.announce(report.announce());
+    }
+    if (report.site() != null) {
+      metrics.site(report.site());
     }
     metrics.services(services);
     metrics.sources(report.sources());
@@ -162,6 +166,15 @@ public final class Metrics {
     var exports = gauge("announce_exports", "BGP sessions that the address is exported by.");
     for (AnnounceReport.Address a : report.addresses()) {
       exports.add(a.exportedTo().size(), "address", a.address());
+    }
+  }
+
+  private void site(SiteReport site) throws IOException {
+    gauge("site_drained", "1: an operator drains the site of this director.")
+        .add(site.state().equals("drained") ? 1 : 0, "site", site.name());
+    var healthy = gauge("site_address_healthy", "1: the site wants clients at the address.");
+    for (SiteReport.Address a : site.addresses()) {
+      healthy.add(a.healthy() ? 1 : 0, "site", site.name(), "address", a.address());
     }
   }
 

@@ -97,6 +97,8 @@ final class NotificationRules {
           JournalEvent.Passive _,
           JournalEvent.Discovery _,
           JournalEvent.Announce _,
+          JournalEvent.SiteDrained _,
+          JournalEvent.SiteUndrained _,
           JournalEvent.SignSeen _,
           JournalEvent.SignGone _,
           JournalEvent.PlaneChanged _,
@@ -340,6 +342,8 @@ final class NotificationRules {
       case PoolEvent.WeightChanged _,
           PoolEvent.SorryServerIn _,
           PoolEvent.SorryServerOut _,
+          PoolEvent.BorrowingBegan _,
+          PoolEvent.BorrowingEnded _,
           PoolEvent.FailOpenBegan _,
           PoolEvent.FailOpenEnded _ ->
           event.script() == null

@@ -129,6 +129,8 @@ final class NewsReader {
       case PoolEvent.WeightChanged _,
           PoolEvent.SorryServerIn _,
           PoolEvent.SorryServerOut _,
+          PoolEvent.BorrowingBegan _,
+          PoolEvent.BorrowingEnded _,
           PoolEvent.FailOpenBegan _,
           PoolEvent.FailOpenEnded _ ->
           null;

@@ -62,7 +62,8 @@ record PoolSnapshot(
               real.unusable(),
               sessions.isEmpty() ? null : sessions.get(real.key()),
               checked.of(real.key()),
-              place.silent));
+              place.silent,
+              real.reserve()));
     }
     return new ServiceSnapshot(
         service,

@@ -66,7 +66,8 @@ final class ServiceReports {
         sum.inBytes(),
         decisive(r),
         details(r.checks()),
-        r.silent());
+        r.silent(),
+        r.reserve());
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {

@@ -64,7 +64,8 @@ public record ServiceSnapshot(
       @Nullable String unusable,
       @Nullable String session,
       List<CheckSnapshot> checks,
-      boolean silent) {}
+      boolean silent,
+      boolean reserve) {}
 
   /** The virtual address, or {@code fwmark 7}. */
   public String vip() {

@@ -355,6 +355,7 @@ public final class ServiceSnapshots {
               why,
               null,
               List.of(),
+              false,
               false));
     }
     return new ServiceSnapshot(

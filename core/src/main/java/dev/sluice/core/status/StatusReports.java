@@ -3,6 +3,7 @@ package dev.sluice.core.status;
 import dev.sluice.api.PagedList;
 import dev.sluice.api.ServerTrouble;
 import dev.sluice.api.ServiceOverride;
+import dev.sluice.api.SiteReport;
 import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
@@ -76,6 +77,7 @@ public final class StatusReports {
    * @param overrides what holds over the configuration file
    * @param announced null: nothing is announced to routers
    * @param sources of real servers
+   * @param site null: the director has none
    */
   public StatusReport report(
       @Nullable String name,
@@ -91,7 +93,8 @@ public final class StatusReports {
       List<String> otherFaults,
       List<ServiceOverride> overrides,
       @Nullable AnnounceReports announced,
-      List<SourceReport> sources) {
+      List<SourceReport> sources,
+      @Nullable SiteReport site) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
@@ -129,7 +132,8 @@ public final class StatusReports {
         fileFaults,
         overrides,
         announced == null ? null : announced.report(),
-        sources);
+        sources,
+        site);
   }
 
   private List<String> warnings(

@@ -2,9 +2,11 @@ package dev.sluice.core.sync;
 
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -24,6 +26,8 @@ public final class AddressHandover {
   private List<DirectorSummary.Router> routers = List.of();
   private Set<InetAddress> announced = Set.of();
   private @Nullable List<DirectorSummary.Table> tables;
+  private @Nullable String site;
+  private SiteOrders orders = SiteOrders.NONE;
   private boolean begun;
   private boolean othersBegan;
 
@@ -66,10 +70,25 @@ public final class AddressHandover {
     }
   }
 
+  /** Sets what the others hear of sites. */
+  public synchronized void sites(@Nullable String own, SiteOrders known) {
+    if (!Objects.equals(own, site) || !known.equals(orders)) {
+      site = own;
+      orders = known;
+      tell();
+    }
+  }
+
+  /** Whether a peer has told that it is in another site, where other servers come first. */
+  synchronized boolean isElsewhere(Peer peer) {
+    return peer.summary() != null && !Objects.equals(peer.summary().site(), site);
+  }
+
   /** Tells the others how it stands. */
   synchronized void tell() {
     tell.accept(
-        new DirectorSummary(HostName.ofKernel(), begun, follows, routers, announced, tables));
+        new DirectorSummary(
+            HostName.ofKernel(), begun, follows, routers, announced, tables, site, orders));
   }
 
   /** Begins or ends a change that this director was told to make. */

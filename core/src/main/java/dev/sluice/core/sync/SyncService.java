@@ -54,6 +54,8 @@ public final class SyncService implements AutoCloseable {
   private volatile @Nullable SyncDriver driver;
   private volatile @Nullable ConnectionSync running;
 
+  private volatile Consumer<List<SyncSnapshot.Peer>> listener = _ -> {};
+
   /** Whether connections are on their way here. */
   private volatile boolean awaits;
 
@@ -119,12 +121,20 @@ public final class SyncService implements AutoCloseable {
     }
     List<TableDigest> ours = digests.of(services);
     handover.tables(ours.stream().map(TableDigest::told).toList());
-    agreement.look(ours, now.peers(), System.nanoTime());
+    agreement.look(
+        ours,
+        now.peers().stream().filter(peer -> !handover.isElsewhere(peer)).toList(),
+        System.nanoTime());
   }
 
   /** The peers that choose other servers, a sentence each. On the core thread. */
   public List<String> differences() {
     return agreement.warnings();
+  }
+
+  /** Shows the peers ten times a second, before {@link #awaitsConnections} follows them. */
+  public void atEachLook(Consumer<List<SyncSnapshot.Peer>> to) {
+    listener = to;
   }
 
   /** The orderly change of addresses between directors. */
@@ -195,6 +205,7 @@ public final class SyncService implements AutoCloseable {
           public void run() {
             List<SyncSnapshot.Peer> peers = of.snapshot().peers();
             handover.look(peers);
+            listener.accept(peers);
             awaits = ConnectionGate.awaits(peers);
             boolean now = awaits || triesServers.getAsBoolean();
             if (now != before) {

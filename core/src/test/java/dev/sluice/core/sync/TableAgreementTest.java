@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Table;
+import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
@@ -89,7 +90,9 @@ class TableAgreementTest {
 
   private static List<SyncSnapshot.Peer> peer(@Nullable List<Table> tables) {
     var way = new SyncSnapshot.Way(SyncSnapshot.Stage.IN_STEP, "", 0, null);
-    var summary = new DirectorSummary("lb2", false, false, List.of(), Set.of(), tables);
+    var summary =
+        new DirectorSummary(
+            "lb2", false, false, List.of(), Set.of(), tables, null, SiteOrders.NONE);
     return List.of(new SyncSnapshot.Peer(PEER, true, way, way, 0, 0, summary));
   }
 

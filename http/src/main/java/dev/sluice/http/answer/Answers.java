@@ -24,6 +24,7 @@ import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +51,7 @@ record Answers(DaemonApi daemon) {
   /** Answers GET. */
   @Nullable Refusal give(Resource resource, Reply reply) throws IOException {
     return switch (resource) {
-      case Resource.Healthz(@Nullable String service) -> health(service, reply);
+      case Resource.Healthz asked -> health(asked, reply);
       case Resource.Events(@Nullable Long since, int waitSeconds) ->
           json(ask(new Request.Events(new EventQuestion(since, waitSeconds))), reply);
       case Resource.Metrics(boolean exporterNames) ->
@@ -123,12 +124,15 @@ record Answers(DaemonApi daemon) {
     return daemon.answer(request, null);
   }
 
-  private @Nullable Refusal health(@Nullable String service, Reply reply) throws IOException {
-    Answer answer =
-        ask(service == null ? new Request.Status() : new Request.Why("service", service));
+  private @Nullable Refusal health(Resource.Healthz asked, Reply reply) throws IOException {
+    String service = asked.service();
+    InetAddress address = asked.address();
+    Request status = address == null ? new Request.Status() : Request.Status.withoutServices();
+    Answer answer = ask(service == null ? status : new Request.Why("service", service));
     Refusal refusal =
         switch (answer.value()) {
-          case StatusReport report -> Health.refusal(report);
+          case StatusReport report ->
+              address == null ? Health.refusal(report) : Health.refusal(report.site(), address);
           case WhyService why -> Health.refusal(why);
           case null, default -> failure(answer);
         };

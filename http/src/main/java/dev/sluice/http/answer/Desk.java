@@ -133,7 +133,7 @@ public final class Desk {
     Query query;
     try {
       query = Query.of(exchange.getRequestURI().getRawQuery());
-      resource = Resource.of(path, query);
+      resource = Resource.of(path, query, here);
     } catch (IllegalArgumentException e) {
       return new Refusal(400, "the query makes no sense: " + e.getMessage());
     }

@@ -1,10 +1,13 @@
 package dev.sluice.http.answer;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.SiteReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +83,42 @@ final class Health {
       }
     }
     return null;
+  }
+
+  /**
+   * The address that a query asks for; null: none.
+   *
+   * @param here what {@code this} stands for: name servers ask all addresses by the same URL
+   * @throws IllegalArgumentException it is no address
+   */
+  static @Nullable InetAddress address(Query query, InetAddress here) {
+    String word = query.text("address");
+    if (word == null) {
+      return null;
+    }
+    if (query.text("service") != null) {
+      throw new IllegalArgumentException("ask for 'address' or for 'service'");
+    }
+    try {
+      return word.equals("this") ? here : InetAddress.ofLiteral(word);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("'address' must be a virtual address, or 'this'", e);
+    }
+  }
+
+  /** Why the site wants no clients at an address; null: it does. */
+  static @Nullable Refusal refusal(@Nullable SiteReport site, InetAddress address) {
+    if (site == null) {
+      return new Refusal(404, "this director has no site: add 'site NAME { }' to its file");
+    }
+    String text = Addresses.text(address);
+    for (SiteReport.Address one : site.addresses()) {
+      if (one.address().equals(text)) {
+        return one.healthy() ? null : new Refusal(UNAVAILABLE, String.valueOf(one.reason()));
+      }
+    }
+    return new Refusal(
+        UNAVAILABLE, "no virtual_server of site " + site.name() + " runs at " + text);
   }
 
   private static boolean serves(StatusReport.Service service) {

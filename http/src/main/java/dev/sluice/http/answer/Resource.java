@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /** What can be asked for by GET and HEAD. */
 sealed interface Resource {
-  /** {@code /healthz}; of one service if it is named. */
-  record Healthz(@Nullable String service) implements Resource {}
+  /** {@code /healthz}; of one service, or of one address of the site, if it is named. */
+  record Healthz(@Nullable String service, @Nullable InetAddress address) implements Resource {}
 
   /** {@code /metrics}; also under the names of known exporters. */
   record Metrics(boolean exporterNames) implements Resource {}
@@ -98,9 +98,10 @@ sealed interface Resource {
   /**
    * The resource of a path; null: there is none.
    *
+   * @param here the address that the request came to
    * @throws IllegalArgumentException the query makes no sense; the message says why
    */
-  static @Nullable Resource of(String path, Query query) {
+  static @Nullable Resource of(String path, Query query, InetAddress here) {
     String services = "/api/v1/services/";
     if (path.startsWith(services) && path.length() > services.length()) {
       return new Service(path.substring(services.length()));
@@ -114,7 +115,7 @@ sealed interface Resource {
           : null;
     }
     return switch (path) {
-      case "/healthz" -> new Healthz(query.text("service"));
+      case "/healthz" -> new Healthz(query.text("service"), Health.address(query, here));
       case "/metrics" -> new Metrics(query.text("exporter_names") != null);
       case "/api/v1/status" -> new Status();
       case "/api/v1/overview" ->

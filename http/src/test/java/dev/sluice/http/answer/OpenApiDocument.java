@@ -90,7 +90,12 @@ final class OpenApiDocument {
         "/healthz",
         get(
             "Whether clients that are sent to this director are served",
-            List.of(query("service", "one service, as 192.0.2.10:80", "string")),
+            List.of(
+                query("service", "one service, as 192.0.2.10:80", "string"),
+                query(
+                    "address",
+                    "instead: whether the site wants clients at a virtual address; this: the one that is asked",
+                    "string")),
             map(
                 "type",
                 "object",

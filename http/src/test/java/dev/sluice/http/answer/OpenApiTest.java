@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.avaje.jsonb.Jsonb;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -40,7 +41,9 @@ class OpenApiTest {
         String real = String.valueOf(path).replace("{kind}", "vip").replace("{name}", "192.0.2.10");
         Query none = Query.of(null);
         boolean answered =
-            Resource.of(real, none) != null || Order.isOne(real) || real.equals(Visitors.PATH);
+            Resource.of(real, none, InetAddress.getLoopbackAddress()) != null
+                || Order.isOne(real)
+                || real.equals(Visitors.PATH);
         assertThat(answered).as(real).isTrue();
       }
     }

@@ -45,7 +45,7 @@ final class DesiredService {
       Real real =
           sorry != null && isSorry && quorum.sorry() != null
               ? real(m.key(), 1, sorry)
-              : real(drained, m, quorum, scale);
+              : real(drained, quorum.reserves(config, m), m, quorum, scale);
       if (real != null) {
         reals.add(real);
         sorryPlaced |= isSorry;
@@ -71,8 +71,10 @@ final class DesiredService {
    * Null: it is not in the table.
    *
    * @param drained whether an operator drains one of the service's servers
+   * @param reserve it is another site's, and this one has enough servers
    */
-  private static @Nullable Real real(boolean drained, Member m, Quorum quorum, int scale) {
+  private static @Nullable Real real(
+      boolean drained, boolean reserve, Member m, Quorum quorum, int scale) {
     AdminState admin = m.config().admin();
     if (admin == AdminState.LEFT) {
       return null;
@@ -80,7 +82,11 @@ final class DesiredService {
     if (admin != null && m.alive()) {
       return real(m, 0).as(admin == AdminState.ENDED ? Lost.ENDED : Lost.DRAINED);
     }
-    if (quorum.failOpen() && admin == null && m.unusable() == null) {
+    if (reserve && m.alive()) {
+      // It keeps the clients that it has, and those that come over from its own site.
+      return real(m, 0).as(Lost.DRAINED);
+    }
+    if (quorum.failOpen() && !reserve && admin == null && m.unusable() == null) {
       return real(m, scaled(m, m.alive() ? m.effectiveWeight() : m.config().weight(), scale));
     }
     if (m.alive() && quorum.sorry() == null) {

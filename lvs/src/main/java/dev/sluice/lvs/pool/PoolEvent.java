@@ -92,6 +92,22 @@ public sealed interface PoolEvent {
     }
   }
 
+  /** Too few of the site's own servers are left: those of other sites get clients, too. */
+  record BorrowingBegan(VirtualServer.Key service, OwnServers own) implements PoolEvent {
+    @Override
+    public @Nullable Script script() {
+      return null;
+    }
+  }
+
+  /** The site's own servers suffice again. */
+  record BorrowingEnded(VirtualServer.Key service, OwnServers own) implements PoolEvent {
+    @Override
+    public @Nullable Script script() {
+      return null;
+    }
+  }
+
   /** Enough servers are alive again: only they get traffic. */
   record FailOpenEnded(VirtualServer.Key service, int alive, int servers) implements PoolEvent {
     @Override

@@ -38,6 +38,7 @@ public record PoolStatus(
    * @param inTable whether the plane has it
    * @param evidence of the checker that decides, in words; empty: nothing known
    * @param unusable why no packet can reach it, whatever its checks say; null: they can
+   * @param reserve it is another site's, and gets no new clients while this one has enough servers
    */
   public record Real(
       RealKey key,
@@ -50,5 +51,6 @@ public record PoolStatus(
       ForwardingMethod method,
       boolean inTable,
       String evidence,
-      @Nullable String unusable) {}
+      @Nullable String unusable,
+      boolean reserve) {}
 }

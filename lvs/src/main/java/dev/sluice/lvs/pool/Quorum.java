@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param up the alive weight reached the quorum, and has not fallen below it since
  * @param sorry the sorry server while it takes all traffic; else null
  * @param failOpen all servers get traffic, alive or not
+ * @param own null: the director has no site
  */
-record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen) {
+record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen, @Nullable OwnServers own) {
   /** For a pool that has not begun, or has ended. */
-  static final Quorum NONE = new Quorum(false, null, false);
+  static final Quorum NONE = new Quorum(false, null, false, null);
 
   /**
    * Compares the servers with the quorum.
@@ -34,7 +35,12 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen) {
       events.add(new PoolEvent.SorryServerOut(key, in));
       in = null;
     }
-    boolean open = failOpen(config, members, events);
+    OwnServers site = OwnServers.of(config, members);
+    borrowing(key, site, events);
+    // That a site in reserve is dark says nothing against the checks of this one.
+    List<Member> used =
+        site == null ? members : members.stream().filter(m -> !site.reserves(config, m)).toList();
+    boolean open = failOpen(config, used, events);
     if (in != null && open) {
       events.add(new PoolEvent.SorryServerOut(key, in));
       in = null;
@@ -47,7 +53,7 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen) {
       }
       events.add(
           new PoolEvent.QuorumGained(key, initial, weight, threshold, config.notification().up()));
-      return new Quorum(true, null, open);
+      return new Quorum(true, null, open, site);
     }
     boolean lost = up && (weight == 0 || weight < threshold);
     boolean holds = up && !lost;
@@ -61,7 +67,21 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen) {
           new PoolEvent.QuorumLost(
               key, initial, weight, threshold, "below quorum", config.notification().down()));
     }
-    return new Quorum(holds, in, open);
+    return new Quorum(holds, in, open, site);
+  }
+
+  private void borrowing(VirtualServer.Key key, @Nullable OwnServers now, List<PoolEvent> events) {
+    if (now != null && now.borrows() != (own != null && own.borrows())) {
+      events.add(
+          now.borrows()
+              ? new PoolEvent.BorrowingBegan(key, now)
+              : new PoolEvent.BorrowingEnded(key, now));
+    }
+  }
+
+  /** Whether a server is another site's, and gets no new clients now. */
+  boolean reserves(VirtualServer config, Member server) {
+    return own != null && own.reserves(config, server);
   }
 
   private static long losesBelow(VirtualServer config) {

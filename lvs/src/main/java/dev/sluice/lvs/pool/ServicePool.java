@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  *                 weights are multiplied by ten meanwhile
  *   fail_open     fewer alive than its first number, each other one seen failed: FailOpenBegan,
  *                 all servers are in the table; as many as its second one: FailOpenEnded
+ *   site          fewer own servers than borrow_below: BorrowingBegan, those of other sites have
+ *                 their weights; else BorrowingEnded, they have weight 0
  *   Reconfigured  removed servers that were alive: RealDown; kept servers keep their verdicts;
  *                 then as Started
  *   Removed       every alive server: RealDown; QuorumLost when it was up
@@ -143,6 +145,11 @@ public final class ServicePool {
     return reals;
   }
 
+  /** How the servers of the director's own site stand; null: it has no site. */
+  public @Nullable OwnServers ownServers() {
+    return quorum.own();
+  }
+
   /** The servers, alive or not, in the order of {@link #status}. */
   public List<RealKey> servers() {
     var keys = new ArrayList<RealKey>(members.size());
@@ -222,7 +229,8 @@ public final class ServicePool {
               m.config().forwarding().method(),
               entry != null,
               m.evidence(),
-              m.unusable()));
+              m.unusable(),
+              quorum.reserves(config, m)));
     }
     return new PoolStatus(
         key(),

@@ -142,6 +142,8 @@ abstract class PoolFixture {
           (e.initial() ? "start-" : "quorum-") + e.weight() + "/" + e.threshold() + script(e, DOWN);
       case PoolEvent.SorryServerIn e -> "sorry" + last(e.sorry());
       case PoolEvent.SorryServerOut e -> "unsorry" + last(e.sorry());
+      case PoolEvent.BorrowingBegan e -> "borrow" + e.own().serving();
+      case PoolEvent.BorrowingEnded e -> "own" + e.own().serving();
       case PoolEvent.FailOpenBegan e -> "open" + e.alive() + "<" + e.below();
       case PoolEvent.FailOpenEnded e -> "closed" + e.alive();
     };

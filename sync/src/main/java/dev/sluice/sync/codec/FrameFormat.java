@@ -76,6 +76,21 @@ final class FrameFormat {
   /** The bytes of such a frame before the name. */
   static final int TABLE_NUMBERS = 29;
 
+  /**
+   * The name of the director's site; it belongs to the next {@link #DIRECTOR}. Releases without
+   * sites skip it.
+   */
+  static final int SITE = 15;
+
+  /**
+   * An order about a site: its time (64 bits), whether it drains (8 bits), the site's name. It
+   * belongs to the next {@link #DIRECTOR}, too.
+   */
+  static final int SITE_ORDER = 16;
+
+  /** The bytes of such a frame before the name. */
+  static final int SITE_ORDER_NUMBERS = 9;
+
   /** The most announced addresses that a director tells of. */
   static final int MAX_ANNOUNCED = 1 << 14;
 

@@ -128,6 +128,14 @@ public final class FrameReader {
         nextSummary().announced(body);
         yield null;
       }
+      case FrameFormat.SITE -> {
+        nextSummary().site(body);
+        yield null;
+      }
+      case FrameFormat.SITE_ORDER -> {
+        nextSummary().order(need(type, body, FrameFormat.SITE_ORDER_NUMBERS));
+        yield null;
+      }
       case FrameFormat.TABLE -> {
         nextSummary().table(need(type, body, FrameFormat.TABLE_NUMBERS));
         yield null;

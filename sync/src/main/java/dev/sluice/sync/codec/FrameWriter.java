@@ -77,7 +77,22 @@ public final class FrameWriter {
     }
   }
 
+  private void sites(DirectorSummary director) throws IOException {
+    if (director.site() != null) {
+      byte[] site = director.site().getBytes(StandardCharsets.UTF_8);
+      begin(FrameFormat.SITE, site.length).put(site);
+    }
+    for (var order : director.orders().bySite().entrySet()) {
+      byte[] site = order.getKey().getBytes(StandardCharsets.UTF_8);
+      begin(FrameFormat.SITE_ORDER, FrameFormat.SITE_ORDER_NUMBERS + site.length)
+          .putLong(order.getValue().millis())
+          .put((byte) (order.getValue().drained() ? 1 : 0))
+          .put(site);
+    }
+  }
+
   private void summary(DirectorSummary director) throws IOException {
+    sites(director);
     for (InetAddress address :
         director.announced().stream().limit(FrameFormat.MAX_ANNOUNCED).toList()) {
       byte[] bytes = address.getAddress();

@@ -3,12 +3,15 @@ package dev.sluice.sync.codec;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class SummaryReader {
   private final Set<InetAddress> announced = new HashSet<>();
   private final List<DirectorSummary.Table> tables = new ArrayList<>();
+  private final Map<String, SiteOrders.Order> orders = new HashMap<>();
+  private @Nullable String site;
   private boolean begun;
   private int flags;
   private int count;
@@ -33,6 +38,21 @@ final class SummaryReader {
     InetAddress address = FrameReader.address(body, body.remaining());
     if (address != null && announced.size() < FrameFormat.MAX_ANNOUNCED) {
       announced.add(address);
+    }
+  }
+
+  /** Reads the name of the director's site. */
+  void site(ByteBuffer body) {
+    site = FrameReader.oneLine(body, FrameFormat.MAX_NAME);
+  }
+
+  /** Reads an order about a site. */
+  void order(ByteBuffer body) {
+    long millis = body.getLong();
+    boolean drained = body.get() != 0;
+    if (orders.size() < SiteOrders.MOST) {
+      orders.put(
+          FrameReader.oneLine(body, FrameFormat.MAX_NAME), new SiteOrders.Order(drained, millis));
     }
   }
 
@@ -100,6 +120,8 @@ final class SummaryReader {
                 (flags & FrameFormat.FOLLOWS) != 0,
                 routers,
                 announced,
-                (flags & FrameFormat.TELLS_TABLES) == 0 ? null : tables));
+                (flags & FrameFormat.TELLS_TABLES) == 0 ? null : tables,
+                site,
+                new SiteOrders(orders)));
   }
 }

@@ -7,6 +7,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.SiteOrders;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -202,7 +203,22 @@ class CodecTest {
                 false,
                 List.of(),
                 Set.of(address("192.0.2.100")),
-                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true)))));
+                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true)),
+                null,
+                SiteOrders.NONE)));
+    // So do the site, and the orders about sites.
+    same(
+        "00000002 0f 6e" + "0000000b 10 0000000000000007 01 73" + "00000005 0b 00 0000 61",
+        new Message.Summary(
+            new DirectorSummary(
+                "a",
+                false,
+                false,
+                List.of(),
+                Set.of(),
+                null,
+                "n",
+                SiteOrders.NONE.with("s", true, 7))));
   }
 
   private static InetAddress address(String text) {

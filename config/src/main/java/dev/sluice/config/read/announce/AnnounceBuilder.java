@@ -5,6 +5,7 @@ import dev.sluice.config.model.Announce.RoutingDaemon;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
@@ -67,7 +68,7 @@ public final class AnnounceBuilder {
   }
 
   /** What it says; null, with a warning, when it has no address. */
-  public @Nullable Announce build(Context context) {
+  public @Nullable Announce build(@Nullable Site site, Context context) {
     if (lines.isEmpty()) {
       context
           .diagnostics()
@@ -80,7 +81,10 @@ public final class AnnounceBuilder {
       return null;
     }
     return new Announce(
-        lines.values().stream().map(Line::address).toList(),
+        lines.values().stream()
+            .map(Line::address)
+            .map(a -> site != null && site.backup() ? new Announce.Address(a.address(), true) : a)
+            .toList(),
         daemon,
         socket == null ? daemon.usualSocket() : socket,
         holdUp,

@@ -42,7 +42,7 @@ final class FailOpenLine implements ValueType<PoolPolicy.FailOpen> {
     return new PoolPolicy.FailOpen(below, until);
   }
 
-  private static PoolPolicy.@Nullable Share share(Args args, Word word) {
+  static PoolPolicy.@Nullable Share share(Args args, Word word) {
     boolean percent = word.text().endsWith("%");
     String digits = percent ? word.text().substring(0, word.text().length() - 1) : word.text();
     int most = percent ? 100 : 1_000_000;

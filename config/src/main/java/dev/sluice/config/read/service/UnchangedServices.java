@@ -1,6 +1,7 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.UnchangedBlocks;
@@ -27,10 +28,17 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
   private boolean used;
 
   /** Settings elsewhere in the file that virtual servers inherit. */
-  private record Defaults(boolean alerts, boolean logAllFailures, @Nullable ClientCertificate own) {
+  private record Defaults(
+      boolean alerts,
+      boolean logAllFailures,
+      @Nullable ClientCertificate own,
+      @Nullable Site site) {
     static Defaults of(ConfigurationBuilder config) {
       return new Defaults(
-          config.global.checkerAlerts(), config.global.logAllFailures, config.certificate);
+          config.global.checkerAlerts(),
+          config.global.logAllFailures,
+          config.certificate,
+          config.site);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.SelectedService;
 import dev.sluice.config.model.ServerNotification;
 import dev.sluice.config.model.ServerSource;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
@@ -371,9 +372,14 @@ public final class VirtualServerCompletion {
           "fail_open comes first; the sorry server waits for a quorum lost without it",
           "keep one of them");
     }
-    return b.slowStart.isZero() && b.failOpen == null && b.passive == 0 && sources.isEmpty()
+    Site.Tiers tiers = config.site == null ? null : config.site.tiers();
+    return b.slowStart.isZero()
+            && b.failOpen == null
+            && b.passive == 0
+            && sources.isEmpty()
+            && tiers == null
         ? null
-        : new PoolPolicy(b.slowStart, b.failOpen, b.passive, sources);
+        : new PoolPolicy(b.slowStart, b.failOpen, b.passive, sources, tiers);
   }
 
   /** Schedulers that treat all weights above 0 alike. */

@@ -1,0 +1,57 @@
+package dev.sluice.core.site;
+
+import dev.sluice.api.SiteReport;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.pool.OwnServers;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a site wants clients at an address, for name servers. Pure. It is the site's health, and
+ * not the director's: a VRRP backup, and a director that is drained alone, say what the others say.
+ */
+final class AddressHealth {
+  private AddressHealth() {}
+
+  /**
+   * A service of the address.
+   *
+   * @param up it has its own quorum, of whatever servers
+   */
+  record Service(VirtualServer.Key key, boolean inPlane, boolean up, OwnServers own) {
+    private @Nullable String fault(String site) {
+      if (!inPlane) {
+        return "the plane does not have " + key;
+      }
+      if (!own.quorate()) {
+        return SiteConditions.below(site, key, own);
+      }
+      return up ? null : "no quorum in " + key;
+    }
+  }
+
+  /**
+   * Judges an address.
+   *
+   * @param ofAll each service has to be well, and not just one
+   */
+  static SiteReport.Address of(
+      InetAddress address, String site, boolean drained, List<Service> services, boolean ofAll) {
+    List<String> faults =
+        services.stream().map(s -> s.fault(site)).filter(Objects::nonNull).toList();
+    boolean well = faults.isEmpty() || (!ofAll && faults.size() < services.size());
+    String reason = drained ? "site " + site + " is drained" : well ? null : faults.getFirst();
+    return new SiteReport.Address(Addresses.text(address), reason == null, reason);
+  }
+
+  /** As gdnsd's plugin extfile reads it. */
+  static String file(List<SiteReport.Address> addresses) {
+    var text = new StringBuilder();
+    addresses.forEach(
+        a -> text.append(a.address()).append(a.healthy() ? " => UP\n" : " => DOWN\n"));
+    return text.toString();
+  }
+}

@@ -1,0 +1,185 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.Fabric.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.lab.TwoSites.Place;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Sites that take over for each other, as client, routers and name servers see it: docs/sites.md.
+ */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class SitesTest {
+  /** A busy machine must not look like a dead site. */
+  private static final int BFD_MILLIS = 3000;
+
+  private static final String CHECK = "TCP_CHECK {\n connect_timeout 10\n retry 0\n}";
+  private static final String API = "api {\n listen 0.0.0.0:9180\n plain\n}\n";
+
+  @BeforeEach
+  void needsTools() {
+    Requirements.tool("bird", "bird2");
+    Requirements.tool("curl", "curl");
+  }
+
+  private static List<LabProcess> serve(List<Host> servers) {
+    servers.forEach(Site::unwrap);
+    List<LabProcess> webs = servers.stream().map(host -> WebServer.launch(host, 80, 0)).toList();
+    webs.forEach(WebServer::awaitReady);
+    return webs;
+  }
+
+  private static void awaitCarrying(Lab lab, TwoSites sites, Place... these) {
+    lab.await("the edge to use " + List.of(these), () -> sites.carrying().equals(List.of(these)));
+  }
+
+  private static Set<String> answering(TwoSites sites) {
+    Probe.Summary summary = Probe.sequence(sites.client(), VIP, 80, 60);
+    assertThat(summary.failures()).isEmpty();
+    return summary.perServer().keySet();
+  }
+
+  private static String succeeds(Director on, String... words) {
+    Command.Result result = on.verb(words);
+    assertThat(result.status()).as(result.err()).isZero();
+    return result.out();
+  }
+
+  private static String health(Host from, String at, String address) {
+    return from.exec(
+        "curl",
+        "-s",
+        "--noproxy",
+        "*",
+        "-w",
+        "%{http_code}",
+        "http://" + at + ":9180/healthz?address=" + address);
+  }
+
+  private static void awaitFile(Lab lab, Path file, String state) {
+    lab.await(
+        state + " in the health file",
+        () -> {
+          try {
+            return Files.readString(file).equals(VIP + " => " + state + "\n");
+          } catch (IOException _) {
+            return false; // not yet written
+          }
+        });
+  }
+
+  @Test
+  void aDrainedSiteLosesNoConnection(Lab lab) throws IOException {
+    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    Place north = sites.north();
+    Place south = sites.south();
+    Path file = lab.folder("dns").resolve("health");
+    String plain = sites.configuration(north, "", "TUN", "");
+    Director first =
+        sites.start(north, 0, sites.configuration(north, "health_file " + file, "TUN", "") + API);
+    Director second = sites.start(north, 1, plain);
+    serve(north.servers());
+    serve(south.servers());
+    lab.await("north's directors to meet", () -> TwoSites.inStep(first, 1));
+    assertThat(first.verb("drain", "site", "north").err()).contains("no director of another site");
+    Director far = sites.start(south, 0, sites.configuration(south, "backup", "TUN", ""));
+    List.of(first, second, far)
+        .forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 2)));
+    lab.await(
+        "all to announce",
+        () ->
+            TwoSites.nextHops(north.router()).size() == 2
+                && TwoSites.nextHops(south.router()).size() == 1);
+    awaitCarrying(lab, sites, north);
+    assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
+    awaitFile(lab, file, "UP");
+    Command.Result mistyped = first.verb("drain", "site", "nroth");
+    assertThat(mistyped.status()).isEqualTo(3);
+    assertThat(mistyped.err()).contains("but of north, south");
+
+    List<LastingConnection> downloads = new ArrayList<>();
+    lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
+    for (int i = 0; i < 10; i++) {
+      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+    }
+    assertThat(succeeds(first, "drain", "site", "north", "--wait"))
+        .contains("its clients go to 10.2.0.11", "not confirmed by 10.2.0.12:");
+    awaitCarrying(lab, sites, south);
+    assertThat(answering(sites)).containsExactlyInAnyOrder("south-web1", "south-web2");
+    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
+    awaitFile(lab, file, "DOWN");
+    assertThat(health(sites.client(), north.address(11), VIP))
+        .contains("site north is drained")
+        .endsWith("503");
+    assertThat(second.verb("why", "vip", VIP).out()).contains("'undrain site north'");
+    assertThat(far.verb("drain", "site", "south").status()).as("the last site").isEqualTo(3);
+
+    // As after a reboot, it knows of the order from its peers alone.
+    second.process().terminate(Lab.PATIENCE);
+    Files.delete(second.runtimeDirectory().resolve("sites"));
+    second.start();
+    lab.await(
+        "it to be drained again", () -> second.verb("why", "vip", VIP).out().contains("> drain"));
+    assertThat(second.process().log()).doesNotContain("announced as up");
+    List.of(first, second, far)
+        .forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 2)));
+
+    for (int i = 0; i < 10; i++) {
+      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+    }
+    succeeds(far, "undrain", "site", "north");
+    awaitCarrying(lab, sites, north);
+    LastingConnection.awaitMore(downloads, Lab.PATIENCE);
+    awaitFile(lab, file, "UP");
+    assertThat(health(first.host(), VIP, "this")).endsWith("200");
+    assertThat(first.process().log())
+        .as("sites have other tables")
+        .doesNotContain("10.2.0.11 gives some clients");
+  }
+
+  @Test
+  @Tag("long")
+  void aSiteBorrowsServersAndThenGivesItsClientsAway(Lab lab) {
+    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    Place north = sites.north();
+    Place south = sites.south();
+    List<LabProcess> own = serve(north.servers());
+    serve(south.servers());
+    sites.both().forEach(place -> place.directors().getFirst().sysctl("net.ipv4.ip_forward", "1"));
+    Director near =
+        sites.start(north, 0, sites.configuration(north, "borrow_below 100%", "FNAT", CHECK) + API);
+    Director _ = sites.start(south, 0, sites.configuration(south, "backup", "FNAT", CHECK));
+    lab.await("south to announce", () -> !TwoSites.nextHops(south.router()).isEmpty());
+    awaitCarrying(lab, sites, north);
+    assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
+    assertThat(near.verb("status").out()).contains("another site's, in reserve");
+
+    own.getFirst().kill();
+    near.awaitReal(north.address(21), "down");
+    lab.await(
+        "the warning",
+        () -> near.verb("status").out().contains("site north has 1 of 2 own servers"));
+    assertThat(answering(sites))
+        .containsExactlyInAnyOrder("north-web2", "south-web1", "south-web2");
+    assertThat(sites.carrying()).containsExactly(north);
+
+    own.getLast().kill();
+    awaitCarrying(lab, sites, south);
+    assertThat(near.verb("why", "vip", VIP).out()).contains("> site", "with 0 of 2 own servers");
+    assertThat(health(sites.client(), north.address(11), VIP))
+        .contains("below its quorum")
+        .endsWith("503");
+  }
+}
