@@ -97,7 +97,7 @@ public final class Doctor {
                 "bpf",
                 "programs have no atomic operations with a result: nothing can be forwarded here,"
                     + " while VRRP, checks and scripts work",
-                "use Linux 5.12 or later (arm64: 6.0), a kernel with ip_vs, or --plane none"));
+                "run 'modprobe ip_vs', or use Linux 5.12 or later (arm64: 6.0) or --plane none"));
     if (bpf.compiler()) {
       findings.add(Finding.ok("bpf jit", "on"));
     } else {

@@ -111,7 +111,8 @@ public final class BpfFeatures {
           "atomic operations with a result in BPF programs",
           oldest(),
           "packets are not forwarded, while VRRP, checks and scripts work. Use a newer kernel, the kernel's IPVS"
-              + " (--plane ipvs), or --plane none for a machine that is not to forward");
+              + " ('modprobe ip_vs', then start sluice again), or --plane none for a machine that"
+              + " is not to forward");
     }
   }
 
