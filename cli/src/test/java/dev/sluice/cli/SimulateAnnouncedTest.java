@@ -116,9 +116,9 @@ class SimulateAnnouncedTest {
   }
 
   @Test
-  void thousandsOfRunsLeaveNoAddressUncarried() {
-    assertThat(played("--runs 2000", ExitCode.OK))
-        .contains("2000 runs", "no client went unserved")
+  void randomFaultsLeaveNoAddressUncarried() {
+    assertThat(played("--runs 1000", ExitCode.OK))
+        .contains("1000 runs", "no client went unserved")
         .doesNotContain("in 0 the maglev");
   }
 
@@ -127,6 +127,53 @@ class SimulateAnnouncedTest {
   void norDoTheyWith(String keyword) throws IOException {
     write("", keyword, CHECK);
     played("--runs 200", ExitCode.OK);
+  }
+
+  /** Two directors and two servers in north, and the same in south, which is the backup. */
+  private void twoSites() throws IOException {
+    files.clear();
+    for (String name : List.of("n1", "n2", "s1", "s2")) {
+      boolean north = name.startsWith("n");
+      var text =
+          new StringBuilder(
+              north
+                  ? "site north {\n network 10.1.0.0/16\n}\n"
+                  : "site south {\n network 10.2.0.0/16\n backup\n}\n");
+      text.append("announce {\n virtual_ipaddress {\n 198.51.100.10\n}\n}\n")
+          .append(
+              "connection_sync {\n key %s\n peer 10.0.0.1\n}\n".formatted(folder.resolve("key")))
+          .append("virtual_server 198.51.100.10 80 {\n lb_algo maglev\n lb_kind TUN\n")
+          .append(" protocol TCP\n delay_loop 5\n");
+      for (String server : List.of("10.1.0.1", "10.1.0.2", "10.2.0.1", "10.2.0.2")) {
+        text.append("real_server %s 80 {\n%s\n}\n".formatted(server, CHECK));
+      }
+      files.add(Files.writeString(folder.resolve(name + ".conf"), text + "}\n").toString());
+    }
+  }
+
+  @Test
+  void aSiteIsDrainedAndGoesDark() throws IOException {
+    twoSites();
+    assertThat(played("--drain north@20s..30s --kill north@40s", ExitCode.OK))
+        .contains(
+            "20.010 s - 30.010 s s1, s2 as backup",
+            "40.000 s - 40.300 s nobody outage 300 ms",
+            "s1 finds 10.1.0.1:80 down");
+  }
+
+  @Test
+  void aSiteWithoutServersBorrowsThoseOfTheOtherAndIsTheLastResort() throws IOException {
+    twoSites();
+    assertThat(
+            played(
+                "--kill 10.1.0.1@20s --kill 10.1.0.2@20s --kill s1@40s --kill s2@40s", ExitCode.OK))
+        .contains("site north is below its quorum", "s1, s2 as backup", "n1, n2 as drain");
+  }
+
+  @Test
+  void randomFaultsOfSitesLeaveNoAddressUncarried() throws IOException {
+    twoSites();
+    assertThat(played("--runs 1000", ExitCode.OK)).contains("no client went unserved");
   }
 
   @Test

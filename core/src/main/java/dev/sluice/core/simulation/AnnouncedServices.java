@@ -4,15 +4,19 @@ import dev.sluice.announce.Condition;
 import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.announce.AddressConditions;
 import dev.sluice.core.announce.AddressServices;
 import dev.sluice.core.service.ServicePlan;
+import dev.sluice.core.site.SiteConditions;
 import dev.sluice.core.sync.TableDigest;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -95,15 +99,28 @@ public final class AnnouncedServices {
       Collection<ServicePool> now, @Nullable Long awaitedNanos) {
     Condition connections = AddressConditions.connections(sync(), awaitedNanos);
     Map<InetAddress, List<Condition>> all = new HashMap<>();
+    Map<VirtualServer.Key, OwnServers> own = new HashMap<>();
+    for (ServicePool pool : now) {
+      OwnServers its = pool.ownServers();
+      if (its != null) {
+        plan.members(pool.key()).forEach(member -> own.putIfAbsent(member, its));
+      }
+    }
+    Site site = configuration.site();
     finder
         .of(settings, now, services(now))
-        .forEach((address, its) ->
-            all.put(
-                address,
-                List.of(
-                    AddressConditions.table(its, ""),
-                    AddressConditions.quorum(its, settings.quorumOfAll()),
-                    connections)));
+        .forEach((address, its) -> {
+          List<Condition> conditions = new ArrayList<>();
+          conditions.add(AddressConditions.table(its, ""));
+          conditions.add(AddressConditions.quorum(its, settings.quorumOfAll()));
+          if (site != null) {
+            Map<VirtualServer.Key, OwnServers> ofAddress = new HashMap<>(own);
+            ofAddress.keySet().removeIf(key -> !finder.isFor(key, address));
+            conditions.add(SiteConditions.quorum(site.name(), ofAddress, settings.quorumOfAll()));
+          }
+          conditions.add(connections);
+          all.put(address, conditions);
+        });
     return all;
   }
 

@@ -3,7 +3,7 @@ package dev.sluice.cli.simulate.fabric;
 import dev.sluice.cli.CommandException;
 import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.simulation.AnnouncedServices;
 import dev.sluice.linux.Addresses;
@@ -50,20 +50,31 @@ record Fabric(
     Set<InetAddress> addresses = new LinkedHashSet<>();
     files.forEach((name, file) -> {
       var services = new AnnouncedServices(file);
-      String site = "";
+      Site own = file.site();
+      String site = own == null ? "" : own.name();
       directors.add(new Director(name, site, services, Delays.of(services)));
       services.settings().addresses().forEach(a -> addresses.add(a.address()));
-      place(sites, site, name);
+      List<InetAddress> its = new ArrayList<>();
       for (VirtualServer pool : services.pools()) {
-        for (RealServer server : pool.realServers()) {
-          place(sites, "", servers.computeIfAbsent(server.address(), Addresses::text));
-        }
+        pool.realServers().forEach(server -> its.add(server.address()));
         VirtualServer.SorryServer sorry = pool.pool().sorryServer();
         if (sorry != null) {
-          servers.computeIfAbsent(sorry.address(), Addresses::text);
+          its.add(sorry.address());
         }
       }
+      its.forEach(server -> servers.computeIfAbsent(server, Addresses::text));
+      if (own != null) {
+        Set<String> machines = sites.computeIfAbsent(site, _ -> new LinkedHashSet<>());
+        machines.add(name);
+        its.stream().filter(own.tiers()::owns).map(Addresses::text).forEach(machines::add);
+      }
     });
+    // A server that several sites call their own stands in none of them.
+    for (String server : servers.values()) {
+      if (sites.values().stream().filter(site -> site.contains(server)).count() > 1) {
+        sites.values().forEach(site -> site.remove(server));
+      }
+    }
     for (String name : files.keySet()) {
       if (servers.containsValue(name) || sites.containsKey(name)) {
         throw CommandException.usage(
@@ -73,12 +84,6 @@ record Fabric(
       }
     }
     return new Fabric(directors, servers, sites, List.copyOf(addresses), detectNanos);
-  }
-
-  private static void place(Map<String, Set<String>> sites, String site, String machine) {
-    if (!site.isEmpty()) {
-      sites.computeIfAbsent(site, _ -> new LinkedHashSet<>()).add(machine);
-    }
   }
 
   List<String> directorNames() {

@@ -5,6 +5,7 @@ import dev.sluice.cli.simulate.fabric.Fault.Kind;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,9 +21,9 @@ final class PlayedDirector {
   private final Map<InetAddress, RouteClass> leased = new HashMap<>();
   private Map<InetAddress, List<ServiceTable.Service>> plane = Map.of();
   private Set<InetAddress> reached = Set.of();
+  private final List<Fault> drains = new ArrayList<>();
   private @Nullable PlayedDaemon daemon;
   private boolean runs;
-  private boolean drained;
   private long leaseEnds = Agenda.NEVER;
   private long serversChanged;
   private long began;
@@ -58,7 +59,8 @@ final class PlayedDirector {
       serversChanged = plane.isEmpty() ? serversChanged : world.now();
       reached = now;
     }
-    drained &= power;
+    // A reboot forgets the order for the director; that for its site it learns from its peers.
+    drains.removeIf(order -> !power && order.who().equals(name()));
     session.link(power && !world.has(Kind.CUT, name()));
     if (!power || world.has(Kind.STOP, name())) {
       endDaemon();
@@ -127,13 +129,18 @@ final class PlayedDirector {
     return runs;
   }
 
-  boolean drained() {
-    return drained;
+  /** The operator's order in words; null: there is none. */
+  @Nullable String drained() {
+    return drains.isEmpty() ? null : "an operator drains " + drains.getFirst().who();
   }
 
-  /** An operator's order, which a reboot forgets. */
-  void drain(boolean now) {
-    drained = now;
+  /** Takes an operator's order, or its end. */
+  void drain(Fault order, boolean begins) {
+    if (begins) {
+      drains.add(order);
+    } else {
+      drains.remove(order);
+    }
     if (daemon != null) {
       daemon.lookAt(world.now());
     }

@@ -67,7 +67,7 @@ final class Run {
     if (fault.kind() == Fault.Kind.DRAIN) {
       world.directors.stream()
           .filter(d -> fault.hits(d.name()))
-          .forEach(d -> d.drain(begins || (d.drained() && world.has(fault.kind(), d.name()))));
+          .forEach(d -> d.drain(fault, begins));
     }
   }
 
