@@ -96,7 +96,7 @@ final class LeasedAddresses {
       List<InterfaceAddress> is = held.getOrDefault(one.getKey(), List.of());
       List<InterfaceAddress> stale = is.stream().filter(a -> !a.samePlace(next)).toList();
       // FRR takes both changes as one, and would stay with the old device of an address that was
-      // on two. BIRD must have heard of the new place first, which with IPv6 takes a moment.
+      // on two. BIRD must have heard of the new place first.
       if (settings.routingDaemon() == Announce.RoutingDaemon.FRR
           || refusals.containsKey(one.getKey())
           || is.stream().anyMatch(a -> a.samePlace(next) && a.usable())) {
@@ -107,6 +107,10 @@ final class LeasedAddresses {
       if (is.stream().noneMatch(a -> a.samePlace(next) && isFresh(a, next))) {
         added.put(batch.size(), one.getKey());
         RouteBatch _ = batch.replace(next);
+        if (next.address() instanceof Inet6Address) {
+          // The kernel tells of a new one later (addrconf_dad_work), of a changed one at once.
+          RouteBatch _ = batch.replace(next);
+        }
       }
     }
     held.keySet().removeAll(wanted.keySet());

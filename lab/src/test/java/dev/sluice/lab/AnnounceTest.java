@@ -157,8 +157,7 @@ class AnnounceTest {
     awaitCalm(a);
     assertThat(a.verb("status").out()).contains("frr session 192.0.2.1", "to 2001:db8::1");
 
-    // With IPv6 a busy machine leaves a gap: docs/fabric.md#classes.
-    assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP);
+    assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
 
     frr.kill();
     awaitWarning(lab, a, "remedy: systemctl start frr");
