@@ -42,7 +42,7 @@ public final class AnnouncedAddress {
   }
 
   /** The same with the operator's order in words; null: there is none. */
-  @Nullable RouteClass decide(
+  public @Nullable RouteClass decide(
       Announce.Address address,
       List<Condition> given,
       @Nullable String drained,
