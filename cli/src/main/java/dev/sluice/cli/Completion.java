@@ -142,7 +142,7 @@ final class Completion {
       case "ipvsadm" -> IpvsadmCommand.longOptions();
       case "token" -> TokenVerb.ACTIONS;
       case "realserver" -> List.of("add", "remove");
-      case "demo" -> List.of("nginx");
+      case "demo" -> List.of("nginx", "sites");
       default -> List.of();
     };
   }

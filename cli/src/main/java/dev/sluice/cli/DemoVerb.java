@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice demo [nginx]}. */
+/** {@code sluice demo [nginx|sites]}. */
 final class DemoVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
@@ -24,9 +24,10 @@ final class DemoVerb implements Verb {
         PositionalParamSpec.builder()
             .index("0")
             .arity("0..1")
-            .paramLabel("nginx")
+            .paramLabel("nginx|sites")
             .type(String.class)
-            .description("instead: two nginx proxies share a VIP, which follows a living nginx")
+            .description(
+                "instead: two nginx proxies share a VIP, which follows a living nginx; or two sites behind routers with BIRD take over for each other")
             .build());
     spec.addOption(
         OptionSpec.builder("--hold")

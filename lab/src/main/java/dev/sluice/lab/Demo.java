@@ -11,8 +11,8 @@ import java.util.function.IntSupplier;
  * and real packets.
  *
  * <p>Without a word the main job ({@link DirectorsDemo}); with {@code nginx} two nginx proxies
- * behind one VIP ({@link ProxyDemo}); with {@code --hold} the network stays up to walk about in
- * until it is interrupted.
+ * behind one VIP ({@link ProxyDemo}); with {@code sites} two data centres ({@link SitesDemo}); with
+ * {@code --hold} the network stays up to walk about in until it is interrupted.
  */
 public final class Demo {
   private static final int OK = 0;
@@ -21,11 +21,13 @@ public final class Demo {
   private static final int LOG_LINES = 15;
   private static final String HELP =
       """
-      usage: sluice demo [nginx] [--hold] [--web]
+      usage: sluice demo [nginx|sites] [--hold] [--web]
 
         (nothing)  two directors share a VIP and balance over three web servers;
                    a web server dies, the master dies, both come back
         nginx      two nginx proxies share a VIP, which follows a living nginx
+        sites      two sites of two directors each, behind routers with BIRD;
+                   a director dies, a site is drained, a site goes dark
         --hold     build the network, show how to enter it, and wait for Ctrl-C
         --web      watch it on a director's web page: begins when you open that;
                    with --hold the network stays afterwards
@@ -44,6 +46,7 @@ public final class Demo {
    */
   public static int run(PrintStream out, PrintStream err, Path launcher, List<String> arguments) {
     boolean nginx = arguments.contains("nginx");
+    boolean sites = arguments.contains("sites");
     boolean hold = arguments.contains("--hold");
     boolean web = arguments.contains("--web");
     if (arguments.contains("--help") || arguments.contains("-h")) {
@@ -51,16 +54,17 @@ public final class Demo {
       return OK;
     }
     for (String argument : arguments) {
-      if (!List.of("nginx", "--hold", "--web").contains(argument)) {
+      if (!List.of("nginx", "sites", "--hold", "--web").contains(argument)) {
         err.print("sluice demo: unknown argument '%s'%n%s".formatted(argument, HELP));
         return USAGE;
       }
     }
-    if (nginx && web) {
-      err.println("sluice demo: there is no web page in the demo with nginx");
+    if ((nginx || sites) && web) {
+      err.println(
+          "sluice demo: there is no web page in the demo with " + (nginx ? "nginx" : "sites"));
       return USAGE;
     }
-    String missing = missing(nginx);
+    String missing = missing(nginx, sites);
     if (!missing.isEmpty()) {
       err.println("sluice demo: " + missing);
       return FAILED;
@@ -75,7 +79,9 @@ public final class Demo {
       status =
           nginx
               ? proxies(lab, output, launcher, hold)
-              : directors(lab, output, launcher, hold, web);
+              : sites
+                  ? sites(lab, output, launcher, hold)
+                  : directors(lab, output, launcher, hold, web);
     }
     if (lab.interrupted()) {
       return FAILED;
@@ -94,6 +100,17 @@ public final class Demo {
         () -> {
           var demo = new ProxyDemo(lab, new Director.Program.Sluice(launcher), output);
           return hold ? hold(output, demo.build()) : demo.run();
+        });
+  }
+
+  private static int sites(Lab lab, DemoOutput output, Path launcher, boolean hold) {
+    return show(
+        lab,
+        output,
+        () -> {
+          var demo = new SitesDemo(lab, launcher, output);
+          List<Host> hosts = demo.build();
+          return hold ? hold(output, hosts) : demo.run();
         });
   }
 
@@ -129,7 +146,7 @@ public final class Demo {
     }
   }
 
-  private static String missing(boolean nginx) {
+  private static String missing(boolean nginx, boolean sites) {
     if (ProcessHandle.current().info().user().filter("root"::equals).isEmpty()) {
       return "network namespaces need root: call it as root";
     }
@@ -137,6 +154,9 @@ public final class Demo {
       if (Command.find(tool).isEmpty()) {
         return tool + " is not installed: apt-get install iproute2 util-linux";
       }
+    }
+    if (sites && Command.find("bird").isEmpty()) {
+      return "the routers of this picture run BIRD: apt-get install bird2";
     }
     if (nginx && !Nginx.installed()) {
       return "this picture needs a real nginx: apt-get install nginx-light";

@@ -44,6 +44,19 @@ class DemoTest {
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 
+  @Test
+  @Tag("netns")
+  @Tag("xdp")
+  @Tag("long")
+  void sites() {
+    Requirements.root();
+    Requirements.tool("bird", "bird2");
+    int status = Demo.run(out, out, Requirements.launcher(), List.of("sites"));
+    String show = shown.toString(StandardCharsets.UTF_8);
+    assertThat(status).as(show).isZero();
+    assertThat(show).containsPattern("ok +sluice drain site north .* 0 of 40 downloads lost");
+  }
+
   /** The show itself is right when real keepalived plays the part. */
   @Test
   @Tag("netns")

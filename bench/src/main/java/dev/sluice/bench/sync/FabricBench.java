@@ -70,6 +70,7 @@ public final class FabricBench {
         for (Case of : Case.values()) {
           losses(run, of, figures);
         }
+        SitesBench.measure(run, figures);
       }
       figures.rows(table);
     } catch (Exception e) {
@@ -84,7 +85,7 @@ public final class FabricBench {
       Director ordered = director(run, fabric, 11, frr, services);
       Director _ = director(run, fabric, 12, false, services);
       fabric.awaitNextHops(VIP, 11, 12);
-      LabProcess routes = monitor(fabric);
+      LabProcess routes = monitor(fabric.router());
       for (int i = -4; i < run.number(40, 6); i++) {
         Run.pass(REST);
         boolean back = i % 2 != 0;
@@ -116,18 +117,15 @@ public final class FabricBench {
         });
   }
 
-  private static LabProcess monitor(Fabric fabric) {
+  static LabProcess monitor(Host router) {
     LabProcess routes =
-        fabric
-            .router()
-            .start("monitor", List.of("ip", "-ts", "monitor", "route"), Map.of("TZ", "UTC"));
+        router.start("monitor", List.of("ip", "-ts", "monitor", "route"), Map.of("TZ", "UTC"));
     Run.pass(REST);
     return routes;
   }
 
   /** Milliseconds from the moment that a cause returns to the router's next route for the VIP. */
-  private static double untilRoute(Lab lab, LabProcess routes, Callable<Instant> cause)
-      throws Exception {
+  static double untilRoute(Lab lab, LabProcess routes, Callable<Instant> cause) throws Exception {
     int before = routes.log().length();
     Instant began = cause.call();
     lab.await("the router's route", () -> routes.log().indexOf(VIP, before) >= 0);
@@ -161,7 +159,7 @@ public final class FabricBench {
       if (of != Case.UNCHANGED) {
         directors.forEach(one -> verb(one, "add", "real", "192.0.2.24:80", "--service", VIP));
       }
-      LabProcess routes = monitor(fabric);
+      LabProcess routes = monitor(fabric.router());
       fabric.awaitNextHops(VIP, 11, 12, 13);
       double noticed =
           untilRoute(

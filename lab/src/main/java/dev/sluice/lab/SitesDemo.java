@@ -1,0 +1,185 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.Fabric.VIP;
+
+import dev.sluice.lab.TwoSites.Place;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Two sites of two directors each carry one address behind routers with BIRD, while a client never
+ * stops requesting and downloading. A director dies, a site is drained, a site goes dark.
+ */
+final class SitesDemo {
+  private static final int STEPS = 6;
+  private static final int BFD_MILLIS = 200;
+  private static final int DOWNLOADS = 40;
+  private static final int INTERVAL_MILLIS = 20;
+  private static final int TIMEOUT_MILLIS = 2_000;
+  private static final Duration DEADLINE = Duration.ofMinutes(2);
+  private static final String CHECK = "TCP_CHECK {\n    connect_timeout 2\n}";
+
+  private final Lab lab;
+  private final DemoOutput output;
+  private final TwoSites sites;
+  private final Place north;
+  private final List<Director> directors = new ArrayList<>();
+  private final List<LastingConnection> downloads = new ArrayList<>();
+
+  SitesDemo(Lab lab, Path launcher, DemoOutput output) {
+    this.lab = lab;
+    this.output = output;
+    output.say("sluice demo: two sites on this machine, out of network namespaces");
+    this.sites = new TwoSites(lab, launcher, BFD_MILLIS);
+    this.north = sites.north();
+  }
+
+  /** Builds the network and starts everything but the client. */
+  List<Host> build() {
+    output.say(
+        """
+
+                         .-- north's router --- north-lb1, -lb2, -web1, -web2   10.1.0.0/24
+          client -- edge |
+                         '-- south's router --- south-lb1, -lb2, -web1, -web2   10.2.0.0/24
+
+        Routers and directors run BIRD, with BFD at 3 x %d ms. Each director also has a leg in the
+        other site's segment, in place of a tunnel, which not every kernel can end.
+
+        north's keepalived.conf, without the blocks announce and connection_sync:
+        """
+            .formatted(BFD_MILLIS));
+    output.say(sites.configuration(north, "", "DR", CHECK).indent(4));
+    sites.stretch();
+    List<Host> hosts = new ArrayList<>(List.of(sites.client(), sites.edge()));
+    List<LabProcess> webs = new ArrayList<>();
+    for (Place place : sites.both()) {
+      place.servers().forEach(server -> webs.add(WebServer.launch(server, 80, 0)));
+      hosts.add(place.router());
+      hosts.addAll(place.directors());
+      hosts.addAll(place.servers());
+    }
+    webs.forEach(WebServer::awaitReady);
+    for (Place place : sites.both()) {
+      for (int i = 0; i < place.directors().size(); i++) {
+        directors.add(sites.start(place, i, sites.configuration(place, "", "DR", CHECK)));
+      }
+    }
+    return hosts;
+  }
+
+  /** Plays it, and returns the exit status. */
+  int run() {
+    if (!output.step(lab, "Four directors announce the address", this::begin)) {
+      output.say(lab.logs(20));
+      return output.summary(STEPS);
+    }
+    Probe probe =
+        Probe.start(
+            sites.client(), new Probe.Plan(VIP, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0));
+    output.traffic(probe);
+    probe.awaitAnswers(50, DEADLINE);
+    output.step(lab, "A director loses power", () -> directorDies(probe));
+    output.step(lab, "It is back", () -> directorReturns(probe));
+    output.step(
+        lab, "sluice drain site north", () -> order(probe, "drain", List.of(sites.south())));
+    output.step(lab, "sluice undrain site north", () -> order(probe, "undrain", sites.both()));
+    output.step(lab, "North goes dark", () -> goesDark(probe));
+    int status = output.summary(STEPS);
+    if (status != 0) {
+      output.say(lab.logs(20));
+    }
+    return status;
+  }
+
+  private String begin() {
+    Duration _ = output.watch("the routers to use all directors", sites::allCarry);
+    awaitInStep();
+    output.note("sluice status on north-lb1:");
+    output.say("");
+    output.say(directors.getFirst().verb("status").orThrow().indent(11));
+    lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
+    for (int i = 0; i < DOWNLOADS; i++) {
+      downloads.add(LastingConnection.open(sites.client(), VIP, 80));
+    }
+    LastingConnection.awaitMore(downloads, DEADLINE);
+    return "%d downloads begin, %d of them from north's servers"
+        .formatted(DOWNLOADS, fromNorth().size());
+  }
+
+  private void awaitInStep() {
+    for (Director one : directors) {
+      Duration _ =
+          output.watch(
+              one + " to know all connections", () -> TwoSites.inStep(one, directors.size() - 1));
+    }
+  }
+
+  private String directorDies(Probe probe) {
+    long start = System.nanoTime();
+    sites.powerOff(north, 0);
+    output.note("north-lb1 is silent; no link goes down");
+    String took =
+        until(
+            "north's router to notice",
+            start,
+            () -> TwoSites.nextHops(north.router()).equals(List.of(north.address(12))));
+    return "out of the route after " + took + cost(probe, start);
+  }
+
+  private String directorReturns(Probe probe) {
+    long start = System.nanoTime();
+    sites.powerOn(north, 0);
+    String took = until("the routers to use all directors", start, sites::allCarry);
+    awaitInStep();
+    return "in the route after " + took + cost(probe, start);
+  }
+
+  private String order(Probe probe, String verb, List<Place> carrying) {
+    long start = System.nanoTime();
+    output.say(directors.getFirst().verb(verb, "site", north.name()).orThrow().indent(11));
+    String took = until("the edge to follow", start, () -> sites.carrying().equals(carrying));
+    return "the edge has followed after " + took + cost(probe, start);
+  }
+
+  private String goesDark(Probe probe) {
+    long start = System.nanoTime();
+    sites.cutOff(north);
+    north.servers().forEach(north.segment()::isolate);
+    for (int i = 0; i < north.directors().size(); i++) {
+      sites.powerOff(north, i);
+    }
+    output.note("north's router, directors and servers are silent");
+    String took =
+        until("the edge to notice", start, () -> sites.carrying().equals(List.of(sites.south())));
+    List<LastingConnection> lost = fromNorth();
+    lost.forEach(LastingConnection::close);
+    downloads.removeAll(lost);
+    return "all go south after " + took + cost(probe, start) + ": those of north's servers";
+  }
+
+  private List<LastingConnection> fromNorth() {
+    return downloads.stream().filter(one -> one.server().startsWith(north.name())).toList();
+  }
+
+  private String until(String what, long start, BooleanSupplier condition) {
+    Duration _ = output.watch(what, condition);
+    return DemoOutput.seconds(Duration.ofNanos(System.nanoTime() - start));
+  }
+
+  /** Waits for the fate of the requests so far; fails unless all downloads that can go on do. */
+  private String cost(Probe probe, long start) {
+    long end = System.nanoTime();
+    LastingConnection.awaitMore(downloads, DEADLINE);
+    // A request that fails says so when it has waited for the connection, and for the answer.
+    long known = end + Duration.ofMillis(2L * TIMEOUT_MILLIS).toNanos();
+    Duration _ = output.watch("the client's requests", () -> System.nanoTime() - known > 0);
+    probe.awaitAnswers(10, DEADLINE);
+    Probe.Summary since = probe.summary(start);
+    return "; %d of %d requests failed; %d of %d downloads lost"
+        .formatted(since.failed(), since.requests(), DOWNLOADS - downloads.size(), DOWNLOADS);
+  }
+}
