@@ -33,7 +33,17 @@ class DestinationRewriteTest {
           String device = place[1].equals("left") ? "left" : "right";
           TwoNamespaces.ip("-n", place[0], "address", "add", own, "dev", device, "nodad");
         }
-        TwoNamespaces.ip("-n", place[0], "address", "add", vip + "/" + bits, "dev", place[1]);
+        // Deprecated, as the daemon has it: else IPv6 takes it for the source once it is usable.
+        TwoNamespaces.ip(
+            "-n",
+            place[0],
+            "address",
+            "add",
+            vip + "/" + bits,
+            "dev",
+            place[1],
+            "preferred_lft",
+            "0");
       }
       try (ServerSocket server = machines.inRight(() -> new ServerSocket(0, 50, null))) {
         for (int i = 0; i < CONNECTIONS; i++) {
