@@ -313,7 +313,10 @@ public final class Director {
               "--vrrp_pid",
               pidFile("vrrp").toString(),
               "--checkers_pid",
-              pidFile("checkers").toString());
+              pidFile("checkers").toString(),
+              // While a living process is in the machine's /run/bfd.pid, no keepalived starts.
+              "--bfd_pid",
+              pidFile("bfd").toString());
     };
   }
 

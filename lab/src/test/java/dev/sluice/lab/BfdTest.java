@@ -69,9 +69,7 @@ class BfdTest {
         Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(100, 100))
             .start();
     lab.await("a FAULT before the session was ever up", () -> us.vrrpState("web").equals("FAULT"));
-    Director.of(neighbour, Requirements.keepalived(), session(PEER, US, 100))
-        .options("--bfd_pid", lab.folder("bfd").resolve("pid").toString())
-        .start();
+    Director.of(neighbour, Requirements.keepalived(), session(PEER, US, 100)).start();
     us.awaitMaster("web", VIP);
 
     lan.isolate(neighbour);
@@ -99,7 +97,6 @@ class BfdTest {
             lan.join(lab.host("peer"), PEER + "/24"),
             Requirements.keepalived(),
             session(PEER, US, 100))
-        .options("--bfd_pid", lab.folder("bfd").resolve("pid").toString())
         .start();
     Director us =
         Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(100, 100))

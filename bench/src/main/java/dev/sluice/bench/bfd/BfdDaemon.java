@@ -39,11 +39,7 @@ enum BfdDaemon {
   List<LabProcess> start(Host host, Path launcher, Pace pace) {
     return switch (this) {
       case SLUICE -> List.of(Director.sluice(host, launcher, instances(pace)).start().process());
-      case KEEPALIVED -> {
-        String pid = host.lab().folder(host.name()).resolve("bfd.pid").toString();
-        Director director = Director.keepalived(host, instances(pace));
-        yield List.of(director.options("--bfd_pid", pid).start().process());
-      }
+      case KEEPALIVED -> List.of(Director.keepalived(host, instances(pace)).start().process());
       case FRR -> frr(host, pace);
     };
   }
