@@ -316,9 +316,16 @@ class IpvsPlaneTest {
           .extracting(KernelIpvs.Refused::errno)
           .containsExactly(Errno.ESRCH, Errno.EEXIST, Errno.ENODEV);
       assertThat(kernel.daemons()).containsExactly(master);
+      // The stop of a thread that has never run ends with EINTR, to which netlink sends no answer.
+      Await.until(
+          "its thread to sleep", Duration.ofMinutes(1), IpvsPlaneTest::syncThreadSleeps, () -> "");
       kernel.change(new KernelChange.StopDaemon(Role.MASTER));
       assertThat(kernel.daemons()).isEmpty();
     }
+  }
+
+  private static boolean syncThreadSleeps() {
+    return Command.run(List.of("ps", "-eo", "state=,comm=")).out().contains("S ipvs-m:");
   }
 
   @Test

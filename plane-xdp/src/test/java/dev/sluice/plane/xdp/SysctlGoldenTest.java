@@ -57,9 +57,8 @@ class SysctlGoldenTest {
     Files.writeString(file, "lvs_settings {\n    " + name + " " + value + "\n}\n");
     LoadResult loaded = ConfigLoader.load(file, ConfigEnvironment.ofThisMachine());
     assertThat(loaded.diagnostics()).extracting(Diagnostic::code).isSubsetOf("no-effect");
-    boolean acts = !loaded.configuration().lvs().settings().isEmpty();
-    if (!acts) {
-      return;
+    if (!loaded.diagnostics().isEmpty()) {
+      return; // it is for the kernel's IPVS alone
     }
     int number = Integer.parseInt(value);
     IpvsSysctls.Builder kernel = IpvsSysctls.IPVS.with();
