@@ -52,12 +52,16 @@ class SysctlGoldenTest {
     }
   }
 
-  private void check(String name, String value) throws IOException {
+  private List<String> complaints(String name, String value) throws IOException {
     Path file = folder.resolve(name + ".conf");
     Files.writeString(file, "lvs_settings {\n    " + name + " " + value + "\n}\n");
     LoadResult loaded = ConfigLoader.load(file, ConfigEnvironment.ofThisMachine());
-    assertThat(loaded.diagnostics()).extracting(Diagnostic::code).isSubsetOf("no-effect");
-    if (!loaded.diagnostics().isEmpty()) {
+    return loaded.diagnostics().stream().map(Diagnostic::code).toList();
+  }
+
+  private void check(String name, String value) throws IOException {
+    assertThat(complaints(name, value)).isSubsetOf("no-effect");
+    if (complaints(name, "12345").contains("no-effect")) {
       return; // it is for the kernel's IPVS alone
     }
     int number = Integer.parseInt(value);
