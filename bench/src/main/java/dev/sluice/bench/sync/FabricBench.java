@@ -173,7 +173,10 @@ public final class FabricBench {
       fabric.awaitNextHops(VIP, 12, 13);
       figures.add(lost + "with one of three directors: " + of.words, held.lost());
       if (of == Case.SHARED) {
-        verb(directors.getLast(), "drain", "director", "--wait");
+        // It is refused until connection_sync has missed the dead one, too.
+        lab.await(
+            "the drain",
+            () -> directors.getLast().verb("drain", "director", "--wait").status() == 0);
         figures.add(lost + "when one of the other two is drained then", held.lost());
       }
     }
