@@ -137,7 +137,12 @@ final class LeasedAddresses {
         && is.validSeconds() * 5 > next.validSeconds() * 4;
   }
 
+  /**
+   * One of IPv6 is deprecated, so that the kernel does not choose it as a source (RFC 6724 5, rule
+   * 3): the answer to a check might go to another director.
+   */
   private static InterfaceAddress leased(int device, InetAddress address, Announce settings) {
+    boolean ipv6 = address instanceof Inet6Address;
     return new InterfaceAddress(
             device,
             address,
@@ -145,9 +150,9 @@ final class LeasedAddresses {
             null,
             null,
             InterfaceAddress.SCOPE_GLOBAL,
-            address instanceof Inet6Address ? InterfaceAddress.NODAD : 0,
+            ipv6 ? InterfaceAddress.NODAD : 0,
             UNMARKED)
-        .withLifetime(settings.vipLeaseSeconds(), settings.vipLeaseSeconds());
+        .withLifetime(ipv6 ? 0 : settings.vipLeaseSeconds(), settings.vipLeaseSeconds());
   }
 
   /** The number of a class's device, which is there and up afterwards. */
