@@ -180,6 +180,12 @@ test("addresses lead to the director that is master", () => {
   });
 });
 
+test("no client comes for an address that is withdrawn", () => {
+  const services = [{ ...service("198.51.100.1:80"), serving: "withdrawn" }];
+  const [entry] = picture(overview([director("lb1", [])], services), new Map()).entries;
+  assert.deepEqual([entry.masters, entry.problem], [[], "an address is withdrawn"]);
+});
+
 test("two masters are a fault, and none is", () => {
   const of = (a, b) =>
     picture(

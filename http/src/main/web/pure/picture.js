@@ -187,13 +187,14 @@ const family = (address) => (address.includes(":") ? 6 : 4);
  */
 function ownEntry(services, rates) {
   const addresses = [...new Set(services.map((service) => service.vip).filter(Boolean))];
+  const withdrawn = services.some((service) => service.serving === "withdrawn");
   return {
     id: "own",
     name: "without VRRP",
     addresses,
-    masters: services.some((service) => !["absent", "unrouted"].includes(service.serving)) ? [HERE] : [],
-    tone: "ok",
-    problem: "",
+    masters: services.some((service) => !["absent", "unrouted", "withdrawn"].includes(service.serving)) ? [HERE] : [],
+    tone: withdrawn ? "warn" : "ok",
+    problem: withdrawn ? "an address is withdrawn" : "",
     services: services.length,
     rate: sum(services.map((service) => rates.get(service.name))),
   };

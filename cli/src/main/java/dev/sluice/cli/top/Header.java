@@ -1,6 +1,8 @@
 package dev.sluice.cli.top;
 
+import dev.sluice.api.AnnounceReport;
 import dev.sluice.api.Remedy;
+import dev.sluice.api.SiteReport;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.StatusReport.ConnectionTable;
 import dev.sluice.api.StatusReport.Interface;
@@ -14,8 +16,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The director as a whole, above the list. Each line has its subject, so that nothing jumps. */
 final class Header {
@@ -37,7 +42,7 @@ final class Header {
     return List.of(
         Line.ofParts(director(top.reading()), columns),
         age.isEmpty() ? warnings(head, columns) : Line.of(age, Style.BAD, columns),
-        Line.ofParts(vrrp(head.vrrp(), top.reading().at(), columns), columns),
+        Line.ofParts(addresses(head, top.reading().at(), columns), columns),
         Line.ofParts(traffic(top), columns));
   }
 
@@ -85,6 +90,34 @@ final class Header {
             "warnings " + warnings.size() + " (w): " + Remedy.cut(warnings.getFirst()),
             Style.WARNING,
             columns);
+  }
+
+  private static List<Span> addresses(StatusReport head, Instant now, int columns) {
+    List<Span> parts = announced(head.announce(), head.site());
+    if (head.announce() == null || !head.vrrp().isEmpty()) {
+      int used = parts.stream().mapToInt(part -> part.text().length() + 2).sum();
+      parts.addAll(vrrp(head.vrrp(), now, columns - used));
+    }
+    return parts;
+  }
+
+  /** A site that is drained, and how many addresses each class has. */
+  static List<Span> announced(@Nullable AnnounceReport report, @Nullable SiteReport site) {
+    var parts = new ArrayList<Span>();
+    if (site != null && site.state().equals("drained")) {
+      parts.add(new Span("site " + site.name() + " DRAINED", Style.WARNING));
+    }
+    if (report != null) {
+      parts.add(new Span("Announced", Style.TITLE));
+      var counts = new TreeMap<String, Integer>();
+      report.addresses().forEach(a -> counts.merge(a.state(), 1, Integer::sum));
+      counts.forEach((state, count) ->
+          parts.add(
+              new Span(
+                  count + " " + state.toUpperCase(Locale.ROOT),
+                  state.equals("up") || state.equals("backup") ? Style.PLAIN : Style.WARNING)));
+    }
+    return parts;
   }
 
   /** Those in trouble first: there may be more than the line has room for. */
