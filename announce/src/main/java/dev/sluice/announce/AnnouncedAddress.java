@@ -115,9 +115,12 @@ public final class AnnouncedAddress {
 
   private @Nullable Condition decisive(@Nullable RouteClass is) {
     List<Effect> causes =
-        is == null
-            ? List.of(Effect.FAILS, Effect.WAITS)
-            : is == RouteClass.DRAIN ? List.of(Effect.WEAKENS, Effect.WAITS) : List.of();
+        switch (is) {
+          case null -> List.of(Effect.FAILS, Effect.WAITS);
+          case LAST -> List.of(Effect.EXHAUSTS, Effect.WAITS);
+          case DRAIN -> List.of(Effect.WEAKENS, Effect.WAITS);
+          case UP, BACKUP -> List.of();
+        };
     return causes.stream()
         .flatMap(effect -> conditions.stream().filter(c -> c.effect() == effect))
         .findFirst()

@@ -11,10 +11,12 @@ public record Condition(String name, Effect effect, String text) {
   public enum Effect {
     /** It is true. */
     HOLDS,
-    /** It is not known yet: no announcement begins, and none ends. */
+    /** It is not known yet: no announcement begins or gets better, and none ends. */
     WAITS,
     /** Clients are served here, and others may serve them better: {@link RouteClass#DRAIN}. */
     WEAKENS,
+    /** No server that is known to be alive takes new clients: {@link RouteClass#LAST}. */
+    EXHAUSTS,
     /** No client is served here: the address is withdrawn at once. */
     FAILS
   }

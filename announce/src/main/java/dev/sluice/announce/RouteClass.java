@@ -12,8 +12,10 @@ public enum RouteClass {
   UP(0),
   /** Only while nobody announces the address as {@link #UP}. */
   BACKUP(100),
-  /** Only while nobody else announces it: better than an address that nobody carries. */
-  DRAIN(200);
+  /** Only while nobody wants the clients: better than an address that nobody carries. */
+  DRAIN(200),
+  /** Only while no director has a living server for them: the sorry server, {@code fail_open}. */
+  LAST(300);
 
   private final int metric;
 
@@ -24,6 +26,11 @@ public enum RouteClass {
   /** BGP's MULTI_EXIT_DISC (RFC 4271 5.1.4): routers prefer the lowest, without a rule for it. */
   public int metric() {
     return metric;
+  }
+
+  /** Whether the director wants clients, and does not just put up with them. */
+  public boolean wantsClients() {
+    return this == UP || this == BACKUP;
   }
 
   /** In reports, {@code up}; of an address without a class {@code withdrawn}. */

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * any        → withdrawn    a condition fails: at once
  * withdrawn  → announced    none has failed or waited for hold_up
  * announced  → drain        a condition weakens it, or the operator drains: at once
- * drain      → its class    none has weakened it for hold_up, and the operator does not drain
+ * announced  → last         a condition exhausts it: at once
+ * last       → drain        none exhausts it, or waits
+ * drain      → its class    none has weakened it for hold_up, which does not begin while one
+ *                           waits; and the operator does not drain
  * </pre>
  *
  * @param announced null: it is withdrawn
@@ -25,7 +28,7 @@ record Standing(@Nullable RouteClass announced, @Nullable Long usableAt, @Nullab
 
   /** An address that the daemon before left in the kernel: it has been steady long enough. */
   static Standing adopted(RouteClass found, long now) {
-    return new Standing(found, now, found == RouteClass.DRAIN ? null : now);
+    return new Standing(found, now, found.wantsClients() ? now : null);
   }
 
   /**
@@ -40,12 +43,17 @@ record Standing(@Nullable RouteClass announced, @Nullable Long usableAt, @Nullab
     }
     Long steady = now + holdUp.toNanos();
     Long usable = usableAt == null ? steady : usableAt;
-    Long sound = any(conditions, Effect.WEAKENS) ? null : soundAt == null ? steady : soundAt;
+    // A new daemon presumes its servers alive, which does not mend what the one before has found.
+    boolean waits = any(conditions, Effect.WAITS);
+    boolean exhausted = any(conditions, Effect.EXHAUSTS) || (waits && announced == RouteClass.LAST);
+    boolean weak = exhausted || any(conditions, Effect.WEAKENS) || (waits && soundAt == null);
+    Long sound = weak ? null : soundAt == null ? steady : soundAt;
     if (announced == null && usable - now > 0) {
       return new Standing(null, usable, sound);
     }
-    boolean last = drained || sound == null || sound - now > 0;
-    return new Standing(last ? RouteClass.DRAIN : own, usable, sound);
+    boolean drains = drained || sound == null || sound - now > 0;
+    return new Standing(
+        exhausted ? RouteClass.LAST : drains ? RouteClass.DRAIN : own, usable, sound);
   }
 
   /** Nanoseconds until {@code hold_up} next ends; 0: it does not run. */

@@ -1,11 +1,13 @@
 package dev.sluice.announce;
 
+import static dev.sluice.announce.Condition.Effect.EXHAUSTS;
 import static dev.sluice.announce.Condition.Effect.FAILS;
 import static dev.sluice.announce.Condition.Effect.HOLDS;
 import static dev.sluice.announce.Condition.Effect.WAITS;
 import static dev.sluice.announce.Condition.Effect.WEAKENS;
 import static dev.sluice.announce.RouteClass.BACKUP;
 import static dev.sluice.announce.RouteClass.DRAIN;
+import static dev.sluice.announce.RouteClass.LAST;
 import static dev.sluice.announce.RouteClass.UP;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -66,6 +68,25 @@ class StandingTest {
     assertThat(at(3, HOLDS)).isEqualTo(DRAIN);
     assertThat(at(5, HOLDS)).isEqualTo(BACKUP);
     assertThat(at(6, WEAKENS)).isEqualTo(DRAIN);
+  }
+
+  @Test
+  void oneWithoutLivingServersComesAfterThat() {
+    standing = Standing.adopted(UP, START);
+    assertThat(at(0, EXHAUSTS)).isEqualTo(LAST);
+    assertThat(at(1, HOLDS)).isEqualTo(DRAIN);
+    assertThat(at(4, HOLDS)).isEqualTo(UP);
+  }
+
+  @Test
+  void aRestartMendsNothingBeforeTheChecksDo() {
+    for (RouteClass found : List.of(DRAIN, LAST)) {
+      standing = Standing.adopted(found, START);
+      assertThat(at(0, WAITS)).isEqualTo(found);
+      assertThat(at(10, WAITS)).isEqualTo(found);
+      assertThat(at(11, HOLDS)).isEqualTo(DRAIN);
+      assertThat(at(14, HOLDS)).isEqualTo(UP);
+    }
   }
 
   @Test

@@ -30,7 +30,8 @@ public record AnnounceReport(
   /**
    * An address of the block {@code announce}.
    *
-   * @param state its class, {@code up}, {@code backup} or {@code drain}; or {@code withdrawn}
+   * @param state its class, {@code up}, {@code backup}, {@code drain} or {@code last}; or {@code
+   *     withdrawn}
    * @param since ISO-8601, UTC
    * @param reason why it is in this state
    * @param exportedTo the sessions by which the routing daemon told of it when it was last asked

@@ -115,6 +115,17 @@ class SimulateAnnouncedTest {
         .doesNotContain("a up: ", "outage");
   }
 
+  @ParameterizedTest
+  @CsvSource({"sorry_server 192.0.2.22 8080", "fail_open 1"})
+  void aDirectorWithoutServersComesAfterDrainedOnesAlsoWhenItRestarts(String keyword)
+      throws IOException {
+    write("", keyword, CHECK);
+    String faults = "--partition a/192.0.2.21,192.0.2.22@20s --drain b@40s --drain c@40s";
+    String played = played(faults + " --crash a@50s --start a@51s", ExitCode.OK);
+    assertThat(played).contains("b, c as drain");
+    assertThat(played.substring(played.indexOf("a last: "))).doesNotContain("a up: ");
+  }
+
   @Test
   void randomFaultsLeaveNoAddressUncarried() {
     assertThat(played("--runs 1000", ExitCode.OK))

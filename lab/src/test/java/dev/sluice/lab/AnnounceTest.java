@@ -129,6 +129,11 @@ class AnnounceTest {
         .contains("sluice_announce_state{address=\"" + VIP + "\",state=\"up\"} 1")
         .contains("sluice_announce_exports{address=\"" + VIP6 + "\"} 1");
 
+    // As with BGP unnumbered, the way to a server has no address of its own.
+    host.ip("link", "add", "uplink", "up", "type", "bridge");
+    host.ip("route", "add", "2001:db8:100::/64", "dev", "uplink");
+    assertThat(host.ip("route", "get", "2001:db8:100::21")).contains("src 2001:db8::11");
+
     assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
 
     web.kill();
@@ -335,6 +340,87 @@ class AnnounceTest {
     assertThat(fabric.nextHops(VIP)).containsExactly(11, 12);
     Files.createFile(gate);
     assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+  }
+
+  @Test
+  @Tag("long")
+  void aPeerThatNoRouterHearsOfIsNoSuccessor(Lab lab) {
+    Fabric fabric = fabric(lab);
+    Path key = lab.folder("key").resolve("sync.key");
+    String rest =
+        ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12") + maglev("", "192.0.2.21");
+    Director a = withBird(fabric, 11, VIP, rest);
+    Host host = fabric.join("d12", 12);
+    var bird = new Bird(host);
+    Director b = Director.of(host, Requirements.sluice(), announce(bird.socket(), "", VIP) + rest);
+    succeeds(a, "sync-key", key.toString());
+    a.start();
+    b.start();
+    fabric.awaitNextHops(VIP, 11);
+    lab.await("b's address", () -> b.verb("why", "vip", VIP).out().contains("announced as up"));
+    lab.await("both to meet", () -> TwoSites.inStep(a, 1));
+    awaitWarning(lab, b, "BIRD does not answer");
+    lab.await("a to hear of that", () -> !a.verb("status").out().contains("also by"));
+    assertThat(a.verb("drain", "director").err()).contains("no other director announces it");
+
+    // Many files have a protocol for all devices, whose route may be the one that BIRD prefers.
+    LabProcess process =
+        bird.start("protocol direct { ipv4 { preference 250; }; }\n" + fabric.birdOf(host, 12));
+    fabric.awaitNextHops(VIP, 11, 12);
+    succeeds(a, "drain", "director", "--dry-run");
+    process.kill();
+    lab.await("a to miss b", () -> !a.verb("status").out().contains("also by"));
+  }
+
+  @Test
+  @Tag("long")
+  void aSorryServerComesAfterADrainedDirector(Lab lab) {
+    Fabric fabric = fabric(lab);
+    LabProcess web = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
+    LabProcess _ = HeldConnections.serve(fabric.join("s22", 22).hideVip(VIP), 80, 1);
+    Host _ = fabric.join("sorry", 23);
+    String sorry =
+        maglev(CHECK, "192.0.2.21").replace("mh-port", "mh-port\n sorry_server 192.0.2.23 80");
+    Director a = withBird(fabric, 11, VIP, SLOPPY + sorry).start();
+    Director b = withBird(fabric, 12, VIP, SLOPPY + maglev(CHECK, "192.0.2.22")).start();
+    fabric.awaitNextHops(VIP, 11, 12);
+    succeeds(b, "drain", "director", "--force");
+    fabric.awaitNextHops(VIP, 11);
+    web.kill();
+    fabric.awaitNextHops(VIP, 12);
+    awaitWarning(lab, a, VIP + " has the class last: no quorum");
+    succeeds(a, "reload");
+    succeeds(b, "reload");
+    succeeds(b, "stop");
+    fabric.awaitNextHops(VIP, 11);
+    assertThat(a.process().log()).doesNotContain("last -> ");
+    assertThat(b.process().log()).doesNotContain("drain -> up");
+  }
+
+  @Test
+  @Tag("long")
+  void aDrainKeepsConnectionsWithFullNatAndSaysThatAStopWillNot(Lab lab) throws IOException {
+    Fabric fabric = fabric(lab);
+    LabProcess _ = HeldConnections.serve(fabric.join("server", 21), 80, 1);
+    Path key = lab.folder("key").resolve("sync.key");
+    String rest =
+        ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
+            + ConfigBlocks.service(VIP, "FNAT", "", "192.0.2.21");
+    Director a = withBird(fabric, 11, VIP, rest);
+    Director b = withBird(fabric, 12, VIP, rest);
+    List.of(a, b).forEach(one -> one.host().sysctl("net.ipv4.ip_forward", "1"));
+    succeeds(a, "sync-key", key.toString());
+    a.start();
+    fabric.awaitNextHops(VIP, 11);
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 10, gate);
+    b.start();
+    fabric.awaitNextHops(VIP, 11, 12);
+    Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
+    assertThat(drained.out()).as(drained.err()).contains("end when this director stops");
+    assertThat(fabric.nextHops(VIP)).containsExactly(12);
+    Files.createFile(gate);
+    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 10));
   }
 
   private static Director withBird(Fabric fabric, int number, String address, String rest) {

@@ -379,5 +379,13 @@ public interface Plane extends AutoCloseable {
    *     attached
    * @param reason why this hook, or why none
    */
-  record Attachment(String name, int index, @Nullable String hook, String reason) {}
+  record Attachment(String name, int index, @Nullable String hook, String reason) {
+    /** In the reason, behind each hook that was tried in vain. */
+    public static final String REFUSED = " was refused: ";
+
+    /** Whether it should have the plane, and the kernel took no hook. */
+    public boolean refused() {
+      return hook == null && reason.contains(REFUSED);
+    }
+  }
 }

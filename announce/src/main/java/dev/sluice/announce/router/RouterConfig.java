@@ -5,8 +5,8 @@ import dev.sluice.announce.RouteClass;
 /**
  * The part of a routing daemon's configuration that exports announced addresses. It names devices
  * and no address, so it stays the same whatever is announced. The class becomes the metric; drain
- * also has the community GRACEFUL_SHUTDOWN (RFC 8326). BIRD and FRR give the same origin and
- * metric, without which routers would not spread clients over directors of both kinds.
+ * and last also have the community GRACEFUL_SHUTDOWN (RFC 8326). BIRD and FRR give the same origin
+ * and metric, without which routers would not spread clients over directors of both kinds.
  */
 public final class RouterConfig {
   private RouterConfig() {}
@@ -20,11 +20,13 @@ public final class RouterConfig {
               .formatted(
                   of.device(),
                   of.metric(),
-                  of == RouteClass.DRAIN ? "bgp_community.add((65535, 0)); " : ""));
+                  of.wantsClients() ? "" : "bgp_community.add((65535, 0)); "));
     }
     return """
     # The addresses that sluice announces. For bird.conf, above the BGP sessions;
-    # it needs 'protocol device {}', which most files have.
+    # it needs 'protocol device {}', which most files have, and a 'router id':
+    # BIRD might choose an announced address, which the other directors have, too.
+    # The filter lets nothing else out: add what your sessions export today.
     protocol direct sluice {
       ipv4;
       ipv6;
@@ -32,7 +34,7 @@ public final class RouterConfig {
     }
 
     filter sluice_export {
-      if proto != "sluice" then reject;
+      if source != RTS_DEVICE then reject;
     %s  reject;
     }
 
@@ -70,10 +72,13 @@ public final class RouterConfig {
                   of.metric() + 10,
                   of.device(),
                   of.metric(),
-                  of == RouteClass.DRAIN ? " set community graceful-shutdown\n" : ""));
+                  of.wantsClients() ? "" : " set community graceful-shutdown\n"));
     }
     return """
-    ! The addresses that sluice announces. For frr.conf.
+    ! The addresses that sluice announces. For frr.conf, which needs a 'bgp router-id':
+    ! FRR might choose an announced address, which the other directors have, too.
+    ! If it has 'redistribute connected' already, this one replaces it: add what that
+    ! lets out to the route-map SLUICE.
     %s!
     router bgp %d
      address-family ipv4 unicast

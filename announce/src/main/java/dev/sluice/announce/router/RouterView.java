@@ -11,7 +11,8 @@ import java.util.Set;
  * @param troubles what needs a human, each with its remedy
  */
 public record RouterView(boolean answers, List<Session> sessions, List<String> troubles) {
-  static final RouterView NOT_ASKED = new RouterView(false, List.of(), List.of());
+  /** Before the first answer. */
+  public static final RouterView NOT_ASKED = new RouterView(false, List.of(), List.of());
 
   public RouterView {
     sessions = List.copyOf(sessions);
@@ -36,6 +37,11 @@ public record RouterView(boolean answers, List<Session> sessions, List<String> t
     public boolean established() {
       return state.equals(ESTABLISHED);
     }
+  }
+
+  /** Whether no router hears of an address, and not just because it is new. */
+  public boolean keepsBack(InetAddress address) {
+    return !troubles.isEmpty() && exporting(address).isEmpty();
   }
 
   /** The names of the sessions that an address is exported by. */

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Asks the routing daemon once a second whether it does its part. The answer decides nothing: the
+ * Asks the routing daemon once a second whether it does its part. The answer changes no class: the
  * addresses are in the kernel, where a daemon that comes back finds them by itself.
  */
 public final class RouterWatch implements AutoCloseable {

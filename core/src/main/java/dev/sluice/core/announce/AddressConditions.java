@@ -49,6 +49,19 @@ public final class AddressConditions {
           Effect.FAILS,
           "the plane is on no interface; " + first.name() + ": " + first.reason());
     }
+    // Which interface the routers send to is not known here.
+    for (Plane.Attachment a : outward) {
+      if (a.refused()) {
+        return new Condition(
+            "plane",
+            Effect.WEAKENS,
+            "the plane is not on "
+                + a.name()
+                + ": "
+                + a.reason()
+                + "; remedy: mend that, or choose another --xdp-mode");
+      }
+    }
     return new Condition(
         "plane",
         Effect.HOLDS,
@@ -110,8 +123,15 @@ public final class AddressConditions {
       return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it");
     }
     String remedy = "; remedy: see why by 'sluice why service " + quoted(without.getFirst()) + "'";
+    if (services.stream().anyMatch(s -> s.serves && s.proven)) {
+      return new Condition(
+          "quorum", Effect.WEAKENS, fact + ", but some clients are served" + remedy);
+    }
     return services.stream().anyMatch(Service::serves)
-        ? new Condition("quorum", Effect.WEAKENS, fact + ", but some clients are served" + remedy)
+        ? new Condition(
+            "quorum",
+            Effect.EXHAUSTS,
+            fact + ", and no server that has passed its checks takes new clients" + remedy)
         : new Condition("quorum", Effect.FAILS, fact + ", and no server takes clients" + remedy);
   }
 

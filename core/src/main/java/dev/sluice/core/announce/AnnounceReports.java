@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +54,11 @@ public record AnnounceReports(
         others(a.address()).stream().map(peer -> Addresses.text(peer.address())).toList());
   }
 
+  /** The addresses whose clients can come here, if another director sends them away. */
+  Set<InetAddress> offered() {
+    return AnnounceService.offered(addresses, router);
+  }
+
   /** The peers that announce an address, and not as a last resort. */
   List<SyncSnapshot.Peer> others(InetAddress address) {
     return sync == null
@@ -71,7 +77,9 @@ public record AnnounceReports(
         warnings.add(
             "announce: "
                 + Addresses.text(a.address())
-                + (a.announced() == null ? " is withdrawn: " : " has the class drain: ")
+                + (a.announced() == null
+                    ? " is withdrawn: "
+                    : " has the class " + RouteClass.word(a.announced()) + ": ")
                 + a.reason());
       }
     }

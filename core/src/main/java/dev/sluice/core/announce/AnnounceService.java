@@ -4,10 +4,11 @@ import dev.sluice.announce.Announcement;
 import dev.sluice.announce.Announcer;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
-import dev.sluice.announce.RouteClass;
+import dev.sluice.announce.router.RouterView;
 import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.StateFile;
 import dev.sluice.core.journal.JournalEvent;
@@ -44,7 +45,7 @@ public final class AnnounceService implements AutoCloseable {
   private final Consumer<JournalEvent> journal;
   private final StateFile drainFile;
   private Configuration running = Configuration.empty();
-  private @Nullable Announcer announcer;
+  private volatile @Nullable Announcer announcer;
   private @Nullable Instant drainedSince;
   private boolean closed;
 
@@ -110,6 +111,7 @@ public final class AnnounceService implements AutoCloseable {
               desired, event -> journal.accept(new JournalEvent.Announce(event)), this::tellPeers);
     } else {
       of.want(desired);
+      tellPeers(of.announcements()); // the routing daemon may have said something else
     }
   }
 
@@ -128,14 +130,16 @@ public final class AnnounceService implements AutoCloseable {
   }
 
   private void tellPeers(List<Announcement> all) {
-    sync.handover().announced(wanted(all));
+    Announcer of = announcer;
+    sync.handover().announced(offered(all, of == null ? RouterView.NOT_ASKED : of.router()));
   }
 
-  /** The addresses that are announced, and not as a last resort. */
-  static Set<InetAddress> wanted(List<Announcement> all) {
+  /** The addresses of the class up or backup, but for those that no router hears of. */
+  static Set<InetAddress> offered(List<Announcement> all, RouterView router) {
     return all.stream()
-        .filter(a -> a.announced() != null && a.announced() != RouteClass.DRAIN)
+        .filter(a -> a.announced() != null && a.announced().wantsClients())
         .map(Announcement::address)
+        .filter(address -> !router.keepsBack(address))
         .collect(Collectors.toSet());
   }
 
@@ -189,6 +193,25 @@ public final class AnnounceService implements AutoCloseable {
         .of(settings, services.all(), services.inForce().services());
   }
 
+  /** Whether a server of an announced address is reached by full NAT. */
+  boolean usesFullNat() {
+    Set<VirtualServer.Key> keys = keys();
+    return services.inForce().services().stream()
+        .filter(service -> keys.contains(service.key()))
+        .flatMap(service -> service.reals().stream())
+        .anyMatch(real -> real.method() == ForwardingMethod.FULLNAT);
+  }
+
+  private Set<VirtualServer.Key> keys() {
+    Announce settings = running.announce();
+    return settings == null
+        ? Set.of()
+        : servicesOf(settings).values().stream()
+            .flatMap(List::stream)
+            .map(AddressConditions.Service::key)
+            .collect(Collectors.toSet());
+  }
+
   /** Whether {@link #packets} moves every two seconds only, as the counters of IPVS do. */
   boolean countsLate() {
     return services.behindFirewall();
@@ -196,17 +219,10 @@ public final class AnnounceService implements AutoCloseable {
 
   /** The packets that clients have sent to the services of announced addresses. */
   long packets() {
-    Announce settings = running.announce();
     Plane plane = services.plane();
-    if (settings == null || plane == null) {
-      return 0;
-    }
-    Set<VirtualServer.Key> keys =
-        servicesOf(settings).values().stream()
-            .flatMap(List::stream)
-            .map(AddressConditions.Service::key)
-            .collect(Collectors.toSet());
-    return plane.counters(keys).stream().mapToLong(of -> of.counters().inPackets()).sum();
+    return plane == null
+        ? 0
+        : plane.counters(keys()).stream().mapToLong(of -> of.counters().inPackets()).sum();
   }
 
   /** Gives all addresses the class drain, or ends that. */

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,10 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
   private static final Duration QUIET = Duration.ofSeconds(1);
 
   private static final int MOST_LOOKS = 15;
+
+  private static final String FULL_NAT =
+      "connections with full NAT that began here end when this director stops, as their servers"
+          + " answer to it: 'ss -tn' on the servers shows those that are left";
 
   private final AnnounceService service;
   private final Switchover switchover;
@@ -59,6 +64,7 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
       boolean hasInstances,
       Supplier<DirectorAnswer> instances) {
     synchronized (switchover) {
+      boolean _ = order.back() || order.force() || Switchover.awaitNews(this::knowsSuccessors);
       AnnounceReports now = service.reports();
       if (now == null || (order.back() && now.drainedSince() == null && hasInstances)) {
         return instances.get();
@@ -67,6 +73,15 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
           hasInstances ? instances : () -> new DirectorAnswer("done", List.of(), null, null);
       return order.back() ? comeBack(order, now, vrrp) : leave(order, now, connections, vrrp);
     }
+  }
+
+  /** A peer learns a second or two late that its routing daemon has begun to export. */
+  private boolean knowsSuccessors() {
+    AnnounceReports now = service.reports();
+    return now == null
+        || now.sync() == null
+        || now.addresses().stream()
+            .allMatch(a -> a.announced() == null || !now.others(a.address()).isEmpty());
   }
 
   private DirectorAnswer leave(
@@ -80,7 +95,8 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
       List<Peer> others = now.others(a.address());
       others.forEach(peer -> successors.add(peer.address()));
       String obstacle = a.announced() == null ? null : obstacle(now, others);
-      moves.add(announced(a, a.announced() == null ? null : RouteClass.DRAIN, now, obstacle));
+      boolean changes = a.announced() != null && a.announced().wantsClients();
+      moves.add(announced(a, changes ? RouteClass.DRAIN : a.announced(), now, obstacle));
     }
     List<Announced> refused = moves.stream().filter(move -> move.obstacle() != null).toList();
     if (!refused.isEmpty() && !order.force()) {
@@ -99,6 +115,9 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
     }
     String fate =
         vrrp.connections() == null ? connections.text(refused.isEmpty()) : vrrp.connections();
+    if (connections.open() > 0 && core.take(service::usesFullNat)) {
+      fate = fate == null ? FULL_NAT : fate + "; " + FULL_NAT;
+    }
     if (order.dryRun()) {
       return new DirectorAnswer("possible", vrrp.moves(), null, fate, moves);
     }
@@ -123,7 +142,7 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
       return "no other director is known here, as there is no connection_sync" + force;
     }
     if (others.isEmpty()) {
-      return "no other director announces it as up or backup" + force;
+      return "no other director announces it as up or backup, to a router" + force;
     }
     return others.stream()
         .filter(peer -> peer.giving().stage() != Stage.IN_STEP)
@@ -165,7 +184,18 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
   @Override
   public Set<InetAddress> wanted() {
     AnnounceReports now = service.reports();
-    return now == null ? Set.of() : AnnounceService.wanted(now.addresses());
+    return now == null ? Set.of() : now.offered();
+  }
+
+  @Override
+  public Set<InetAddress> addresses(boolean withdrawnToo) {
+    AnnounceReports now = service.reports();
+    return now == null
+        ? Set.of()
+        : now.addresses().stream()
+            .filter(a -> withdrawnToo || a.announced() != null)
+            .map(Announcement::address)
+            .collect(Collectors.toSet());
   }
 
   @Override

@@ -27,7 +27,8 @@ import java.util.Map;
 public final class Metrics {
   private static final List<String> VRRP_STATES = List.of("INIT", "BACKUP", "MASTER", "FAULT");
   private static final List<String> BFD_STATES = List.of("admin_down", "down", "init", "up");
-  private static final List<String> ANNOUNCE_STATES = List.of("withdrawn", "drain", "backup", "up");
+  private static final List<String> ANNOUNCE_STATES =
+      List.of("withdrawn", "last", "drain", "backup", "up");
   private static final String DROPPED = "dropped_";
 
   private final PrometheusText out;

@@ -34,8 +34,11 @@ public final class SiteDrain {
 
   /** The announced addresses of this director. */
   public interface Announcing {
-    /** Those of the class up or backup. */
+    /** Those of the class up or backup that routers hear of. */
     Set<InetAddress> wanted();
+
+    /** Those of any class. */
+    Set<InetAddress> addresses(boolean withdrawnToo);
 
     /** Gives them the class that the orders mean. */
     void follow();
@@ -66,6 +69,11 @@ public final class SiteDrain {
   }
 
   private DirectorAnswer leave(String site, DirectorOrder order) {
+    // A peer learns a second or two late that its routing daemon has begun to export.
+    boolean _ =
+        order.force()
+            || sites.orders().drained(site)
+            || Switchover.awaitNews(() -> !move(site).lacksSuccessor());
     SiteMove move = move(site);
     List<Announced> addresses = move.addresses();
     List<Announced> stuck = addresses.stream().filter(a -> a.obstacle() != null).toList();
@@ -128,7 +136,8 @@ public final class SiteDrain {
                 Addresses.text(peer.address()), its.site(), its.announced(), inStep));
       }
     }
-    return new SiteMove(site, all, sites.orders());
+    // Peers do not tell what they announce as drain: it may be any address of our file.
+    return new SiteMove(site, all, sites.orders(), here.addresses(!site.equals(sites.name())));
   }
 
   /** Gives the order; answers who has not confirmed it, in a sentence, or null. */

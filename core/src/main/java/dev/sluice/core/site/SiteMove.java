@@ -8,14 +8,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the clients of a site can go to others, by what one director knows. Pure.
  *
  * @param directors this one, and the peers that it hears from
+ * @param weak addresses that the site may carry as drain, because nobody is better off
  */
-record SiteMove(String site, List<Director> directors, SiteOrders orders) {
+record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<InetAddress> weak) {
   static final String FORCE = "; --force does it all the same";
 
   /**
@@ -59,12 +61,18 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders) {
 
   /** The addresses that the site announces, and who takes their clients. */
   List<Announced> addresses() {
-    return leaving().stream()
-        .flatMap(d -> d.announced.stream())
+    return Stream.concat(
+            leaving().stream().flatMap(d -> d.announced.stream()),
+            weak.stream().filter(address -> move(address).obstacle() != null))
         .distinct()
         .map(this::move)
         .sorted(Comparator.comparing(Announced::address))
         .toList();
+  }
+
+  /** Whether only an address keeps the site from going. */
+  boolean lacksSuccessor() {
+    return obstacle() == null && addresses().stream().anyMatch(a -> a.obstacle() != null);
   }
 
   private Announced move(InetAddress address) {
@@ -75,7 +83,7 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders) {
         "drain",
         others,
         others.isEmpty()
-            ? "no director of another site announces it as up or backup" + FORCE
+            ? "no director of another site announces it as up or backup, to a router" + FORCE
             : null);
   }
 

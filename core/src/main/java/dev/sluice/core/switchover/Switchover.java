@@ -343,6 +343,11 @@ public final class Switchover {
     return now.instances().stream().filter(i -> names.contains(i.name())).toList();
   }
 
+  /** Gives the other directors a moment to tell what makes this true; false: they have not. */
+  public static boolean awaitNews(BooleanSupplier condition) {
+    return await(PREPARES_NANOS, condition);
+  }
+
   private static boolean await(long nanos, BooleanSupplier condition) {
     long end = System.nanoTime() + nanos;
     while (!condition.getAsBoolean()) {

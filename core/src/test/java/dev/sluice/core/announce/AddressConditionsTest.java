@@ -1,5 +1,6 @@
 package dev.sluice.core.announce;
 
+import static dev.sluice.announce.Condition.Effect.EXHAUSTS;
 import static dev.sluice.announce.Condition.Effect.FAILS;
 import static dev.sluice.announce.Condition.Effect.HOLDS;
 import static dev.sluice.announce.Condition.Effect.WAITS;
@@ -18,7 +19,8 @@ import org.junit.jupiter.api.Test;
 /** An address is withdrawn only where nobody is served. */
 class AddressConditionsTest {
   private static final Service GOOD = new Service(key(80), true, true, true, true);
-  private static final Service SORRY = new Service(key(81), true, false, true, true);
+  private static final Service SORRY = new Service(key(81), true, false, true, false);
+  private static final Service FEW = new Service(key(85), true, false, true, true);
   private static final Service DEAD = new Service(key(82), true, false, false, true);
   private static final Service LEFT_OUT = new Service(key(83), false, true, true, true);
   private static final Service UNCHECKED = new Service(key(84), true, true, true, false);
@@ -31,7 +33,8 @@ class AddressConditionsTest {
   void quorum() {
     assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), false).effect()).isEqualTo(HOLDS);
     assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), true).effect()).isEqualTo(WEAKENS);
-    assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false).effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(SORRY, FEW), false).effect()).isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false).effect()).isEqualTo(EXHAUSTS);
     assertThat(AddressConditions.quorum(List.of(DEAD), false).effect()).isEqualTo(FAILS);
   }
 
@@ -49,6 +52,19 @@ class AddressConditionsTest {
     assertThat(AddressConditions.table(List.of(GOOD, LEFT_OUT), "").effect()).isEqualTo(WEAKENS);
     assertThat(AddressConditions.table(List.of(LEFT_OUT), "").effect()).isEqualTo(FAILS);
     assertThat(AddressConditions.table(List.of(), "").effect()).isEqualTo(FAILS);
+  }
+
+  @Test
+  void anInterfaceThatRefusesThePlaneMayBeTheOneOfTheClients() {
+    Map.of("xdp-generic was refused: busy", WEAKENS, "not among the interfaces asked for", HOLDS)
+        .forEach((reason, effect) -> {
+          var interfaces =
+              List.of(
+                  new Plane.Attachment("eth0", 2, "tcx", ""),
+                  new Plane.Attachment("eth1", 3, null, reason));
+          var status = new Plane.Status("xdp", "auto", false, interfaces, Map.of());
+          assertThat(AddressConditions.plane(status).effect()).isEqualTo(effect);
+        });
   }
 
   @Test

@@ -14,7 +14,8 @@ class SiteMoveTest {
   private static final Set<InetAddress> VIP = Set.of(InetAddress.ofLiteral("198.51.100.10"));
 
   private static SiteMove with(Director other, SiteOrders orders) {
-    return new SiteMove("north", List.of(new Director("here", "north", VIP, true), other), orders);
+    return new SiteMove(
+        "north", List.of(new Director("here", "north", VIP, true), other), orders, Set.of());
   }
 
   @Test
@@ -35,6 +36,16 @@ class SiteMoveTest {
   void theOtherSiteHasToKnowTheConnections() {
     assertThat(with(new Director("b", "south", VIP, false), SiteOrders.NONE).obstacle())
         .contains("not in step with b");
+  }
+
+  @Test
+  void aSiteBelowItsQuorumStaysWhileNobodyIsBetterOff() {
+    var weak = new Director("here", "north", Set.of(), true);
+    for (Set<InetAddress> south : List.of(Set.<InetAddress>of(), VIP)) {
+      List<Director> all = List.of(weak, new Director("b", "south", south, true));
+      assertThat(new SiteMove("north", all, SiteOrders.NONE, VIP).lacksSuccessor())
+          .isEqualTo(south.isEmpty());
+    }
   }
 
   @Test

@@ -260,7 +260,7 @@ final class Attachments implements AutoCloseable {
         return;
       } catch (UnsupportedKernelException | SyscallException | BpfException e) {
         refusals.add(
-            choice.hook().label() + " was refused: " + HookRefusal.words(e, choice.hook(), link));
+            choice.hook().label() + Attachment.REFUSED + HookRefusal.words(e, choice.hook(), link));
         if (mode == XdpMode.NATIVE && HookRefusal.isOccupied(e)) {
           break; // The mode that was asked for may still become possible.
         }

@@ -210,7 +210,7 @@ final class PlayedDirector {
       return Math.max(halted + spec.delays().lease(), session.exportedAt()) + Delays.ROUTE;
     }
     // A daemon that begins afresh has no excuse for taking clients away from others.
-    boolean unaware = inherited || routed == RouteClass.DRAIN;
+    boolean unaware = inherited || !routed.wantsClients();
     long checked = Math.max(serversChanged, unaware ? began : 0) + spec.delays().checks();
     return Math.max(checked, session.exportedAt()) + Delays.ROUTE;
   }
