@@ -110,6 +110,7 @@ final class DnsLookup {
   /** The answer of the first name server that has one; it is asked first from then on. */
   private DnsMessage ask(String name, int type) throws SourceException {
     List<String> failures = new ArrayList<>();
+    boolean declined = false;
     for (int i = 0; i < nameservers.size(); i++) {
       InetSocketAddress at = nameservers.getFirst();
       String failure;
@@ -119,6 +120,7 @@ final class DnsLookup {
           return answer;
         }
         failure = "it answers " + code(answer.code()) + " for " + name;
+        declined = true;
       } catch (EOFException _) {
         failure = "it closed the connection";
       } catch (IOException | SyscallException e) {
@@ -126,6 +128,11 @@ final class DnsLookup {
       }
       failures.add(Addresses.endpoint(at.getAddress(), at.getPort()) + ": " + failure);
       nameservers.addLast(nameservers.removeFirst());
+    }
+    if (declined) {
+      throw new SourceException(
+          "no name server looks it up (" + String.join("; ", failures) + ")",
+          "see why in the name server's log, or ask one that has the zone by 'nameserver ADDRESS'");
     }
     throw new SourceException(
         "no name server answers (" + String.join("; ", failures) + ")",

@@ -8,14 +8,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * An answer of DNS, as far as it names servers (RFC 1035 4.1). Pure.
  *
  * @param code RCODE
- * @param answers the addresses of the answer section, behind whatever aliases
+ * @param answers the addresses of the name that was asked, behind whatever aliases
  * @param services its SRV records
  * @param additional the addresses of the other sections
  */
@@ -25,6 +27,7 @@ record DnsMessage(int code, List<Host> answers, List<Service> services, List<Hos
   static final int SRV = 33;
   static final int NO_SUCH_NAME = 3;
 
+  private static final int CNAME = 5;
   private static final int INTERNET = 1;
   private static final int HEADER = 12;
   private static final int RESPONSE = 0x8000;
@@ -79,8 +82,9 @@ record DnsMessage(int code, List<Host> answers, List<Service> services, List<Hos
     int questions = in.getChar();
     int answers = in.getChar();
     int records = answers + in.getChar() + in.getChar();
+    Set<String> asked = new HashSet<>();
     for (int i = 0; i < questions; i++) {
-      String _ = name(in);
+      asked.add(name(in));
       in.position(in.position() + 4);
     }
     var message =
@@ -99,9 +103,12 @@ record DnsMessage(int code, List<Host> answers, List<Service> services, List<Hos
         (i < answers ? message.answers : message.additional).add(host);
       } else if (internet && type == SRV && i < answers) {
         message.services.add(new Service(in.getChar(), in.getChar(), in.getChar(), name(in)));
+      } else if (internet && type == CNAME && i < answers) {
+        asked.add(name(in));
       }
       in.position(end);
     }
+    message.answers.removeIf(host -> !asked.contains(host.name()));
     return message;
   }
 

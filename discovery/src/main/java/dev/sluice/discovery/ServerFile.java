@@ -34,7 +34,7 @@ final class ServerFile {
       servers.add(server);
     }
     // What a full disk leaves of 192.0.2.21 may be 192.0.2.2, and the rest would look removed.
-    if (!text.substring(text.lastIndexOf('\n') + 1).isBlank()) {
+    if (!text.substring(Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1).isBlank()) {
       throw new SourceException(
           "line " + number + " has no end, as if the file were cut off",
           "end the last line with a line break, too; if its writer does, see whether the disk is full");
@@ -50,7 +50,8 @@ final class ServerFile {
         if (bytes.length > MOST_BYTES) {
           throw new SourceException("it is larger than 1 MB", "name the file with the servers");
         }
-        return new String(bytes, StandardCharsets.UTF_8);
+        // Editors on Windows begin with a byte order mark.
+        return new String(bytes, StandardCharsets.UTF_8).replaceFirst("^\ufeff", "");
       }
     } catch (IOException e) {
       throw new SourceException(

@@ -23,6 +23,9 @@ public final class Source implements AutoCloseable {
   /** A file that is written in place is empty or half there for a moment. */
   private static final Duration SETTLES = Duration.ofMillis(200);
 
+  /** The XDP plane refuses a service with more, and would drop the one that runs. */
+  private static final int MOST_SERVERS = 16_384;
+
   private final Origin origin;
   private final Consumer<DiscoveryEvent> events;
   private final Runnable changed;
@@ -131,6 +134,11 @@ public final class Source implements AutoCloseable {
       throw new SourceException(
           "it names no server with " + (origin.ipv6() ? "IPv6" : "IPv4"),
           "if that is meant, take the source out of the configuration");
+    }
+    if (usable.size() > MOST_SERVERS) {
+      throw new SourceException(
+          "it names " + usable.size() + " servers, and a service can have " + MOST_SERVERS,
+          "let it name those of this service only");
     }
     return usable;
   }

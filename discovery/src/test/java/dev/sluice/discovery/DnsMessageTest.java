@@ -37,6 +37,20 @@ class DnsMessageTest {
   }
 
   @Test
+  void onlyTheNameThatWasAskedAndItsAliasesCount() throws ProtocolException {
+    // S.test is an alias of w.test; x.test is another name.
+    byte[] answer =
+        hex(
+            "0007 8180 0001 0003 0000 0000",
+            "0153 0474657374 00 0001 0001",
+            "c00c 0005 0001 00000005 0004 0177 c00e",
+            "0178 c00e 0001 0001 00000005 0004 c0000263",
+            "0157 c00e 0001 0001 00000005 0004 c0000215");
+    assertThat(DnsMessage.parse(answer, 7).answers())
+        .containsExactly(new DnsMessage.Host("w.test", InetAddress.ofLiteral("192.0.2.21")));
+  }
+
+  @Test
   void aPartIsNeverTakenForTheWhole() {
     for (int length = 0; length < ANSWER.length; length++) {
       byte[] part = Arrays.copyOf(ANSWER, length);

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.ServerSource.Kind;
 import dev.sluice.config.model.ServerSource.Origin;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -68,6 +72,52 @@ class SourceTest {
       write(file, "192.0.2.23\n");
       assertThat(next()).isEqualTo("changed");
       assertThat(lines(source)).containsExactly("192.0.2.23");
+    }
+  }
+
+  /** The plane would refuse the whole service. */
+  @Test
+  void moreServersThanAServiceCanHaveAreAFault(@TempDir Path folder)
+      throws IOException, InterruptedException {
+    Path file = folder.resolve("web");
+    var text = new StringBuilder();
+    for (int i = 0; i <= 16_384; i++) {
+      text.append("10.1." + i / 256 + "." + i % 256 + "\n");
+    }
+    write(file, text.toString());
+    var origin = new Origin(Kind.FILE, file.toString(), false, null, 53, Duration.ofMinutes(1));
+    try (var _ =
+        Source.follow(
+            origin, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
+      assertThat(next()).contains("it names 16385 servers");
+    }
+  }
+
+  @Test
+  void aFileFromAnotherSystemIsRead(@TempDir Path folder) throws IOException, SourceException {
+    Path file = folder.resolve("web");
+    for (String text : List.of("\ufeff192.0.2.21\r\n", "# web\r192.0.2.21\r")) {
+      write(file, text);
+      assertThat(ServerFile.read(file)).map(FoundServer::line).containsExactly("192.0.2.21");
+    }
+  }
+
+  @Test
+  void aNameServerThatRefusesIsNotSaidToBeOutOfReach() throws IOException, InterruptedException {
+    InetAddress here = InetAddress.getLoopbackAddress();
+    try (var nameserver = new ServerSocket(0, 1, here)) {
+      nameserver.setSoTimeout(60_000);
+      var origin =
+          new Origin(
+              Kind.DNS, "w.test", false, here, nameserver.getLocalPort(), Duration.ofMinutes(1));
+      try (var _ = Source.follow(origin, List.of(), e -> heard.add(e.toString()), () -> {});
+          Socket asked = nameserver.accept()) {
+        // The question behind its length, with the flags of a refusal.
+        byte[] message =
+            asked.getInputStream().readNBytes(2 + DnsMessage.question(0, "w.test", 1).length);
+        asked.getOutputStream().write(ByteBuffer.wrap(message).putChar(4, (char) 0x8185).array());
+        assertThat(next()).contains("REFUSED").doesNotContain("no name server answers", "TCP");
+      }
     }
   }
 
