@@ -59,6 +59,7 @@ class ServerSourceTest {
   @CsvSource({
     "dns",
     "dns a..b",
+    "dns 192.0.2.22",
     "file web.servers",
     "dns web.test 70000",
     "dns web.test nameserver ns1",
@@ -73,6 +74,17 @@ class ServerSourceTest {
     VirtualServer service = result.configuration().virtualServers().getFirst();
     assertThat(service.realServers()).hasSize(1);
     assertThat(service.pool().policy()).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "web.test 80, real_server dns web.test",
+    "DNS web.test, real_server dns ",
+    "dns web.test nameserver 192.0.2.53:8600, nameserver ADDRESS [PORT]"
+  })
+  void aNearMissIsToldWhatToWrite(String words, String remedy) {
+    assertThat(load("192.0.2.10 80", "real_server " + words + " {\n}").diagnostics().toString())
+        .contains(remedy);
   }
 
   @Test

@@ -55,5 +55,8 @@ class SiteTest {
     assertThat(codes("site north {\nbackup\n}\n")).containsExactly("site-backup");
     assertThat(codes("site north {\nnetwork 10.2.0.0/16\n}\n"))
         .containsExactly("site-without-servers");
+    assertThat(codes("site north {\nnetwork 10.1.0.0/6\n}\n")).containsExactly("site-network");
+    assertThat(codes("site north {\nnetwork 10.1.0.21 0.0.0.0/0 fd00::/8\n}\n")).isEmpty();
+    assertThat(codes("site north {\nhealth_file health\n}\n")).containsExactly("health-file");
   }
 }

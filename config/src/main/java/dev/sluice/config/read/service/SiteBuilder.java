@@ -9,10 +9,10 @@ import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
-import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.Word;
+import java.math.BigInteger;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,6 +94,18 @@ public final class SiteBuilder {
           "backup has no effect",
           "an announce block; with DNS, the name server has the order of sites");
     }
+    for (Net network : site.tiers().networks()) {
+      byte[] address = network.address().getAddress();
+      int lowest = new BigInteger(1, address).getLowestSetBit();
+      if (lowest >= 0 && lowest < 8 * address.length - network.bits()) {
+        diagnostics.lint(
+            config.siteAt,
+            "site-network",
+            "network " + network + " of site " + site.name() + " has bits set behind its length",
+            "only the first " + network.bits() + " bits count",
+            "correct the length, or write the network's first address");
+      }
+    }
     List<VirtualServer> foreign =
         Stream.concat(
                 in.virtualServers().stream(), in.selectedServices().stream().map(s -> s.service()))
@@ -139,6 +151,38 @@ public final class SiteBuilder {
     }
   }
 
+  /** An absolute path: a daemon's working directory is none that a name server knows. */
+  private static final class HealthFile implements ValueType<Path> {
+    @Override
+    public String syntax() {
+      return "FILE";
+    }
+
+    @Override
+    public @Nullable Path read(Args args) {
+      Word word = args.require("a file");
+      if (word != null && !word.text().matches("/\\P{Cc}*[^/\\p{Cc}]")) {
+        args.invalid(
+            word,
+            "health-file",
+            "'" + word.text() + "' is no absolute path of a file",
+            "health_file /run/sluice-health");
+        return null;
+      }
+      return word == null ? null : Path.of(word.text());
+    }
+
+    @Override
+    public List<String> accepted() {
+      return List.of("/run/sluice-health");
+    }
+
+    @Override
+    public List<String> refused() {
+      return List.of("health", "/run/");
+    }
+  }
+
   static {
     TABLE
         .row("network", new Networks(), (b, v) -> b.networks.addAll(v))
@@ -163,7 +207,7 @@ public final class SiteBuilder {
         .meaning(
             "All addresses are announced as backup: routers use the site only while no other one is up.");
     TABLE
-        .row("health_file", Types.text("FILE"), (b, v) -> b.healthFile = Path.of(v))
+        .row("health_file", new HealthFile(), (b, v) -> b.healthFile = v)
         .absentIsError()
         .since("sluice")
         .meaning("Gets a line for each address, UP or DOWN, as gdnsd's extfile reads it.");

@@ -2,12 +2,14 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.ServerSource.Kind;
 import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Word;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +51,10 @@ final class SourceLine {
       String what = kind == Kind.FILE ? "no absolute path" : "no name of DNS";
       return skipped(args, name, "'" + name.text() + "' is " + what, example(kind));
     }
+    if (kind != Kind.FILE && AddressLiterals.parse(name.text()) != null) {
+      String remedy = "real_server " + name.text() + " PORT";
+      return skipped(args, name, "'" + name.text() + "' is an address, and no name", remedy);
+    }
     Long port = port(args, 0);
     InetAddress nameserver = null;
     Long nameserverPort = (long) DNS_PORT;
@@ -56,6 +62,11 @@ final class SourceLine {
     boolean sound = port != null;
     for (Word option = args.peek(); sound && option != null; option = args.peek()) {
       if (kind != Kind.FILE && args.take("nameserver")) {
+        Word at = args.peek();
+        if (at != null && AddressLiterals.host(at.text()) == null) {
+          return skipped(
+              args, at, "'" + at.text() + "' is no IP address", "nameserver ADDRESS [PORT]");
+        }
         nameserver = Types.address().read(args);
         nameserverPort = port(args, DNS_PORT);
         sound = nameserver != null && nameserverPort != null;
@@ -78,6 +89,18 @@ final class SourceLine {
     real.details().origin =
         new Origin(kind, name.text(), ipv6, nameserver, nameserverPort.intValue(), interval);
     return real;
+  }
+
+  /** What to write instead of a word behind {@code real_server} that is no address. */
+  static String remedy(String word) {
+    Kind kind = KINDS.get(word.toLowerCase(Locale.ROOT));
+    if (kind != null) {
+      return example(kind);
+    }
+    boolean name =
+        Character.isLetter(word.isEmpty() ? ' ' : word.charAt(0))
+            && DNS_NAME.matcher(word).matches();
+    return "real_server ADDRESS PORT" + (name ? ", or real_server dns " + word + " PORT" : "");
   }
 
   /** The port that comes next, if one does; null: it is faulty. */

@@ -94,7 +94,7 @@ public final class VirtualServerTable {
               "not-an-address",
               "'" + word.text() + "' is no IP address",
               "the whole real_server is skipped",
-              "real_server ADDRESS PORT");
+              SourceLine.remedy(word.text()));
       args.rest();
       return null;
     }
