@@ -2,6 +2,7 @@ package dev.sluice.core;
 
 import dev.sluice.linux.FileError;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +28,16 @@ public final class StateFile {
   /** Time after which the writing thread ends; most daemons never need one. */
   private static final long IDLE_SECONDS = 10;
 
+  private static final int BEGINNING_BYTES = 256;
+
   private final Path path;
   private final String content;
   private final String loss;
   private final String permissions;
   private final Executor disk;
+
+  /** How the file begins; null: it lies in a directory of the daemon's own. */
+  private final @Nullable Pattern beginning;
 
   /** The wanted text of the file; null: there should be none. */
   private volatile @Nullable String wanted;
@@ -53,16 +60,25 @@ public final class StateFile {
         path,
         content,
         "changes of " + content + " would not survive a kill of this daemon",
+        null,
         permissions,
         disk);
   }
 
   /**
-   * One that another program reads.
+   * One that another program reads, at a path that the operator chose.
    *
    * @param loss what it means that it cannot be written, in a sentence
+   * @param beginning of each text; a file that begins otherwise is neither replaced nor removed
    */
-  public StateFile(Path path, String content, String loss, String permissions, Executor disk) {
+  public StateFile(
+      Path path,
+      String content,
+      String loss,
+      @Nullable Pattern beginning,
+      String permissions,
+      Executor disk) {
+    this.beginning = beginning;
     this.loss = loss;
     this.path = path;
     this.content = content;
@@ -116,6 +132,20 @@ public final class StateFile {
     }
   }
 
+  /** As {@link #tick}; also writes the file again if somebody has removed it. */
+  public void restore() {
+    tick();
+    if (wanted != null && writing.isDone()) {
+      writing = CompletableFuture.runAsync(this::writeIfGone, disk);
+    }
+  }
+
+  private void writeIfGone() {
+    if (Files.notExists(path)) {
+      write();
+    }
+  }
+
   /** Waits until the file is written, or the disk has refused it; at most this long. */
   public void await(long millis) {
     try {
@@ -134,10 +164,29 @@ public final class StateFile {
     }
   }
 
+  private boolean isAnothers() throws IOException {
+    if (beginning == null || !Files.exists(path)) {
+      return false;
+    }
+    if (!Files.isRegularFile(path)) {
+      return true;
+    }
+    try (var in = Files.newInputStream(path)) {
+      String first = new String(in.readNBytes(BEGINNING_BYTES), StandardCharsets.ISO_8859_1);
+      return !first.isEmpty() && !beginning.matcher(first).lookingAt();
+    }
+  }
+
   /** Writes the newest text, even if another one was wanted when the task was queued. */
   private void write() {
     String text = wanted;
     try {
+      if (isAnothers()) {
+        if (text == null) {
+          return;
+        }
+        throw new IOException("something else is there, which would be lost; name another file");
+      }
       if (text == null) {
         Files.deleteIfExists(path);
       } else {

@@ -2,11 +2,15 @@ package dev.sluice.core.site;
 
 import dev.sluice.api.SiteReport;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.StateFile;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.OwnServers;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +49,17 @@ final class AddressHealth {
     boolean well = faults.isEmpty() || (!ofAll && faults.size() < services.size());
     String reason = drained ? "site " + site + " is drained" : well ? null : faults.getFirst();
     return new SiteReport.Address(Addresses.text(address), reason == null, reason);
+  }
+
+  /** Where the text of {@link #file} is kept. */
+  static StateFile fileAt(Path path, Executor disk) {
+    return new StateFile(
+        path,
+        "health of addresses",
+        "name servers do not learn the health of addresses",
+        Pattern.compile("[0-9a-f.:]+ => (UP|DOWN)"),
+        "rw-r--r--",
+        disk);
   }
 
   /** As gdnsd's plugin extfile reads it. */

@@ -66,15 +66,7 @@ public final class SiteService {
       if (healthFile != null) {
         healthFile.keep(null);
       }
-      healthFile =
-          path == null
-              ? null
-              : new StateFile(
-                  path,
-                  "health of addresses",
-                  "name servers do not learn the health of addresses",
-                  "rw-r--r--",
-                  disk);
+      healthFile = path == null ? null : AddressHealth.fileAt(path, disk);
       written = null;
     }
   }
@@ -96,7 +88,7 @@ public final class SiteService {
         written = text;
         healthFile.keep(text);
       }
-      healthFile.tick();
+      healthFile.restore();
     }
   }
 
@@ -230,7 +222,11 @@ public final class SiteService {
               + ": those of other sites get clients");
     }
     if (healthFile != null && healthFile.refusal() != null) {
-      warnings.add("cannot write health_file " + healthFile.path() + ": " + healthFile.refusal());
+      warnings.add(
+          "cannot write health_file "
+              + healthFile.path()
+              + ", so name servers do not follow this site: "
+              + healthFile.refusal());
     }
     return warnings;
   }

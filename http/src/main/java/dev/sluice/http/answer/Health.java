@@ -92,7 +92,7 @@ final class Health {
    * @throws IllegalArgumentException it is no address
    */
   static @Nullable InetAddress address(Query query, InetAddress here) {
-    String word = query.text("address");
+    String word = query.parameters().get("address");
     if (word == null) {
       return null;
     }

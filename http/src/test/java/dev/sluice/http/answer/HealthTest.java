@@ -1,11 +1,13 @@
 package dev.sluice.http.answer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
+import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +62,13 @@ class HealthTest {
     assertThat(reason(report("", false, service(80, "down", "held")))).contains("no service");
     assertThat(reason(report("", false, service(80, "up", "standby")))).contains("no service");
     assertThat(reason(report("", true, UP))).isEqualTo("packets are not forwarded: no room");
+  }
+
+  /** A template that has lost its variable must not get the director's 200 for a drained site. */
+  @Test
+  void anEmptyAddressIsNoQuestionForTheDirector() {
+    assertThatThrownBy(() -> Health.address(Query.of("address="), InetAddress.getLoopbackAddress()))
+        .hasMessageContaining("'address' must be");
   }
 
   @Test
