@@ -220,15 +220,13 @@ public final class PacketSender implements AutoCloseable {
   /**
    * Sends packets.
    *
-   * @return nanoseconds a packet by our clock, as the kernel's figure is a whole number; the
-   *     sender's own are included
+   * @return whole nanoseconds a packet, the sender's own included. By the kernel's clock: before
+   *     and after a run at XDP it waits for all processors, which can take longer than the run
    */
   public double send(BpfProgram to, int packets) {
     slot.set(JAVA_INT, 0, to.fd());
     candidate.update(0, slot);
-    long start = System.nanoTime();
-    var _ = sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets);
-    return (double) (System.nanoTime() - start) / packets;
+    return sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets).nanos();
   }
 
   /**
