@@ -9,25 +9,39 @@
 #include "../stages/fast_reply.h"
 #include "../stages/full_nat.h"
 
-/* The port of the flow's entry, if that lies in this one of its sets; owner 0: it has none there. */
-static __always_inline struct given_port find_fast_given(struct flow *f, __u32 owner, int which)
+/* A constant: in a plane without these tables the verifier takes out what depends on it. */
+static __always_inline int has_local_ports(void)
 {
-	__u32 number = set_of(MAIN, f->hash, which);
-	struct given_set *given = AT(given_ports, number);
-	struct conn_set *set = AT(conns, number);
-	struct given_port found = {};
-	__u64 way;
+	return BAKED(given_mask) >= 16;
+}
 
-	if (!set || !given)
-		return found;
-	way = way_in_set(set, f->key);
-	if (way >= WAYS)
-		return found;
-	way += opaque_zero(way);
-	found = read_given(&given->way[way & (WAYS - 1)]);
-	if (found.owner != owner)
-		found.owner = 0;
-	return found;
+/* Reads where the packet's port mostly is, so that the memory sends it together with the entry, and not after it. */
+static __always_inline void fetch_given(struct packet *p, __u64 endpoint)
+{
+	struct service_bucket *bucket;
+	struct given_port *given;
+
+	if (!has_local_ports())
+		return;
+	bucket = AT(service_table, endpoint * SERVICE_HASH >> 48);
+	if (likely(!bucket || !READ(bucket->way[0].full_nat)))
+		return;
+	given = given_at(MAIN, set_of(MAIN, flow_hash(client_key(p, sender_of(p), p->source_port), endpoint), 0), 0);
+	if (given)
+		(void)READ(given->owner);
+}
+
+/* The port at the same place as this entry of the main table. */
+static __always_inline struct given_port *given_beside(struct conn *c)
+{
+	struct conn_set *first = AT_CUT(conns, 0);
+	__u64 offset;
+
+	if (!first)
+		return 0;
+	offset = (void *)c - (void *)first;
+	OPAQUE(offset); /* else clang subtracts pointers in 32 bits */
+	return given_at(MAIN, offset / sizeof(struct conn_set), offset / sizeof(struct conn));
 }
 
 /* New addresses and ports on both ends; hops, MACs and the rest are done. */
@@ -59,31 +73,25 @@ static __always_inline void change_ends(struct packet *p, const struct address *
 static __always_inline int hook_fast_source(HOOK_CTX *ctx, void *data, __u32 family, struct conn *c,
 					    __u32 meta)
 {
-	__u64 number = CUT_TO_reals(meta), endpoint;
+	struct given_port *beside = given_beside(c), given;
+	__u64 number = CUT_TO_reals(meta), client;
 	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
 	struct real *real = AT(reals, number);
-	struct given_port given;
 	struct address *local;
 	struct hop *hop;
-	struct flow f;
-	__u32 owner;
 	int complete;
 
-	if (!real || config.features & NO_FAST_PATH ||
-	    real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
+	if (!beside || !real)
+		return TO_STAGES;
+	given = read_given(beside);
+	if (config.features & NO_FAST_PATH || real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST))
 		return TO_STAGES;
 	locate_headers(&p, family, data);
 	hop = hop_of(real);
-	/* By the packet and not by the entry, which may still be on its way from the memory. */
-	endpoint = destination_key(&p);
-	f.key = client_key(&p, sender_of(&p), p.source_port);
-	set_endpoint(&f, service_near(endpoint), endpoint);
-	owner = owner_of(f.hash, meta);
-	given = find_fast_given(&f, owner, 0);
-	if (!given.owner)
-		given = find_fast_given(&f, owner, 1);
-	if (!given.owner || given.local & GIVEN_SLOW || !real->port || real->family != family ||
-	    has_no_checksum(&p) || READ(c->key) != f.key)
+	client = client_key(&p, sender_of(&p), p.source_port);
+	if (given.owner != owner_of(flow_hash(client, destination_key(&p)), meta) || !given.owner ||
+	    given.local & GIVEN_SLOW || !real->port || real->family != family || has_no_checksum(&p) ||
+	    (READ(c->key) & (CLIENT_MASK | KEY_LOCK)) != client)
 		return TO_STAGES;
 	local = AT(local_addresses, given.local);
 	if (!local || (hop->flags & HOOK_HOP_FLAGS) != HOP_RESOLVED ||

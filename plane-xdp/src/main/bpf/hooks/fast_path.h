@@ -55,12 +55,8 @@ static __always_inline int hook_fast_request(HOOK_CTX *ctx, void *data, __u32 fa
 	method = READ(real->method); /* Java may change it at any moment */
 	hop = hop_of(real);
 	if (!is_reachable(&p, real, hop, method) || (c && !keep_alive(c, meta, clock_now())) ||
-	    !count_request(c, meta, number, p.ip_bytes)) {
-		if (!c || !(real->flags & REAL_FULL))
-			return TO_STAGES;
-		return family == FAMILY_IPV6 ? hook_fast_source6(ctx, data, c, meta)
-					     : hook_fast_source4(ctx, data, c, meta);
-	}
+	    !count_request(c, meta, number, p.ip_bytes))
+		return TO_STAGES;
 	decrement_hops(&p);
 	hook_sum_hops(ctx, family);
 	if (!hook_fast_rewrite(&p, number, hop, method))
@@ -169,6 +165,17 @@ static __always_inline int hook_no_service(HOOK_CTX *ctx, void *data, __u32 fami
 	return HOOK_PASS;
 }
 
+/* A packet that needs more than new MACs, or TO_STAGES. One call for each method: a return takes as long as the rest. */
+static __always_inline int hook_fast_other(HOOK_CTX *ctx, void *data, __u32 family, struct real *real,
+					   struct conn *c, __u32 meta)
+{
+	if (has_local_ports() && real->flags & REAL_FULL)
+		return family == FAMILY_IPV6 ? hook_fast_source6(ctx, data, c, meta)
+					     : hook_fast_source4(ctx, data, c, meta);
+	return family == FAMILY_IPV6 ? hook_fast_request6(ctx, data, c, meta)
+				     : hook_fast_request4(ctx, data, c, meta);
+}
+
 /* Result of a slower path; TO_STAGES continues in the full program. */
 static __always_inline int hook_or_stages(HOOK_CTX *ctx, __u32 family, int action)
 {
@@ -205,6 +212,7 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 	service = confirm_service(&p, found);
 	if (unlikely(!service))
 		return hook_or_stages(ctx, family, hook_no_service(ctx, data, family, found));
+	fetch_given(&p, endpoint);
 	c = find_request_conn(&p, service, endpoint, &meta);
 	if (unlikely(!c))
 		return hook_stages(ctx, family);
@@ -215,9 +223,7 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 	plain = &real->plain;
 	mtu = READ(plain->mtu[HOOK]);
 	if (unlikely(p.ip_bytes > mtu))
-		return hook_or_stages(ctx, family,
-				      family == FAMILY_IPV6 ? hook_fast_request6(ctx, data, c, meta)
-							    : hook_fast_request4(ctx, data, c, meta));
+		return hook_or_stages(ctx, family, hook_fast_other(ctx, data, family, real, c, meta));
 	if (unlikely(!keep_alive(c, meta, now) || !count_fast_packet(number, p.ip_bytes)))
 		return hook_stages(ctx, family);
 	plain = BEHIND(plain, mtu);

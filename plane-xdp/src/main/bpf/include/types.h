@@ -89,7 +89,7 @@ enum conn_state {
 struct service_way {
 	__u64 key;
 	__u32 service;
-	__u32 spare;
+	__u32 full_nat; /* a hint, which may be wrong: the service's connections have local ports */
 };
 
 struct service_bucket {

@@ -149,10 +149,13 @@ final class ServiceTables {
     return new ApplyResult(added, changed, removed, capacity.leftOut());
   }
 
-  private static void fulfilled(
+  private void fulfilled(
       @Nullable Service service, ServiceTable.Service desired, ServiceTable.Service fits) {
     if (service != null) {
       service.fulfilled = service.whole && fits.equals(desired) ? desired : null;
+      if (service.key.mark() == 0) {
+        index.fullNat(Endpoint.of(service.key), XdpPlane.hasFullNat(fits));
+      }
     }
   }
 

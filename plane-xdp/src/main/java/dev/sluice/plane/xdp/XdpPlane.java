@@ -306,7 +306,7 @@ public final class XdpPlane implements Plane {
     }
   }
 
-  private static boolean hasFullNat(ServiceTable.Service service) {
+  static boolean hasFullNat(ServiceTable.Service service) {
     return service.reals().stream().anyMatch(r -> r.method() == ForwardingMethod.FULLNAT);
   }
 

@@ -32,7 +32,8 @@ class LayoutTest {
         e,
         "service_way",
         Layout.WAY_BYTES,
-        Map.of("key", Layout.WAY_KEY, "service", Layout.WAY_SERVICE));
+        Map.of(
+            "key", Layout.WAY_KEY, "service", Layout.WAY_SERVICE, "full_nat", Layout.WAY_FULL_NAT));
     struct(e, "service_bucket", Layout.BUCKET_BYTES, Map.of("way", 0));
     struct(
         e,

@@ -22,6 +22,7 @@ public final class Layout {
   public static final int WAY_BYTES = 16;
   public static final int WAY_KEY = 0;
   public static final int WAY_SERVICE = 8;
+  public static final int WAY_FULL_NAT = 12;
   public static final int BUCKET_BYTES = 64;
 
   /** In a way's key: of an IPv6 address there is a hash. */

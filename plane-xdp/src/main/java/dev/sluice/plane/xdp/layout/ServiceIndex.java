@@ -158,7 +158,7 @@ public final class ServiceIndex {
     if (way < 0) {
       way = makeRoom(first(hash), second(hash));
     }
-    write(way, key, service);
+    write(way, key, service, 0);
   }
 
   private long freeWay(long at) {
@@ -184,7 +184,8 @@ public final class ServiceIndex {
     return (int) bucket[(way * Layout.WAY_BYTES + Layout.WAY_SERVICE) / Long.BYTES];
   }
 
-  private void write(long way, long key, int service) {
+  private void write(long way, long key, int service, int fullNat) {
+    SharedMemory.putInt(table, way + Layout.WAY_FULL_NAT, fullNat);
     SharedMemory.putInt(table, way + Layout.WAY_SERVICE, service);
     SharedMemory.putLong(table, way + Layout.WAY_KEY, key);
   }
@@ -232,13 +233,22 @@ public final class ServiceIndex {
       write(
           to,
           table.get(ValueLayout.JAVA_LONG, way + Layout.WAY_KEY),
-          table.get(ValueLayout.JAVA_INT, way + Layout.WAY_SERVICE));
+          table.get(ValueLayout.JAVA_INT, way + Layout.WAY_SERVICE),
+          table.get(ValueLayout.JAVA_INT, way + Layout.WAY_FULL_NAT));
       // A program that looked into the other bucket before the copy came must still find this one.
       SharedMemory.letProgramsPass();
       SharedMemory.putLong(table, way + Layout.WAY_KEY, 0);
       to = way;
     }
     return to;
+  }
+
+  /** Says whether programs should fetch a local port with each entry of a service. */
+  public void fullNat(Endpoint endpoint, boolean has) {
+    long way = find(endpoint);
+    if (way >= 0) {
+      SharedMemory.putInt(table, way + Layout.WAY_FULL_NAT, has ? 1 : 0);
+    }
   }
 
   /** Makes programs forget the service. */
