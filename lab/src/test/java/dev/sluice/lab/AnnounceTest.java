@@ -284,6 +284,49 @@ class AnnounceTest {
   }
 
   @Test
+  void connectionsAreSharedOnceTheTableDoesNotFindThem(Lab lab) throws IOException {
+    Fabric fabric = fabric(lab);
+    for (int number = 21; number <= 22; number++) {
+      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 2);
+    }
+    Path key = lab.folder("key").resolve("sync.key");
+    String rest =
+        "lvs_settings {\n sloppy_tcp 1\n schedule_icmp 1\n}\n"
+            + ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
+            + maglev("", "192.0.2.21")
+            + ConfigBlocks.service(VIP, "DR", "", "192.0.2.21").replace(" 80", " 81");
+    Director a = withBird(fabric, 11, VIP, rest);
+    Director b = withBird(fabric, 12, VIP + " backup", rest);
+    succeeds(a, "sync-key", key.toString());
+    a.start();
+    b.start();
+    fabric.awaitNextHops(VIP, 11);
+    lab.await("the tables", () -> a.process().log().contains("are not shared"));
+
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
+    // Those of a service in turn are younger, and always shared.
+    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 81, 1, 5, gate);
+    lab.await("the younger ones", () -> entries(b, 81) == 5);
+    assertThat(entries(b, 80)).isZero();
+
+    succeeds(b, "add", "real", "192.0.2.22:80", "--service", VIP + ":80");
+    lab.await("all connections", () -> entries(b, 80) == 40);
+    succeeds(a, "stop");
+    fabric.awaitNextHops(VIP, 12);
+    Files.createFile(gate);
+    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+  }
+
+  private static long entries(Director of, int port) {
+    return of.verb("ipvsadm", "-Lnc")
+        .orThrow()
+        .lines()
+        .filter(l -> l.contains(VIP + ":" + port))
+        .count();
+  }
+
+  @Test
   @Tag("long")
   void aDrainThatRoutersDoNotFollowIsNoSuccess(Lab lab) {
     Fabric fabric = fabric(lab);

@@ -54,9 +54,17 @@ public record DirectorSummary(
    * @param living of the servers that take clients, without weights
    * @param count the number of these
    * @param checked whether its checks run: else it does not know which servers live
+   * @param sufficient whether the director serves a connection by this table, without having heard
+   *     of it
    */
   public record Table(
-      String service, long table, long configured, long living, int count, boolean checked) {}
+      String service,
+      long table,
+      long configured,
+      long living,
+      int count,
+      boolean checked,
+      boolean sufficient) {}
 
   /** The state of an instance. */
   public enum State {

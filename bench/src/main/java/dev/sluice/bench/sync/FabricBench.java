@@ -38,7 +38,7 @@ import java.util.concurrent.Callable;
  */
 public final class FabricBench {
   private static final int BFD_MILLIS = 100;
-  private static final String SLOPPY = "lvs_settings {\n sloppy_tcp 1\n}\n";
+  private static final String SLOPPY = "lvs_settings {\n sloppy_tcp 1\n schedule_icmp 1\n}\n";
 
   /** Longer than a look of connection_sync, and than any pause of a routing daemon. */
   private static final Duration REST = Duration.ofMillis(500);
@@ -46,6 +46,8 @@ public final class FabricBench {
   /** What happens to connections between their start and the end of a director. */
   private enum Case {
     UNCHANGED("the same servers, not shared"),
+    TUNNELS("the same servers through tunnels, not shared"),
+    BY_TABLE("the same servers, with connection_sync"),
     CHANGED("after a fourth server came, not shared"),
     SHARED("after a fourth server came, with connection_sync");
 
@@ -81,7 +83,7 @@ public final class FabricBench {
   private static void orders(Run run, boolean frr, Figures figures) throws Exception {
     try (Lab lab = Lab.open()) {
       var fabric = new Fabric(lab, run.launcher(), 10 * BFD_MILLIS);
-      String services = SLOPPY + service();
+      String services = SLOPPY + service("DR");
       Director ordered = director(run, fabric, 11, frr, services);
       Director _ = director(run, fabric, 12, false, services);
       fabric.awaitNextHops(VIP, 11, 12);
@@ -142,10 +144,15 @@ public final class FabricBench {
         var held = new HeldConnections()) {
       var fabric = new Fabric(lab, run.launcher(), BFD_MILLIS);
       for (int number = 21; number <= 24; number++) {
-        LabProcess _ = EchoServer.start(fabric.join("web" + number, number).hideVip(VIP), 80);
+        Host server = fabric.join("web" + number, number).hideVip(VIP);
+        if (of == Case.TUNNELS) {
+          TunnelEnd.at(server, run.root());
+        }
+        LabProcess _ = EchoServer.start(server, 80);
       }
-      String rest = SLOPPY + service();
-      if (of == Case.SHARED) {
+      String rest = SLOPPY + service(of == Case.TUNNELS ? "TUN" : "DR");
+      boolean shares = of == Case.SHARED || of == Case.BY_TABLE;
+      if (shares) {
         Path key = lab.folder("key").resolve("sync.key");
         KeyChange.make(key);
         rest += ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12", "192.0.2.13");
@@ -155,12 +162,21 @@ public final class FabricBench {
         directors.add(director(run, fabric, number, false, rest));
       }
       fabric.awaitNextHops(VIP, 11, 12, 13);
+      if (shares) {
+        directors.forEach(
+            one -> lab.await("the tables", () -> one.process().log().contains("are not shared")));
+      }
       held.open(fabric.client(), new InetSocketAddress(VIP, 80), count);
-      if (of != Case.UNCHANGED) {
+      if (of == Case.CHANGED || of == Case.SHARED) {
         directors.forEach(one -> verb(one, "add", "real", "192.0.2.24:80", "--service", VIP));
       }
       LabProcess routes = monitor(fabric.router());
       fabric.awaitNextHops(VIP, 11, 12, 13);
+      if (shares) {
+        Run.pass(REST.multipliedBy(4));
+        figures.add(
+            "of %,d connections, sent to a peer: ".formatted(count) + of.words, sent(directors));
+      }
       double noticed =
           untilRoute(
               lab,
@@ -182,6 +198,17 @@ public final class FabricBench {
     }
   }
 
+  /** The connections that the directors have sent, each to both of its peers. */
+  private static double sent(List<Director> directors) {
+    return directors.stream()
+            .flatMap(one -> one.verb("metrics").orThrow().lines())
+            .filter(line ->
+                line.startsWith("sluice_sync_connections_total") && line.contains("\"out\""))
+            .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+            .sum()
+        / 2;
+  }
+
   private static void verb(Director on, String... words) {
     Command.Result result = on.verb(words);
     if (result.status() != 0) {
@@ -189,8 +216,8 @@ public final class FabricBench {
     }
   }
 
-  private static String service() {
-    return ConfigBlocks.service(VIP, "DR", "", "192.0.2.21", "192.0.2.22", "192.0.2.23")
+  private static String service(String kind) {
+    return ConfigBlocks.service(VIP, kind, "", "192.0.2.21", "192.0.2.22", "192.0.2.23")
         .replace("lb_algo rr", "lb_algo maglev\n  mh-port");
   }
 

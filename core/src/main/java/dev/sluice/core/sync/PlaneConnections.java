@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives synchronisation access to the connections of the present plane. */
 final class PlaneConnections implements ConnectionAccess {
+  private static final System.Logger LOG = System.getLogger(PlaneConnections.class.getName());
+
   /**
    * How long a missing server is remembered: living connections are sent again within this time.
    */
@@ -43,6 +45,9 @@ final class PlaneConnections implements ConnectionAccess {
   private volatile @Nullable ConnectionStore without;
 
   private volatile Standing standing = new Standing(Set.of(), 0, false);
+
+  /** The services for which the peers need only connections that differ from the table. */
+  private volatile Set<VirtualServer.Key> byTable = Set.of();
 
   /** The last word about services that another director serves. Owned by the core thread. */
   private Set<VirtualServer.Key> toldElsewhere = Set.of();
@@ -78,6 +83,20 @@ final class PlaneConnections implements ConnectionAccess {
     }
   }
 
+  /** Sets the services whose connections the peers find by their tables. On the core thread. */
+  void byTable(Set<VirtualServer.Key> services) {
+    if (services.isEmpty() != byTable.isEmpty()) {
+      LOG.log(
+          System.Logger.Level.INFO,
+          services.isEmpty()
+              ? "connection_sync: all connections are shared again, as a peer is away or has"
+                  + " another maglev table"
+              : "connection_sync: where all directors have the same maglev table, new connections"
+                  + " that follow it are not shared");
+    }
+    byTable = services;
+  }
+
   /** Sets the services that another director serves. On the core thread. */
   void elsewhere(Set<VirtualServer.Key> services) {
     toldElsewhere = Set.copyOf(services);
@@ -111,12 +130,16 @@ final class PlaneConnections implements ConnectionAccess {
 
   @Override
   public @Nullable ConnectionStore store() {
+    return store(byTable);
+  }
+
+  private @Nullable ConnectionStore store(Set<VirtualServer.Key> withheld) {
     Plane of = plane;
     ConnectionStore all = of == null ? without : of.connectionStore();
     Standing now = standing;
     return all == null
         ? null
-        : new ServedConnections(all, now.elsewhere, now.takeovers, now.changing);
+        : new ServedConnections(all, now.elsewhere, now.takeovers, now.changing, withheld);
   }
 
   /**
@@ -170,12 +193,14 @@ final class PlaneConnections implements ConnectionAccess {
     return List.copyOf(missing.keySet());
   }
 
-  /** Access for a protocol that does not say which servers are still in use. */
+  /**
+   * Access for a protocol that knows no tables, and does not say which servers are still in use.
+   */
   ConnectionAccess ofOthers() {
     return new ConnectionAccess() {
       @Override
       public @Nullable ConnectionStore store() {
-        return PlaneConnections.this.store();
+        return PlaneConnections.this.store(Set.of());
       }
 
       @Override

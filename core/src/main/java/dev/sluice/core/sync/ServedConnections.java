@@ -16,6 +16,7 @@ final class ServedConnections implements ConnectionStore {
   private final Set<VirtualServer.Key> elsewhere;
   private final long takeovers;
   private final boolean changing;
+  private final Set<VirtualServer.Key> byTable;
 
   /**
    * Wraps a plane's connections.
@@ -23,13 +24,19 @@ final class ServedConnections implements ConnectionStore {
    * @param elsewhere services that another director serves
    * @param takeovers the number of times that services came into force here
    * @param changing whether addresses change hands, so that connections count that only begin
+   * @param byTable as for {@link ConnectionStore#look(Set)}, unless addresses change hands
    */
   ServedConnections(
-      ConnectionStore of, Set<VirtualServer.Key> elsewhere, long takeovers, boolean changing) {
+      ConnectionStore of,
+      Set<VirtualServer.Key> elsewhere,
+      long takeovers,
+      boolean changing,
+      Set<VirtualServer.Key> byTable) {
     this.of = of;
     this.elsewhere = elsewhere;
     this.takeovers = takeovers;
     this.changing = changing;
+    this.byTable = changing ? Set.of() : byTable;
   }
 
   @Override
@@ -44,7 +51,7 @@ final class ServedConnections implements ConnectionStore {
 
   @Override
   public long look() {
-    return of.look();
+    return of.look(byTable);
   }
 
   @Override

@@ -53,6 +53,7 @@ public final class SyncService implements AutoCloseable {
   private final TableAgreement agreement;
   private volatile @Nullable SyncDriver driver;
   private volatile @Nullable ConnectionSync running;
+  private volatile SufficientTables sufficient = SufficientTables.NONE;
 
   private volatile Consumer<List<SyncSnapshot.Peer>> listener = _ -> {};
 
@@ -117,9 +118,11 @@ public final class SyncService implements AutoCloseable {
     SyncSnapshot now = snapshot();
     if (now == null || services.plane() == null) {
       agreement.look(List.of(), List.of(), System.nanoTime());
+      connections.byTable(Set.of());
       return;
     }
-    List<TableDigest> ours = digests.of(services);
+    List<TableDigest> ours = digests.of(services, sufficient);
+    connections.byTable(SufficientTables.everywhere(ours, now.peers()));
     handover.tables(ours.stream().map(TableDigest::told).toList());
     agreement.look(
         ours,
@@ -154,6 +157,7 @@ public final class SyncService implements AutoCloseable {
 
   /** Makes these the peers; what is unchanged goes on. */
   public void apply(Configuration configuration) {
+    sufficient = SufficientTables.of(configuration);
     ConnectionSync wanted = configuration.connectionSync();
     if (wanted == null) {
       close();

@@ -1,5 +1,6 @@
 package dev.sluice.core.sync;
 
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -18,30 +19,36 @@ import org.jspecify.annotations.Nullable;
  *
  * @param servers all that are known here, alive or not
  */
-public record TableDigest(Table told, List<RealKey> servers) {
+public record TableDigest(VirtualServer.Key key, Table told, List<RealKey> servers) {
   /**
    * Of a service as the plane has it.
    *
    * @param configured its servers, alive or not
    * @param checked whether its checks run here
    */
-  static TableDigest of(ServiceTable.Service service, List<Real> configured, boolean checked) {
+  static TableDigest of(
+      ServiceTable.Service service,
+      List<Real> configured,
+      boolean checked,
+      SufficientTables sufficient) {
     List<Real> living = service.reals().stream().filter(real -> real.weight() > 0).toList();
     long byPort = service.scheduling().port() ? 1 : 0;
     return new TableDigest(
+        service.key(),
         new Table(
             service.key().toString(),
             weighted(living) + byPort,
             weighted(configured) + byPort,
             living.stream().mapToLong(real -> hash(real.key())).sum(),
             living.size(),
-            checked),
+            checked,
+            checked && sufficient.include(service)),
         Stream.concat(service.reals().stream(), configured.stream()).map(Real::key).toList());
   }
 
   /** The number that is equal where directors choose alike. */
   public static long ofChoice(ServiceTable.Service service) {
-    return of(service, List.of(), true).told.table();
+    return of(service, List.of(), true, SufficientTables.NONE).told.table();
   }
 
   /** Only the proportions of weights count. */

@@ -15,14 +15,18 @@ import org.jspecify.annotations.Nullable;
 /** The digests of the plane's services with {@code maglev}, made once for each table. */
 final class TableDigests {
   private @Nullable ServiceTable table;
+  private SufficientTables sufficient = SufficientTables.NONE;
   private List<TableDigest> digests = List.of();
 
   /** Those of the table in force. On the core thread. */
   @SuppressWarnings("ReferenceEquality") // comparing tables takes as long as making digests
-  List<TableDigest> of(Services services) {
+  List<TableDigest> of(Services services, SufficientTables wanted) {
     ServiceTable now = services.inForce();
-    if (now != table || services.all().stream().anyMatch(TableDigests::maySuspend)) {
+    if (now != table
+        || wanted != sufficient
+        || services.all().stream().anyMatch(TableDigests::maySuspend)) {
       table = now;
+      sufficient = wanted;
       digests = make(services, now);
     }
     return digests;
@@ -33,7 +37,7 @@ final class TableDigests {
     return pool.config().pool().haSuspend();
   }
 
-  private static List<TableDigest> make(Services services, ServiceTable table) {
+  private List<TableDigest> make(Services services, ServiceTable table) {
     List<ServiceTable.Service> hashed =
         table.services().stream()
             .filter(s -> s.scheduling().name().equals(SchedulerKind.MAGLEV.label()))
@@ -49,11 +53,12 @@ final class TableDigests {
         .map(service -> {
           ServicePool pool = pools.get(service.key());
           return pool == null
-              ? TableDigest.of(service, service.reals(), true)
+              ? TableDigest.of(service, service.reals(), true, sufficient)
               : TableDigest.of(
                   service,
                   pool.configured(),
-                  !maySuspend(pool) || services.serving(pool.key()).isHere());
+                  !maySuspend(pool) || services.serving(pool.key()).isHere(),
+                  sufficient);
         })
         .sorted(Comparator.comparing(digest -> digest.told().service()))
         .limit(DirectorSummary.MOST_TABLES)

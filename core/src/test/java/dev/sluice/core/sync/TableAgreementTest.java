@@ -50,7 +50,8 @@ class TableAgreementTest {
             ServiceTable.Features.NONE,
             inTable),
         configured,
-        checked);
+        checked,
+        new SufficientTables(Set.of(InetAddress.ofLiteral("198.51.100.10"))));
   }
 
   @Test
@@ -85,6 +86,7 @@ class TableAgreementTest {
                 0xb7553c82cee5de50L,
                 0xda3d6aa0c39a805bL,
                 3,
+                true,
                 true));
   }
 
@@ -94,6 +96,29 @@ class TableAgreementTest {
         new DirectorSummary(
             "lb2", false, false, List.of(), Set.of(), tables, null, SiteOrders.NONE);
     return List.of(new SyncSnapshot.Peer(PEER, true, way, way, 0, 0, summary));
+  }
+
+  @Test
+  void connectionsAreWithheldOnlyWhileEveryPeerHasTheSameTable() {
+    var same = peer(List.of(WHOLE.told()));
+    assertThat(SufficientTables.everywhere(List.of(WHOLE), same)).containsExactly(WHOLE.key());
+    List<Real> limited =
+        THREE.stream().map(r -> new Real(r.key(), 1, ForwardingMethod.DR, 100, 0)).toList();
+    List<Real> nat = THREE.stream().map(r -> new Real(r.key(), 1, ForwardingMethod.NAT)).toList();
+    for (TableDigest other :
+        List.of(
+            digest(THREE, reals(1, 1)),
+            digest(THREE, THREE, false, false),
+            digest(limited, limited),
+            digest(nat, nat))) {
+      var both = List.of(same.getFirst(), peer(List.of(other.told())).getFirst());
+      assertThat(SufficientTables.everywhere(List.of(WHOLE), both)).isEmpty();
+      assertThat(SufficientTables.everywhere(List.of(other), same)).isEmpty();
+    }
+    assertThat(SufficientTables.everywhere(List.of(WHOLE), peer(List.of()))).isEmpty();
+    assertThat(SufficientTables.everywhere(List.of(WHOLE), peer(null)))
+        .as("a release without digests")
+        .isEmpty();
   }
 
   @Test

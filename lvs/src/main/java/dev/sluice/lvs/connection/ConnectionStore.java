@@ -1,6 +1,8 @@
 package dev.sluice.lvs.connection;
 
+import dev.sluice.config.model.VirtualServer;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A plane's connections, for other directors: those that changed since the last message, and a way
@@ -30,6 +32,15 @@ public interface ConnectionStore {
 
   /** Finds what has changed. Returns this look's number. */
   long look();
+
+  /**
+   * The same, but a new connection of these services may be withheld while it goes to the server
+   * that the service's {@code maglev} table has for its client. It becomes a change at the first
+   * look at which that is no longer so, or its service is not named.
+   */
+  default long look(Set<VirtualServer.Key> byTable) {
+    return look();
+  }
 
   /**
    * Connections that changed after a look, each as it is now; a page at a time.

@@ -82,6 +82,15 @@ public final class SlotTable {
     return fill(at, skip, turns);
   }
 
+  /**
+   * The slot of {@code mh} that a client looks at first.
+   *
+   * @param client its address folded to 32 bits; where ports count, plus its port
+   */
+  public static int maglevSlot(int client) {
+    return Integer.remainderUnsigned(SipHash13.word(client, START_KEY), MAGLEV);
+  }
+
   private static int[] fill(int[] at, int[] skip, int[] turns) {
     int[] slots = new int[MAGLEV];
     Arrays.fill(slots, -1);

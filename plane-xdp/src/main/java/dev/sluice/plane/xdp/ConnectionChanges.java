@@ -16,7 +16,7 @@ import java.util.Arrays;
  *
  * <p>An entry is reported when it is new, when its server or its state is another one, and when an
  * eighth of its timeout has gone by with packets, so that it does not expire elsewhere before it
- * does here.
+ * does here. A new one may be withheld: its mark has no look then.
  */
 final class ConnectionChanges {
   /** In a mark's look: the entry is another director's, who reports it. */
@@ -125,9 +125,10 @@ final class ConnectionChanges {
    *
    * @param now jiffies
    * @param timeouts how long entries live
+   * @param anew whether {@code needless} may have another answer for an entry than before
    * @return the number of this look
    */
-  int look(int now, Timeouts timeouts) {
+  int look(int now, Timeouts timeouts, Needless needless, boolean anew) {
     look++;
     times[look & TIMES - 1] = now;
     begins[look & LOOKS - 1] = changes;
@@ -135,13 +136,13 @@ final class ConnectionChanges {
     long ways = ways();
     makeRoom(ways);
     for (long way = 0; way < ways; way += AT_ONCE) {
-      look(way, (int) Math.min(AT_ONCE, ways - way), timeouts);
+      look(way, (int) Math.min(AT_ONCE, ways - way), timeouts, needless, anew);
     }
     return look;
   }
 
   /** Copies, then compares: shared memory costs a check for each word that is read. */
-  private void look(long from, int count, Timeouts timeouts) {
+  private void look(long from, int count, Timeouts timeouts, Needless needless, boolean anew) {
     MemorySegment.copy(table, JAVA_LONG, from * Layout.CONN_BYTES, entries, 0, 2 * count);
     MemorySegment.copy(marks, JAVA_LONG, from * Long.BYTES, marked, 0, count);
     for (int i = 0; i < count; i++) {
@@ -155,11 +156,14 @@ final class ConnectionChanges {
       }
       int meta = (int) entries[2 * i + 1];
       int says = said(key, meta);
-      if ((int) mark != says || mark == 0) {
-        change(from + i, mark, says, meta);
+      int last = (int) (mark >>> Integer.SIZE) & ~TAKEN;
+      if ((int) mark != says || mark == 0 || (last == 0 && anew)) {
+        change(from + i, mark, key, meta, needless);
         continue;
       }
-      int last = (int) (mark >>> Integer.SIZE) & ~TAKEN;
+      if (last == 0) {
+        continue;
+      }
       int since = (int) (entries[2 * i + 1] >>> Integer.SIZE) - time(last);
       // The time of an old report is not known, so a packet since then is enough.
       if (since > 0 && (look - last >= TIMES || since > timeouts.of(key, meta) / 8)) {
@@ -173,13 +177,24 @@ final class ConnectionChanges {
     int of(long key, int meta);
   }
 
-  private void change(long way, long mark, int says, int meta) {
+  /** Whether other directors can do without an entry. */
+  interface Needless {
+    boolean is(long way, long key, int meta);
+  }
+
+  private void change(long way, long mark, long key, int meta, Needless needless) {
     int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
     if (!reported[state]) {
       return;
     }
-    boolean known = mark != 0 && ((int) mark & ~STATE_BITS) == (says & ~STATE_BITS);
-    if (taken.contains(says) || (over[state] && !known)) {
+    int says = said(key, meta);
+    boolean isTaken = taken.contains(says);
+    // Others may have the entry that was here: the same client's, perhaps, with another server.
+    boolean told = mark >>> Integer.SIZE != 0;
+    boolean known = told && ((int) mark & ~STATE_BITS) == (says & ~STATE_BITS);
+    if (!told && !isTaken && needless.is(way, key, meta)) {
+      marks.set(JAVA_LONG, way * Long.BYTES, mark(0, says));
+    } else if (isTaken || (over[state] && !known)) {
       marks.set(JAVA_LONG, way * Long.BYTES, mark(look | TAKEN, says));
     } else {
       report(way, says);

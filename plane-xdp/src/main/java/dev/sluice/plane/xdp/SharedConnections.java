@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +74,11 @@ final class SharedConnections implements ConnectionStore {
   private TableReader.@Nullable Names serversOf;
 
   private final RemovedServers removals = new RemovedServers();
+  private final AtomicBoolean otherTables = new AtomicBoolean();
+
+  /** The services whose connections the last look could withhold. */
+  private Set<VirtualServer.Key> withheld = Set.of();
+
   private long lastLook;
   private boolean closed;
 
@@ -124,6 +130,7 @@ final class SharedConnections implements ConnectionStore {
    */
   void servicesChanged() {
     removals.mayBeMore();
+    otherTables.set(true);
     if (missing.removeIf(key -> isHere(tables.service(key)))) {
       holding = anyNumber();
     }
@@ -134,14 +141,24 @@ final class SharedConnections implements ConnectionStore {
   }
 
   @Override
-  public synchronized long look() {
+  public long look() {
+    return look(Set.of());
+  }
+
+  @Override
+  public synchronized long look(Set<VirtualServer.Key> byTable) {
     if (!closed) {
+      boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
+      withheld = byTable;
+      TableReader.Names names = readings.names();
       int[] byState = timeouts.get();
       lastLook =
           marks.look(
               clock.getAsInt(),
               (key, meta) ->
-                  table.timeout(key, meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK, byState));
+                  table.timeout(key, meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK, byState),
+              (way, key, meta) -> !byTable.isEmpty() && isByTable(names, way, key, meta),
+              anew);
       removals.look(
           lastLook,
           maps.realLimit(),
@@ -152,6 +169,13 @@ final class SharedConnections implements ConnectionStore {
           });
     }
     return lastLook;
+  }
+
+  private boolean isByTable(TableReader.Names names, long way, long key, int meta) {
+    VirtualServer.Key service = names.service((int) (key >>> Layout.SERVICE_SHIFT));
+    return service != null
+        && withheld.contains(service)
+        && MaglevChoice.of(maps, way, key, service.ipv6()) == (meta & Layout.REAL_MASK);
   }
 
   /** The tables go. From now on nothing changes. */

@@ -29,8 +29,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A director can go on with the connections that another one shared. */
 @Tag("xdp")
@@ -162,6 +166,64 @@ class SharedConnectionsTest {
         assertThat(server(other, invite(i, 999))).isEqualTo(calls.get(i));
       }
       assertThat(changed(one.plane.connectionStore(), look)).isEmpty();
+    }
+  }
+
+  /** Direct routing and tunnels by {@code maglev}; NAT stays in turn. */
+  private static ServiceTable hashed(int servers, boolean byPort) {
+    ServiceTable all = table(servers);
+    return new ServiceTable(
+        all.services().stream()
+            .map(s ->
+                s.key().port() == 80 || s.key().port() == 82
+                    ? new ServiceTable.Service(
+                        s.key(),
+                        new Scheduling("maglev", false, byPort),
+                        s.persistence(),
+                        s.reals())
+                    : s)
+            .toList(),
+        all.rules());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void whatTheTableFindsAgainIsWithheldUntilItDoesNot(boolean byPort) {
+    try (Rig one = Rig.open();
+        Rig other = Rig.open()) {
+      ServiceTable three = hashed(3, byPort);
+      Set<VirtualServer.Key> all =
+          three.services().stream().map(ServiceTable.Service::key).collect(Collectors.toSet());
+      ConnectionStore store = one.plane.connectionStore();
+      one.apply(three);
+      List<Integer> servers = servers(one, Frame.SYN);
+      assertThat(servers(one, Frame.ACK)).isEqualTo(servers).doesNotContain(-1);
+      long first = store.look(all);
+      assertThat(changed(store, 0))
+          .hasSize(CLIENTS / 3)
+          .allMatch(c -> c.server().method() == ForwardingMethod.NAT);
+
+      one.apply(hashed(4, byPort));
+      other.apply(hashed(4, byPort));
+      List<Integer> now = servers(other, Frame.SYN);
+      int moved =
+          (int)
+              IntStream.range(0, CLIENTS)
+                  .filter(i -> i % 3 != 1 && !now.get(i).equals(servers.get(i)))
+                  .count();
+      long second = store.look(all);
+      assertThat(moved).isBetween(CLIENTS / 12, CLIENTS / 3);
+      assertThat(changed(store, first)).hasSize(moved);
+
+      other.forgetConnections();
+      IpvsSysctls.Builder knobs = IpvsSysctls.SLUICE.with();
+      assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
+      other.plane.set(knobs.build());
+      copy(one, 0, other);
+      assertThat(servers(other, Frame.ACK)).isEqualTo(servers);
+
+      long _ = store.look(Set.of());
+      assertThat(changed(store, second)).hasSize(2 * CLIENTS / 3 - moved);
     }
   }
 

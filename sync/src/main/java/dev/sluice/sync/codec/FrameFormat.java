@@ -68,13 +68,18 @@ final class FrameFormat {
 
   /**
    * A service with {@code maglev}: three digests (64 bits each), the number of living servers (32
-   * bits), whether its checks run (8 bits), its name. It belongs to the next {@link #DIRECTOR}.
-   * Releases that compare no tables skip it.
+   * bits), flags (8 bits), its name. It belongs to the next {@link #DIRECTOR}. Releases that
+   * compare no tables skip it.
    */
   static final int TABLE = 14;
 
   /** The bytes of such a frame before the name. */
   static final int TABLE_NUMBERS = 29;
+
+  /** Its flags: see {@code DirectorSummary.Table}. */
+  static final int CHECKED = 1;
+
+  static final int SUFFICIENT = 2;
 
   /**
    * The name of the director's site; it belongs to the next {@link #DIRECTOR}. Releases without

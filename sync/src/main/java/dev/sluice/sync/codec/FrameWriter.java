@@ -106,7 +106,10 @@ public final class FrameWriter {
           .putLong(table.configured())
           .putLong(table.living())
           .putInt(table.count())
-          .put((byte) (table.checked() ? 1 : 0))
+          .put(
+              (byte)
+                  ((table.checked() ? FrameFormat.CHECKED : 0)
+                      | (table.sufficient() ? FrameFormat.SUFFICIENT : 0)))
           .put(service);
     }
     String name = director.name();

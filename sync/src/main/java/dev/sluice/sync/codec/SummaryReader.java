@@ -62,10 +62,18 @@ final class SummaryReader {
     long configured = body.getLong();
     long living = body.getLong();
     int servers = body.getInt();
-    boolean checked = body.get() != 0;
+    int said = body.get();
     String service = FrameReader.oneLine(body, FrameFormat.MAX_NAME);
     if (tables.size() < DirectorSummary.MOST_TABLES) {
-      tables.add(new DirectorSummary.Table(service, table, configured, living, servers, checked));
+      tables.add(
+          new DirectorSummary.Table(
+              service,
+              table,
+              configured,
+              living,
+              servers,
+              (said & FrameFormat.CHECKED) != 0,
+              (said & FrameFormat.SUFFICIENT) != 0));
     }
   }
 

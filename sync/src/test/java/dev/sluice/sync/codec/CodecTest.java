@@ -194,7 +194,7 @@ class CodecTest {
     // What is announced, and the tables, come first, in frames that earlier releases pass over.
     same(
         "00000005 0d c0000264"
-            + "0000001f 0e 0000000000000001 0000000000000002 0000000000000003 00000004 01 73"
+            + "0000001f 0e 0000000000000001 0000000000000002 0000000000000003 00000004 03 73"
             + "00000005 0b 04 0000 61",
         new Message.Summary(
             new DirectorSummary(
@@ -203,7 +203,7 @@ class CodecTest {
                 false,
                 List.of(),
                 Set.of(address("192.0.2.100")),
-                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true)),
+                List.of(new DirectorSummary.Table("s", 1, 2, 3, 4, true, true)),
                 null,
                 SiteOrders.NONE)));
     // So do the site, and the orders about sites.
