@@ -54,6 +54,9 @@ public final class BpfFs implements AutoCloseable {
   private static final CFunction OPEN = Sys.bind("open");
   private static final CFunction MOUNT = Sys.bind("mount");
 
+  /** The namespace that was joined first, kept open: the ancestor that led to it may end. */
+  private static int outer = -1;
+
   private final ExecutorService thread;
 
   private BpfFs(ExecutorService thread) {
@@ -88,10 +91,7 @@ public final class BpfFs implements AutoCloseable {
     }
     try (Arena arena = Arena.ofConfined()) {
       Sys.CallState state = Sys.CallState.in(arena);
-      Optional<Path> outer = outerNamespace();
-      if (outer.isPresent()) {
-        join(outer.get(), arena, state);
-      }
+      joinOuter(arena, state);
       if (isBpfFs(ROOT)) {
         return;
       }
@@ -118,17 +118,21 @@ public final class BpfFs implements AutoCloseable {
     }
   }
 
-  private static void join(Path namespace, Arena arena, Sys.CallState state) {
-    int fd = OPEN.call(state, address(arena.allocateFrom(namespace.toString())), O_RDONLY_CLOEXEC);
-    state.orThrow(fd, "open", "open the mount namespace " + namespace);
-    try {
-      int result = UNSHARE.call(state, CLONE_FS);
-      state.orThrow(result, "unshare", "give the bpffs thread a root of its own");
-      result = SETNS.call(state, fd, CLONE_NEWNS);
-      state.orThrow(result, "setns", "enter the mount namespace " + namespace);
-    } finally {
-      Bpf.close(fd);
+  private static synchronized void joinOuter(Arena arena, Sys.CallState state) {
+    if (outer < 0) {
+      Path namespace = outerNamespace().orElse(null);
+      if (namespace == null) {
+        return;
+      }
+      int fd =
+          OPEN.call(state, address(arena.allocateFrom(namespace.toString())), O_RDONLY_CLOEXEC);
+      state.orThrow(fd, "open", "open the mount namespace " + namespace);
+      outer = fd;
     }
+    int result = UNSHARE.call(state, CLONE_FS);
+    state.orThrow(result, "unshare", "give the bpffs thread a root of its own");
+    result = SETNS.call(state, outer, CLONE_NEWNS);
+    state.orThrow(result, "setns", "enter the mount namespace outside of this one");
   }
 
   /** The mount namespace that lives on when ours does not; empty: ours is it, as far as we see. */

@@ -27,7 +27,9 @@ final class CapacityCheck {
   private static final String AGAIN =
       "; what was removed gives its place back two minutes after its last connection";
 
-  private static final String FULL_NAT = "this plane has no room for the ports of lb_kind FNAT";
+  private static final String FULL_NAT =
+      "this plane has no room for the ports of lb_kind FNAT, and the log says why no other"
+          + " took its place; a restart of the daemon makes one";
 
   private final RealServerRecords lines;
   private final ScheduleMemory pool;
