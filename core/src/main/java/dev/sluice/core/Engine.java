@@ -668,6 +668,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     vrrp.close();
     announced.close();
     bfd.close();
+    sync.shareWithheld();
     sync.close();
     http.close();
     plane.giveUp(REMOVE_MILLIS);

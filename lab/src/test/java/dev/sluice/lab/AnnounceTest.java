@@ -289,19 +289,9 @@ class AnnounceTest {
     for (int number = 21; number <= 22; number++) {
       LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 2);
     }
-    Path key = lab.folder("key").resolve("sync.key");
-    String rest =
-        "lvs_settings {\n sloppy_tcp 1\n schedule_icmp 1\n}\n"
-            + ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
-            + maglev("", "192.0.2.21")
-            + ConfigBlocks.service(VIP, "DR", "", "192.0.2.21").replace(" 80", " 81");
-    Director a = withBird(fabric, 11, VIP, rest);
-    Director b = withBird(fabric, 12, VIP + " backup", rest);
-    succeeds(a, "sync-key", key.toString());
-    a.start();
-    b.start();
-    fabric.awaitNextHops(VIP, 11);
-    lab.await("the tables", () -> a.process().log().contains("are not shared"));
+    List<Director> both = alike(lab, fabric);
+    Director a = both.getFirst();
+    Director b = both.getLast();
 
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
@@ -316,6 +306,39 @@ class AnnounceTest {
     fabric.awaitNextHops(VIP, 12);
     Files.createFile(gate);
     assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+  }
+
+  @Test
+  @Tag("long")
+  void aDirectorThatStopsTellsOfAllItsConnections(Lab lab) {
+    Fabric fabric = fabric(lab);
+    LabProcess _ = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
+    List<Director> both = alike(lab, fabric);
+    LabProcess clients =
+        HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, lab.folder("gate").resolve("open"));
+    clients.signal("STOP"); // without packets, the other director can only have been told
+    assertThat(entries(both.getLast(), 80)).isZero();
+    succeeds(both.getFirst(), "stop");
+    lab.await("all connections", () -> entries(both.getLast(), 80) == 40);
+    clients.kill();
+  }
+
+  /** Two directors that have found their tables to be the same; the first gets the clients. */
+  private static List<Director> alike(Lab lab, Fabric fabric) {
+    Path key = lab.folder("key").resolve("sync.key");
+    String rest =
+        "lvs_settings {\n sloppy_tcp 1\n schedule_icmp 1\n}\n"
+            + ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
+            + maglev("", "192.0.2.21")
+            + ConfigBlocks.service(VIP, "DR", "", "192.0.2.21").replace(" 80", " 81");
+    Director a = withBird(fabric, 11, VIP, rest);
+    Director b = withBird(fabric, 12, VIP + " backup", rest);
+    succeeds(a, "sync-key", key.toString());
+    a.start();
+    b.start();
+    fabric.awaitNextHops(VIP, 11);
+    lab.await("the tables", () -> a.process().log().contains("are not shared"));
+    return List.of(a, b);
   }
 
   private static long entries(Director of, int port) {

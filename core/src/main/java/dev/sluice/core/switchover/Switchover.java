@@ -128,6 +128,7 @@ public final class Switchover {
         return Addresses.text(successor) + " did not prepare for the addresses in time";
       }
     }
+    sync.awaitWithheld(Peer::giving);
     return null;
   }
 
@@ -264,6 +265,7 @@ public final class Switchover {
                 peers().stream()
                     .map(Peer::summary)
                     .allMatch(peer -> peer == null || peer.follows()));
+    sync.awaitWithheld(Peer::taking);
     return null;
   }
 

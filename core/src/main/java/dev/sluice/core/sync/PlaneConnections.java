@@ -83,14 +83,14 @@ final class PlaneConnections implements ConnectionAccess {
     }
   }
 
-  /** Sets the services whose connections the peers find by their tables. On the core thread. */
-  void byTable(Set<VirtualServer.Key> services) {
+  /** Sets the services whose connections the peers find by their tables. */
+  synchronized void byTable(Set<VirtualServer.Key> services) {
     if (services.isEmpty() != byTable.isEmpty()) {
       LOG.log(
           System.Logger.Level.INFO,
           services.isEmpty()
-              ? "connection_sync: all connections are shared again, as a peer is away or has"
-                  + " another maglev table"
+              ? "connection_sync: all connections are shared again, until all directors are there"
+                  + " with the same maglev table"
               : "connection_sync: where all directors have the same maglev table, new connections"
                   + " that follow it are not shared");
     }

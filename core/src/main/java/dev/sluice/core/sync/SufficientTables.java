@@ -32,7 +32,9 @@ record SufficientTables(Set<InetAddress> addresses) {
 
   static SufficientTables of(Configuration configuration) {
     Announce announce = configuration.announce();
-    return announce == null || !configuration.lvs().settings().containsAll(NEEDED)
+    return announce == null
+            || configuration.global().lvs().syncDaemon() != null
+            || !configuration.lvs().settings().containsAll(NEEDED)
         ? NONE
         : new SufficientTables(
             announce.addresses().stream()

@@ -16,6 +16,7 @@ import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncDesired;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.driver.SyncDriver;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -29,6 +30,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 public final class SyncService implements AutoCloseable {
   private static final long LOOK_MILLIS = 100;
   private static final long LOOK_NANOS = LOOK_MILLIS * 1_000_000;
+  private static final long WITHHELD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private final ScheduledExecutorService timers;
   private final Consumer<JournalEvent> journal;
@@ -56,6 +59,8 @@ public final class SyncService implements AutoCloseable {
   private volatile SufficientTables sufficient = SufficientTables.NONE;
 
   private volatile Consumer<List<SyncSnapshot.Peer>> listener = _ -> {};
+
+  private volatile boolean stops;
 
   /** Whether connections are on their way here. */
   private volatile boolean awaits;
@@ -122,7 +127,15 @@ public final class SyncService implements AutoCloseable {
       return;
     }
     List<TableDigest> ours = digests.of(services, sufficient);
-    connections.byTable(SufficientTables.everywhere(ours, now.peers()));
+    // Nobody knows the table of a director without a peer line, and another site's are others.
+    SyncDriver of = driver;
+    boolean allKnown =
+        of != null
+            && of.receivers()
+                == now.peers().stream().filter(p -> p.giving().stage() != Stage.APART).count()
+            && now.peers().stream().noneMatch(handover::isElsewhere);
+    connections.byTable(
+        allKnown && !stops ? SufficientTables.everywhere(ours, now.peers()) : Set.of());
     handover.tables(ours.stream().map(TableDigest::told).toList());
     agreement.look(
         ours,
@@ -249,6 +262,37 @@ public final class SyncService implements AutoCloseable {
     while (awaits && driver != null && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(LOOK_NANOS);
     }
+  }
+
+  /**
+   * To be called when all connections are to be shared: waits until those that were withheld are
+   * known at the other end of each link that stands, for three seconds at most.
+   *
+   * @param way the direction in which they are awaited
+   */
+  public void awaitWithheld(Function<SyncSnapshot.Peer, SyncSnapshot.Way> way) {
+    long began = System.nanoTime();
+    SyncDriver of = driver;
+    while (of != null && !sufficient.addresses().isEmpty()) {
+      long since = System.nanoTime() - began;
+      if (since > WITHHELD_NANOS
+          || of.snapshot().peers().stream().map(way).allMatch(w -> isKnown(w, since))) {
+        return;
+      }
+      LockSupport.parkNanos(LOOK_NANOS / 10);
+    }
+  }
+
+  private static boolean isKnown(SyncSnapshot.Way way, long sinceNanos) {
+    return way.stage() != Stage.IN_STEP
+        || (way.behind() != null && way.behind().toNanos() < sinceNanos);
+  }
+
+  /** Before the daemon stops: connections that only this director knows would be forgotten. */
+  public void shareWithheld() {
+    stops = true;
+    connections.byTable(Set.of());
+    awaitWithheld(SyncSnapshot.Peer::giving);
   }
 
   /** How it stands; null: connections are not shared. */

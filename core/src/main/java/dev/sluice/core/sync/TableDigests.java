@@ -16,16 +16,20 @@ import org.jspecify.annotations.Nullable;
 final class TableDigests {
   private @Nullable ServiceTable table;
   private SufficientTables sufficient = SufficientTables.NONE;
+  private String refusal = "";
   private List<TableDigest> digests = List.of();
 
   /** Those of the table in force. On the core thread. */
   @SuppressWarnings("ReferenceEquality") // comparing tables takes as long as making digests
   List<TableDigest> of(Services services, SufficientTables wanted) {
     ServiceTable now = services.inForce();
+    String refused = services.tableRefusal();
     if (now != table
+        || !refused.equals(refusal)
         || wanted != sufficient
         || services.all().stream().anyMatch(TableDigests::maySuspend)) {
       table = now;
+      refusal = refused;
       sufficient = wanted;
       digests = make(services, now);
     }
@@ -52,13 +56,18 @@ final class TableDigests {
     return hashed.stream()
         .map(service -> {
           ServicePool pool = pools.get(service.key());
+          // A plane that has not taken all of it chooses otherwise than the digest says.
+          SufficientTables where =
+              refusal.isEmpty() && services.inPlane(service.key())
+                  ? sufficient
+                  : SufficientTables.NONE;
           return pool == null
-              ? TableDigest.of(service, service.reals(), true, sufficient)
+              ? TableDigest.of(service, service.reals(), true, where)
               : TableDigest.of(
                   service,
                   pool.configured(),
                   !maySuspend(pool) || services.serving(pool.key()).isHere(),
-                  sufficient);
+                  where);
         })
         .sorted(Comparator.comparing(digest -> digest.told().service()))
         .limit(DirectorSummary.MOST_TABLES)

@@ -44,6 +44,9 @@ final class ConnectionChanges {
 
   private int look;
 
+  /** The sets in use when {@link #mayHaveMoved} was asked last. */
+  private long askedWith = -1;
+
   /** When the last looks were, in jiffies. */
   private final int[] times = new int[TIMES];
 
@@ -101,6 +104,16 @@ final class ConnectionChanges {
   /** Has the next look report the entry as a new one. */
   void again(long way) {
     marks.set(JAVA_LONG, way * Long.BYTES, 0);
+  }
+
+  /**
+   * Whether entries may have come to other ways since this was asked last, or from another plane:
+   * they look new there, though other directors may know them.
+   */
+  boolean mayHaveMoved() {
+    long before = askedWith;
+    askedWith = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
+    return askedWith != before || askedWith >>> Integer.SIZE != 0;
   }
 
   /** The number of ways in which entries may lie. */

@@ -130,10 +130,14 @@ final class SharedConnections implements ConnectionStore {
    */
   void servicesChanged() {
     removals.mayBeMore();
-    otherTables.set(true);
     if (missing.removeIf(key -> isHere(tables.service(key)))) {
       holding = anyNumber();
     }
+  }
+
+  /** To be called when a service may choose other servers: withheld connections may differ now. */
+  void tablesChanged() {
+    otherTables.set(true);
   }
 
   private static boolean isHere(@Nullable Service service) {
@@ -146,8 +150,9 @@ final class SharedConnections implements ConnectionStore {
   }
 
   @Override
-  public synchronized long look(Set<VirtualServer.Key> byTable) {
+  public synchronized long look(Set<VirtualServer.Key> wanted) {
     if (!closed) {
+      Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
       boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
       withheld = byTable;
       TableReader.Names names = readings.names();

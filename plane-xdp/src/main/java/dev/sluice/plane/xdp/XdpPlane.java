@@ -297,6 +297,7 @@ public final class XdpPlane implements Plane {
         }
       } finally {
         migration.complete(tables);
+        shared.tablesChanged();
       }
       readings.publish(tables.services());
       shared.servicesChanged();

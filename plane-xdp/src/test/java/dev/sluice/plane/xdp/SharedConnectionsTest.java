@@ -196,6 +196,7 @@ class SharedConnectionsTest {
           three.services().stream().map(ServiceTable.Service::key).collect(Collectors.toSet());
       ConnectionStore store = one.plane.connectionStore();
       one.apply(three);
+      long _ = store.look(all); // the first one withholds nothing
       List<Integer> servers = servers(one, Frame.SYN);
       assertThat(servers(one, Frame.ACK)).isEqualTo(servers).doesNotContain(-1);
       long first = store.look(all);

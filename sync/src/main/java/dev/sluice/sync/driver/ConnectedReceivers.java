@@ -71,6 +71,11 @@ final class ConnectedReceivers {
     return (found == null ? NOBODY : found.status()).way();
   }
 
+  /** The number of directors that take our connections now. */
+  synchronized int count() {
+    return links.size();
+  }
+
   private synchronized List<PeerLink> links() {
     return List.copyOf(links.values());
   }

@@ -131,6 +131,11 @@ public final class SyncDriver implements AutoCloseable {
     }
   }
 
+  /** The number of directors that take our connections: anybody with the key may, peer or not. */
+  public synchronized int receivers() {
+    return shared == null ? 0 : shared.receivers.count();
+  }
+
   /** The state of all peers. */
   public synchronized SyncSnapshot snapshot() {
     PeerAcceptor open = acceptor;
