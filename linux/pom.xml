@@ -8,6 +8,11 @@
   </parent>
   <artifactId>sluice-linux</artifactId>
 
+  <properties>
+    <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <build>
     <plugins>
       <plugin>

@@ -8,6 +8,11 @@
   </parent>
   <artifactId>sluice-sync</artifactId>
 
+  <properties>
+    <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>
