@@ -24,8 +24,10 @@ final class AddressHealth {
    * A service of the address.
    *
    * @param up it has its own quorum, of whatever servers
+   * @param presumed its servers count as alive only because their first checks are still to come
    */
-  record Service(VirtualServer.Key key, boolean inPlane, boolean up, OwnServers own) {
+  record Service(
+      VirtualServer.Key key, boolean inPlane, boolean up, boolean presumed, OwnServers own) {
     private @Nullable String fault(String site) {
       if (!inPlane) {
         return "the plane does not have " + key;
@@ -33,8 +35,19 @@ final class AddressHealth {
       if (!own.quorate()) {
         return SiteConditions.below(site, key, own);
       }
-      return up ? null : "no quorum in " + key;
+      if (!up) {
+        return "no quorum in " + key;
+      }
+      return presumed ? "no server of " + key + " has passed its checks yet" : null;
     }
+  }
+
+  /** What is known of {@code drain site} for this site. */
+  enum Order {
+    NONE,
+    DRAINED,
+    /** None is known here, but one may have been given while this director was away. */
+    AWAITED
   }
 
   /**
@@ -43,11 +56,19 @@ final class AddressHealth {
    * @param ofAll each service has to be well, and not just one
    */
   static SiteReport.Address of(
-      InetAddress address, String site, boolean drained, List<Service> services, boolean ofAll) {
+      InetAddress address, String site, Order order, List<Service> services, boolean ofAll) {
     List<String> faults =
         services.stream().map(s -> s.fault(site)).filter(Objects::nonNull).toList();
     boolean well = faults.isEmpty() || (!ofAll && faults.size() < services.size());
-    String reason = drained ? "site " + site + " is drained" : well ? null : faults.getFirst();
+    String reason =
+        switch (order) {
+          case DRAINED -> "site " + site + " is drained";
+          case AWAITED ->
+              "the peers have not told yet whether site "
+                  + site
+                  + " is drained; they are awaited at most for sync_wait";
+          case NONE -> well ? null : faults.getFirst();
+        };
     return new SiteReport.Address(Addresses.text(address), reason == null, reason);
   }
 

@@ -8,6 +8,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.core.StateFile;
 import dev.sluice.core.journal.JournalEvent;
 import dev.sluice.core.service.Services;
+import dev.sluice.core.service.Serving;
 import dev.sluice.core.sync.SyncService;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.OwnServers;
@@ -19,11 +20,14 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -45,6 +49,15 @@ public final class SiteService {
   private @Nullable StateFile healthFile;
   private @Nullable String written;
 
+  /** The pools of which a server has passed its checks since the start. */
+  private Set<VirtualServer.Key> checked = Set.of();
+
+  /** Null: there is no configuration yet. */
+  private @Nullable Duration syncWait;
+
+  private @Nullable Long awaitedSince;
+  private boolean awaitsOrders = true;
+
   /**
    * Nothing is judged until {@link #look}.
    *
@@ -60,6 +73,7 @@ public final class SiteService {
   /** Takes the configuration that counts from the next {@link #look} on. */
   public void configure(Configuration next) {
     site = next.site();
+    syncWait = next.connectionSync() == null ? Duration.ZERO : next.connectionSync().syncWait();
     quorumOfAll = next.announce() != null && next.announce().quorumOfAll();
     Path path = next.site() == null ? null : next.site().healthFile();
     if (!Objects.equals(path, healthFile == null ? null : healthFile.path())) {
@@ -80,6 +94,12 @@ public final class SiteService {
     Site own = site;
     orders.file().tick();
     sync.handover().sites(name(), orders.get());
+    if (awaitsOrders && !loading && syncWait != null) {
+      // Only after a start: peers that go away later take no order with them.
+      long now = System.nanoTime();
+      awaitedSince = awaitedSince == null ? now : awaitedSince;
+      awaitsOrders = sync.awaitsConnections() && now - awaitedSince < syncWait.toNanos();
+    }
     judged = own == null ? Map.of() : judge();
     health = own == null ? List.of() : health(own);
     if (healthFile != null && !loading) {
@@ -94,17 +114,32 @@ public final class SiteService {
 
   private Map<VirtualServer.Key, AddressHealth.Service> judge() {
     Map<VirtualServer.Key, AddressHealth.Service> all = new LinkedHashMap<>();
+    Set<VirtualServer.Key> passed = new HashSet<>();
     for (ServicePool pool : services.all()) {
       OwnServers own = pool.ownServers();
       if (own != null) {
         boolean up = pool.state() == ServiceState.UP || pool.state() == ServiceState.DEGRADED;
+        if (checked.contains(pool.key()) || pool.proven()) {
+          passed.add(pool.key());
+        }
+        boolean presumed = !passed.contains(pool.key()) && !isSuspended(pool);
         for (VirtualServer.Key key : services.members(pool.key())) {
           boolean inPlane = services.plane() != null && services.inPlane(key);
-          all.putIfAbsent(key, new AddressHealth.Service(key, inPlane, up, own));
+          all.putIfAbsent(key, new AddressHealth.Service(key, inPlane, up, presumed, own));
         }
       }
     }
+    checked = passed;
     return all;
+  }
+
+  /** With {@code ha_suspend} no check comes, and a VRRP backup would say DOWN for good. */
+  private boolean isSuspended(ServicePool pool) {
+    if (!pool.config().pool().haSuspend()) {
+      return false;
+    }
+    Serving serving = services.serving(pool.key());
+    return !serving.isHere() && serving != Serving.WITHDRAWN;
   }
 
   private List<SiteReport.Address> health(Site own) {
@@ -114,8 +149,12 @@ public final class SiteService {
         byAddress.computeIfAbsent(key.address(), _ -> new ArrayList<>()).add(service);
       }
     });
+    AddressHealth.Order order =
+        isDrained()
+            ? AddressHealth.Order.DRAINED
+            : awaitsOrders ? AddressHealth.Order.AWAITED : AddressHealth.Order.NONE;
     return byAddress.entrySet().stream()
-        .map(e -> AddressHealth.of(e.getKey(), own.name(), isDrained(), e.getValue(), quorumOfAll))
+        .map(e -> AddressHealth.of(e.getKey(), own.name(), order, e.getValue(), quorumOfAll))
         .toList();
   }
 

@@ -26,6 +26,9 @@ final class Health {
   /** The classes of an announced address whose clients are wanted here. */
   private static final Set<String> WANTED = Set.of("up", "backup");
 
+  /** The empty name is that of a stray {@code &}. */
+  private static final Set<String> PARAMETERS = Set.of("address", "service", "");
+
   private static final int UNAVAILABLE = 503;
 
   private Health() {}
@@ -86,12 +89,28 @@ final class Health {
   }
 
   /**
+   * What a query asks. A slip in it must not get the director's 200 for a site that is drained.
+   *
+   * @throws IllegalArgumentException a parameter is unknown, empty or no address
+   */
+  static Resource.Healthz question(Query query, InetAddress here) {
+    if (!PARAMETERS.containsAll(query.parameters().keySet())) {
+      throw new IllegalArgumentException(
+          "/healthz takes 'address' or 'service', and no other parameter");
+    }
+    if ("".equals(query.parameters().get("service"))) {
+      throw new IllegalArgumentException("'service' must name a service, as 192.0.2.10:80");
+    }
+    return new Resource.Healthz(query.text("service"), address(query, here));
+  }
+
+  /**
    * The address that a query asks for; null: none.
    *
    * @param here what {@code this} stands for: name servers ask all addresses by the same URL
    * @throws IllegalArgumentException it is no address
    */
-  static @Nullable InetAddress address(Query query, InetAddress here) {
+  private static @Nullable InetAddress address(Query query, InetAddress here) {
     String word = query.parameters().get("address");
     if (word == null) {
       return null;

@@ -115,7 +115,7 @@ sealed interface Resource {
           : null;
     }
     return switch (path) {
-      case "/healthz" -> new Healthz(query.text("service"), Health.address(query, here));
+      case "/healthz" -> Health.question(query, here);
       case "/metrics" -> new Metrics(query.text("exporter_names") != null);
       case "/api/v1/status" -> new Status();
       case "/api/v1/overview" ->

@@ -67,8 +67,20 @@ class HealthTest {
   /** A template that has lost its variable must not get the director's 200 for a drained site. */
   @Test
   void anEmptyAddressIsNoQuestionForTheDirector() {
-    assertThatThrownBy(() -> Health.address(Query.of("address="), InetAddress.getLoopbackAddress()))
+    assertThatThrownBy(
+            () -> Health.question(Query.of("address="), InetAddress.getLoopbackAddress()))
         .hasMessageContaining("'address' must be");
+  }
+
+  @Test
+  void norIsAMistypedParameter() {
+    InetAddress here = InetAddress.getLoopbackAddress();
+    assertThatThrownBy(() -> Health.question(Query.of("adress=this"), here))
+        .hasMessageContaining("takes 'address' or 'service'");
+    assertThatThrownBy(() -> Health.question(Query.of("service="), here))
+        .hasMessageContaining("'service' must");
+    assertThat(Health.question(Query.of("address=this&"), here))
+        .isEqualTo(new Resource.Healthz(null, here));
   }
 
   @Test

@@ -1,0 +1,46 @@
+package dev.sluice.core.site;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.SiteReport;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.site.AddressHealth.Order;
+import dev.sluice.core.site.AddressHealth.Service;
+import dev.sluice.lvs.pool.OwnServers;
+import java.net.InetAddress;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What name servers hear of a director that has just started. */
+class AddressHealthTest {
+  private static final InetAddress VIP = InetAddress.ofLiteral("198.51.100.10");
+
+  private static Service service(int port, boolean presumed) {
+    return new Service(
+        new VirtualServer.Key(VIP, port, Protocol.TCP),
+        true,
+        true,
+        presumed,
+        new OwnServers(2, 2, true, false));
+  }
+
+  private static SiteReport.Address health(Order order, boolean ofAll, Service... services) {
+    return AddressHealth.of(VIP, "north", order, List.of(services), ofAll);
+  }
+
+  @Test
+  void serversThatNobodyHasCheckedAttractNoClients() {
+    assertThat(health(Order.NONE, false, service(80, true)).reason())
+        .contains("passed its checks yet");
+    assertThat(health(Order.NONE, true, service(80, true), service(443, false)).healthy())
+        .isFalse();
+    assertThat(health(Order.NONE, false, service(80, true), service(443, false)).healthy())
+        .isTrue();
+  }
+
+  @Test
+  void norDoesASiteThatMayBeDrained() {
+    assertThat(health(Order.AWAITED, false, service(80, false)).reason()).contains("sync_wait");
+  }
+}
