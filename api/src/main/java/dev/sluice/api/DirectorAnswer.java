@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param connections what happens to those that the other directors do not know, in a sentence;
  *     null: there are none
  * @param announced the addresses that routers are told of; of a refusal only those that cannot go
+ * @param note why the next daemon would not know of the order; null: it would
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DirectorAnswer(
@@ -25,11 +26,22 @@ public record DirectorAnswer(
     List<SwitchoverAnswer> moves,
     @Nullable String reason,
     @Nullable String connections,
-    List<Announced> announced) {
+    List<Announced> announced,
+    @Nullable String note) {
   public DirectorAnswer {
     moves = List.copyOf(moves);
     // A daemon may be older than the command.
     announced = announced == null ? List.of() : List.copyOf(announced);
+  }
+
+  /** Without a note. */
+  public DirectorAnswer(
+      String result,
+      List<SwitchoverAnswer> moves,
+      @Nullable String reason,
+      @Nullable String connections,
+      List<Announced> announced) {
+    this(result, moves, reason, connections, announced, null);
   }
 
   /** Of VRRP instances alone. */

@@ -108,6 +108,9 @@ final class DirectorCall {
     } else {
       context.terminal().complain(text(answer, back, site));
     }
+    if (output != Output.JSON && answer.note() != null) {
+      context.terminal().complain(answer.note());
+    }
     return status;
   }
 

@@ -324,7 +324,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             Stream.of(
                     parts.ipvs.warnings(),
                     parts.http.faults(),
-                    parts.announced.site().warnings(),
+                    parts.announced.warnings(),
+                    parts.discovery.warnings(),
                     now.overrideFaults)
                 .flatMap(List::stream)
                 .toList(),

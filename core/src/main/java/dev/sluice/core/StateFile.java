@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -162,6 +163,29 @@ public final class StateFile {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /**
+   * As {@link #await}, for a command that has changed something.
+   *
+   * @return a sentence for its operator; null: a successor would find the change
+   */
+  public @Nullable String awaitOrExplain(long millis) {
+    await(millis);
+    String why = isWritten() ? refusal : "the disk does not answer";
+    return why == null
+        ? null
+        : "in force, and lost with the next start of the daemon: cannot write "
+            + path
+            + ": "
+            + why
+            + "; it is tried again each second";
+  }
+
+  /** For the status: a sentence while the disk refuses the file, else none. */
+  public List<String> warnings() {
+    String why = refusal;
+    return why == null ? List.of() : List.of(loss + ": cannot write " + path + ": " + why);
   }
 
   private boolean isAnothers() throws IOException {

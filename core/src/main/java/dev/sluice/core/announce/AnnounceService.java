@@ -234,9 +234,14 @@ public final class AnnounceService implements AutoCloseable {
     }
   }
 
-  /** Waits until the next daemon would know of the last order; from any thread. */
-  void awaitStored(long millis) {
-    drainFile.await(millis);
+  /** Waits until the next daemon would know of the last order; from any thread. Null: it would. */
+  @Nullable String awaitStored(long millis) {
+    return drainFile.awaitOrExplain(millis);
+  }
+
+  /** What needs a human, of the site and of orders to drain; {@link #reports} has the rest. */
+  public List<String> warnings() {
+    return Stream.concat(site.warnings().stream(), drainFile.warnings().stream()).toList();
   }
 
   /** How everything stands; null: the configuration announces nothing. */

@@ -121,18 +121,19 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
     if (order.dryRun()) {
       return new DirectorAnswer("possible", vrrp.moves(), null, fate, moves);
     }
-    drain(true);
+    String unstored = drain(true);
     if (!order.waits()) {
-      return new DirectorAnswer("begun", vrrp.moves(), null, fate, moves);
+      return new DirectorAnswer("begun", vrrp.moves(), null, fate, moves, unstored);
     }
     return clientsLeave()
-        ? new DirectorAnswer(vrrp.result(), vrrp.moves(), null, fate, moves)
+        ? new DirectorAnswer(vrrp.result(), vrrp.moves(), null, fate, moves, unstored)
         : new DirectorAnswer(
             "nobody",
             vrrp.moves(),
             stillCome(now) + ". The order holds until 'sluice undrain director'",
             fate,
-            moves);
+            moves,
+            unstored);
   }
 
   /** Why clients of an address would suffer if they were sent away; null: they would not. */
@@ -228,19 +229,21 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
       return refused(unready);
     }
     DirectorAnswer vrrp = instances.get();
-    drain(false);
+    String unstored = drain(false);
     switchover.endLater();
     AnnounceReports then = service.reports();
-    return new DirectorAnswer("done", vrrp.moves(), null, null, all(then == null ? now : then));
+    return new DirectorAnswer(
+        "done", vrrp.moves(), null, null, all(then == null ? now : then), unstored);
   }
 
-  private void drain(boolean now) {
+  /** Answers why the next daemon would not know of it, or null. */
+  private @Nullable String drain(boolean now) {
     boolean _ =
         core.take(() -> {
           service.drain(now);
           return true;
         });
-    service.awaitStored(QUIET.toMillis());
+    return service.awaitStored(QUIET.toMillis());
   }
 
   private static List<Announced> all(AnnounceReports now) {

@@ -156,6 +156,11 @@ public final class DiscoveryService {
     store.tick();
   }
 
+  /** What needs a human, besides the faults of {@link #reports}. */
+  public List<String> warnings() {
+    return store.warnings();
+  }
+
   /** How the sources stand. */
   public List<SourceReport> reports() {
     Map<String, SourceReport> reports = new LinkedHashMap<>();

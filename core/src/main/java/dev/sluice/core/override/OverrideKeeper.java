@@ -275,18 +275,7 @@ public final class OverrideKeeper {
    * @return why it would not; null: it would
    */
   public @Nullable String await() {
-    store.await(STORE_MILLIS);
-    String refusal = store.refusal();
-    if (!store.isWritten()) {
-      refusal = "the disk does not answer";
-    }
-    return refusal == null
-        ? null
-        : "in force, and lost with the next start of the daemon: cannot write "
-            + store.path()
-            + ": "
-            + refusal
-            + "; it is tried again each second";
+    return store.awaitOrExplain(STORE_MILLIS);
   }
 
   /** What a human must mend, or the next daemon does not have the changes; empty: nothing. */

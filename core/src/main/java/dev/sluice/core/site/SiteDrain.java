@@ -94,16 +94,18 @@ public final class SiteDrain {
     if (unprepared != null && !order.force()) {
       return refused(unprepared + SiteMove.FORCE);
     }
-    String unheard = give(site, true);
+    String unstored = give(site, true);
+    String unheard = unheard(site, true);
     String stay = order.waits() && site.equals(sites.name()) ? here.awaitQuiet() : null;
     return stay == null
-        ? new DirectorAnswer("done", List.of(), unheard, null, addresses)
+        ? new DirectorAnswer("done", List.of(), unheard, null, addresses, unstored)
         : new DirectorAnswer(
             "nobody",
             List.of(),
             stay + ". The order holds until 'sluice undrain site " + site + "'",
             null,
-            addresses);
+            addresses,
+            unstored);
   }
 
   private DirectorAnswer comeBack(String site, DirectorOrder order) {
@@ -118,9 +120,11 @@ public final class SiteDrain {
     boolean alone = move(site).staying().stream().allMatch(d -> d.announced().isEmpty());
     boolean heard = sites.peers().stream().anyMatch(peer -> peer.summary() != null);
     String unready = order.force() || alone || !heard ? null : switchover.prepareReturn();
-    return unready != null
-        ? refused(unready)
-        : new DirectorAnswer("done", List.of(), give(site, false), null);
+    if (unready != null) {
+      return refused(unready);
+    }
+    String unstored = give(site, false);
+    return new DirectorAnswer("done", List.of(), unheard(site, false), null, List.of(), unstored);
   }
 
   private SiteMove move(String site) {
@@ -140,11 +144,15 @@ public final class SiteDrain {
     return new SiteMove(site, all, sites.orders(), here.addresses(!site.equals(sites.name())));
   }
 
-  /** Gives the order; answers who has not confirmed it, in a sentence, or null. */
+  /** Gives the order; answers why the next daemon would not know of it, or null. */
   private @Nullable String give(String site, boolean drained) {
     sites.order(site, drained);
     here.follow();
-    sites.awaitStored(CONFIRMS.toMillis());
+    return sites.awaitStored(CONFIRMS.toMillis());
+  }
+
+  /** Waits for the peers; answers who has not confirmed the order, in a sentence, or null. */
+  private @Nullable String unheard(String site, boolean drained) {
     long end = System.nanoTime() + CONFIRMS.toNanos();
     while (end - System.nanoTime() > 0
         && sites.peers().stream()

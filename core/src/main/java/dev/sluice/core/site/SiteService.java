@@ -193,9 +193,9 @@ public final class SiteService {
     boolean _ = orders.change(known -> known.with(name, drained, System.currentTimeMillis()));
   }
 
-  /** Waits until the next daemon would know of the last order. From any thread. */
-  public void awaitStored(long millis) {
-    orders.file().await(millis);
+  /** Waits until the next daemon would know of the last order. From any thread. Null: it would. */
+  public @Nullable String awaitStored(long millis) {
+    return orders.file().awaitOrExplain(millis);
   }
 
   /** Takes the orders that peers know of, and tells whether one was new. From any thread. */
@@ -244,7 +244,7 @@ public final class SiteService {
 
   /** What needs a human, in sentences. */
   public List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
+    List<String> warnings = new ArrayList<>(orders.file().warnings());
     List<AddressHealth.Service> borrowing =
         judged.values().stream().filter(s -> s.own().borrows()).toList();
     if (!borrowing.isEmpty()) {
