@@ -77,7 +77,8 @@ public final class SiteDrain {
     SiteMove move = move(site);
     List<Announced> addresses = move.addresses();
     List<Announced> stuck = addresses.stream().filter(a -> a.obstacle() != null).toList();
-    String obstacle = move.obstacle();
+    List<String> doubts = sites.doubts(site);
+    String obstacle = doubts.isEmpty() ? move.obstacle() : doubts.getFirst() + SiteMove.FORCE;
     if (!order.force() && !sites.orders().drained(site) && (obstacle != null || !stuck.isEmpty())) {
       return new DirectorAnswer(
           "refused", List.of(), obstacle, null, obstacle == null ? stuck : List.of());

@@ -214,6 +214,28 @@ public final class SiteService {
     return now == null ? List.of() : now.peers();
   }
 
+  /**
+   * The peers that stand in this site and name another one, a sentence each. From any thread.
+   *
+   * @param about only doubts that concern the site of this name
+   */
+  List<String> doubts(@Nullable String about) {
+    Site own = site;
+    List<String> doubts = new ArrayList<>();
+    for (Peer peer : peers()) {
+      DirectorSummary its = peer.summary();
+      if (own != null
+          && its != null
+          && (own.name().equals(about) || Objects.equals(its.site(), about))) {
+        String doubt = SiteNames.doubt(own, peer.address(), its.site());
+        if (doubt != null) {
+          doubts.add(doubt);
+        }
+      }
+    }
+    return doubts;
+  }
+
   /** The status's part; null: there is no site. */
   public @Nullable SiteReport report() {
     Site own = site;
@@ -245,6 +267,7 @@ public final class SiteService {
   /** What needs a human, in sentences. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>(orders.file().warnings());
+    warnings.addAll(doubts(name()));
     List<AddressHealth.Service> borrowing =
         judged.values().stream().filter(s -> s.own().borrows()).toList();
     if (!borrowing.isEmpty()) {
