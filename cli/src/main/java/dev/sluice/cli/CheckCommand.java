@@ -107,6 +107,7 @@ public final class CheckCommand {
       long n = all.stream().filter(d -> d.severity() == severity).count();
       if (n > 0) {
         text.append(separator).append(n).append(' ').append(word(severity));
+        text.append(n == 1 || severity == Diagnostic.Severity.INFO ? "" : "s");
         separator = ", ";
       }
     }

@@ -125,6 +125,9 @@ final class DirectorCall {
     boolean tried = answer.result().equals("possible");
     List<String> lines = new ArrayList<>();
     answer.announced().forEach(one -> lines.add(text(one, answer.result(), back)));
+    if (answer.connections() != null) {
+      lines.add(answer.connections());
+    }
     if (answer.reason() != null) {
       lines.add(answer.reason());
     }

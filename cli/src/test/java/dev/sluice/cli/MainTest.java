@@ -367,6 +367,12 @@ class MainTest {
   }
 
   @Test
+  void checkCountsInThePlural(@TempDir Path dir) throws Exception {
+    Path file = Files.writeString(dir.resolve("bad.conf"), "global_defs {\n  xyz 1\n  zyx 2\n}\n");
+    assertThat(CommandLine.run("check", file.toString()).err()).contains(": 2 errors;");
+  }
+
+  @Test
   void anUnknownKeywordIsFive(@TempDir Path dir) throws Exception {
     Path file = Files.writeString(dir.resolve("bad.conf"), "global_defs {\n  router_if x\n}\n");
     CommandLine check = CommandLine.run("check", file.toString());

@@ -51,6 +51,8 @@ class SiteTest {
   void whatCheckSays() {
     assertThat(codes("site north {\n}\n")).isEmpty();
     assertThat(codes("site north {\n}\nsite south {\n}\n")).containsExactly("second-site");
+    assertThat(codes("site north {\nquorum 2\n}\n")).containsExactly("site-quorum");
+    assertThat(codes("site north {\nquorum 100%\n}\n")).isEmpty();
     assertThat(codes("site no/rth {\n}\n")).containsExactly("site-name");
     assertThat(codes("site north {\nbackup\n}\n")).containsExactly("site-backup");
     assertThat(codes("site north {\nnetwork 10.2.0.0/16\n}\n"))

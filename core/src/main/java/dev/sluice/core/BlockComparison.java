@@ -16,6 +16,7 @@ import dev.sluice.config.model.RouteSpec;
 import dev.sluice.config.model.RuleSpec;
 import dev.sluice.config.model.Script;
 import dev.sluice.config.model.ServerSource;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.TrackedInterface;
 import dev.sluice.config.model.TrackedObject;
 import dev.sluice.config.model.TrackedScript;
@@ -98,12 +99,21 @@ final class BlockComparison {
 
   private void records(String at, Record before, Record after) {
     for (RecordComponent component : before.getClass().getRecordComponents()) {
+      if (isOfSite(component)) {
+        continue;
+      }
       String word = BlockKeywords.of(component, at.isEmpty());
       if (word.equals("warmup") && warmsUpByDefault(before) && warmsUpByDefault(after)) {
         continue; // it follows delay_loop
       }
       values(at, word, read(before, component), read(after, component));
     }
+  }
+
+  /** Each service has a copy of these lines of the block {@code site}. */
+  private static boolean isOfSite(RecordComponent component) {
+    return component.getDeclaringRecord() == PoolPolicy.class
+        && component.getType() == Site.Tiers.class;
   }
 
   private static boolean warmsUpByDefault(Record pace) {
@@ -135,7 +145,7 @@ final class BlockComparison {
     if (value instanceof Record group && isGroup(group.getClass())) {
       for (RecordComponent component : group.getClass().getRecordComponents()) {
         Object part = read(group, component);
-        if (part != null && !isNothing(part)) {
+        if (part != null && !isNothing(part) && !isOfSite(component)) {
           one(at, BlockKeywords.of(component, at.isEmpty()), part, how);
         }
       }

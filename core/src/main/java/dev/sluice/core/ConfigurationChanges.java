@@ -6,6 +6,7 @@ import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.FullNat.ClientAddress;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.SelectedService;
+import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.model.VrrpSyncGroup;
@@ -53,7 +54,13 @@ final class ConfigurationChanges {
         changes.add(name + " added");
       } else if (!was.equals(block)) {
         String lines = words.apply(inside(was, block));
-        changes.add(name + " changed" + (lines.isEmpty() ? "" : " (" + lines + ")"));
+        boolean bySite =
+            lines.isEmpty()
+                && forwarding(block) != null
+                && !Objects.equals(before.site(), after.site());
+        if (!bySite) {
+          changes.add(name + " changed" + (lines.isEmpty() ? "" : " (" + lines + ")"));
+        }
       }
     });
     if (changes.isEmpty() && !before.equals(after)) {
@@ -76,7 +83,8 @@ final class ConfigurationChanges {
     Map<String, String> renamed = renamed(before, after);
     List<String> lost = new ArrayList<>();
     old.forEach((name, block) -> {
-      boolean service = name.startsWith("virtual_server") || name.equals("SSL");
+      boolean service =
+          name.startsWith("virtual_server") || name.equals("SSL") || block instanceof Site;
       if (service ? !checkers : !vrrp) {
         return;
       }
@@ -137,6 +145,7 @@ final class ConfigurationChanges {
       case VirtualServer a when after instanceof VirtualServer b -> BlockComparison.between(a, b);
       case SelectedService a when after instanceof SelectedService b ->
           BlockComparison.between(a, b);
+      case Site a when after instanceof Site b -> BlockComparison.between(a, b);
       case List<?> a when after instanceof List<?> b -> BlockComparison.between(a, b);
       default -> List.of();
     };

@@ -116,6 +116,23 @@ class ConfigurationChangesTest {
   }
 
   @Test
+  void theLinesOfASiteAreNotThoseOfItsServices() {
+    String site = "site north {\n network 10.0.0.0/24\n borrow_below 1\n quorum 1\n}\n";
+    Configuration north = read(site + FILE);
+    assertThat(ConfigurationChanges.between(read(FILE), north)).containsExactly("site north added");
+    assertThat(
+            ConfigurationChanges.between(
+                north, read(site.replace("quorum 1", "quorum 50%") + FILE)))
+        .containsExactly("site north changed (quorum changed)");
+    assertThat(ConfigurationChanges.lost(north, read(FILE), false, true))
+        .containsExactly("site north");
+    assertThat(
+            ConfigurationChanges.lost(
+                north, read(site.replace("network 10.0.0.0/24", "") + FILE), false, true))
+        .containsExactly("network of site north");
+  }
+
+  @Test
   void noPasswordIsTold() {
     String pass = " authentication {\n auth_type PASS\n auth_pass geheim\n }\n}\nvirtual_server 10";
     String before = FILE.replaceFirst("(?s)}\nvirtual_server 10", pass);

@@ -108,9 +108,9 @@ final class ForwardingCheck {
             ? Finding.fail(
                 "ip_forward",
                 sysctl
-                    + " is 0: all answers of the servers of "
+                    + " is 0: the answers of the servers with NAT or full NAT of "
                     + of
-                    + " are dropped, as NAT needs it",
+                    + " are dropped",
                 ForwardingRemedy.of(sysctl, facts.defaultRoutes().learned()) + unlessNotMeant())
             : Finding.ok("ip_forward", value + "; NAT needs it"));
   }

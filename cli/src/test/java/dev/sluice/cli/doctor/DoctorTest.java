@@ -189,8 +189,8 @@ class DoctorTest {
     var machine = new HealthyHost().file(NAT);
     assertThat(machine.complaints())
         .contains(
-            "FAIL ip_forward: net.ipv4.ip_forward is 0: all answers of the servers of"
-                + " 10.50.0.100:80/tcp are dropped, as NAT needs it -> sysctl -w"
+            "FAIL ip_forward: net.ipv4.ip_forward is 0: the answers of the servers with NAT or full NAT of"
+                + " 10.50.0.100:80/tcp are dropped -> sysctl -w"
                 + " net.ipv4.ip_forward=1");
     machine.sysctls.put("net.ipv4.ip_forward", "1");
     assertThat(machine.complaints()).noneMatch(c -> c.contains("forward"));

@@ -5,6 +5,7 @@ import dev.sluice.announce.Condition.Effect;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.Remedies;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import java.util.Arrays;
@@ -90,7 +91,9 @@ public final class AddressConditions {
       return new Condition(
           "table",
           out.size() == services.size() ? Effect.FAILS : Effect.WEAKENS,
-          "the plane does not have " + some(out) + "; remedy: see why by 'sluice status'");
+          "the plane does not have "
+              + some(out)
+              + "; 'sluice status' has the reason in a warning of its own");
     }
     return refusal.isEmpty()
         ? new Condition("table", Effect.HOLDS, "in force for " + some(names(services, _ -> true)))
@@ -122,7 +125,7 @@ public final class AddressConditions {
     if (holds) {
       return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it");
     }
-    String remedy = "; remedy: see why by 'sluice why service " + quoted(without.getFirst()) + "'";
+    String remedy = Remedies.whyService(without.getFirst());
     if (services.stream().anyMatch(s -> s.serves && s.proven)) {
       return new Condition(
           "quorum", Effect.WEAKENS, fact + ", but some clients are served" + remedy);
@@ -155,10 +158,6 @@ public final class AddressConditions {
             "connections", Effect.WAITS, "those of the peers are awaited, at most for sync_wait")
         : new Condition(
             "connections", Effect.HOLDS, "not in step with the peers, but sync_wait is over");
-  }
-
-  private static String quoted(String name) {
-    return name.contains(" ") || name.contains("[") ? '"' + name + '"' : name;
   }
 
   private static List<String> names(List<Service> services, Predicate<Service> which) {

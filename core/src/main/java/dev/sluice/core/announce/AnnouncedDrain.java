@@ -115,7 +115,7 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
     }
     String fate =
         vrrp.connections() == null ? connections.text(refused.isEmpty()) : vrrp.connections();
-    if (connections.open() > 0 && core.take(service::usesFullNat)) {
+    if (connections.open() > 0 && usesFullNat()) {
       fate = fate == null ? FULL_NAT : fate + "; " + FULL_NAT;
     }
     if (order.dryRun()) {
@@ -197,6 +197,11 @@ public final class AnnouncedDrain implements SiteDrain.Announcing {
             .filter(a -> withdrawnToo || a.announced() != null)
             .map(Announcement::address)
             .collect(Collectors.toSet());
+  }
+
+  @Override
+  public boolean usesFullNat() {
+    return core.take(service::usesFullNat);
   }
 
   @Override

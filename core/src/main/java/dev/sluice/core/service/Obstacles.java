@@ -121,9 +121,9 @@ final class Obstacles {
     return String.join(
             ", ", services.stream().limit(NAMED).map(VirtualServer.Key::toString).toList())
         + (more > 0 ? " and " + more + " more" : "")
-        + ": this director drops all answers of the servers, as "
+        + ": servers with NAT or full NAT cannot serve, as this director drops their answers while "
         + sysctl
-        + " is 0, and NAT needs it; remedy: "
+        + " is 0; remedy: "
         + ForwardingRemedy.of(sysctl);
   }
 }

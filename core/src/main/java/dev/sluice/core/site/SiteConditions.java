@@ -3,6 +3,7 @@ package dev.sluice.core.site;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.core.Remedies;
 import dev.sluice.lvs.pool.OwnServers;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +28,10 @@ public final class SiteConditions {
     String fact = below(site, below.getFirst().getKey(), below.getFirst().getValue());
     return !ofAll && below.size() < services.size()
         ? new Condition("site", Effect.HOLDS, fact + ", and has it in another service")
-        : new Condition("site", Effect.WEAKENS, fact + "; remedy: see why by 'sluice status'");
+        : new Condition(
+            "site",
+            Effect.WEAKENS,
+            fact + Remedies.whyService(below.getFirst().getKey().toString()));
   }
 
   static String below(String site, VirtualServer.Key service, OwnServers own) {

@@ -28,6 +28,11 @@ public final class SiteDrain {
 
   private static final Duration LOOK = Duration.ofMillis(10);
 
+  private static final String FULL_NAT =
+      "connections break that move to a site which reaches their server by full NAT only; those"
+          + " that began with full NAT end when their director stops, as their servers answer to it:"
+          + " 'ss -tn' on the servers shows those that are left";
+
   private final SiteService sites;
   private final Switchover switchover;
   private final Announcing here;
@@ -39,6 +44,9 @@ public final class SiteDrain {
 
     /** Those of any class. */
     Set<InetAddress> addresses(boolean withdrawnToo);
+
+    /** Whether a server of one is reached by full NAT. */
+    boolean usesFullNat();
 
     /** Gives them the class that the orders mean. */
     void follow();
@@ -83,8 +91,9 @@ public final class SiteDrain {
       return new DirectorAnswer(
           "refused", List.of(), obstacle, null, obstacle == null ? stuck : List.of());
     }
+    String fate = here.usesFullNat() ? FULL_NAT : null;
     if (order.dryRun()) {
-      return new DirectorAnswer("possible", List.of(), null, null, addresses);
+      return new DirectorAnswer("possible", List.of(), null, fate, addresses);
     }
     String unprepared =
         switchover.prepare(
@@ -99,12 +108,12 @@ public final class SiteDrain {
     String unheard = unheard(site, true);
     String stay = order.waits() && site.equals(sites.name()) ? here.awaitQuiet() : null;
     return stay == null
-        ? new DirectorAnswer("done", List.of(), unheard, null, addresses, unstored)
+        ? new DirectorAnswer("done", List.of(), unheard, fate, addresses, unstored)
         : new DirectorAnswer(
             "nobody",
             List.of(),
             stay + ". The order holds until 'sluice undrain site " + site + "'",
-            null,
+            fate,
             addresses,
             unstored);
   }

@@ -47,8 +47,18 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<In
           + FORCE;
     }
     if (staying().isEmpty()) {
-      return "no director of another site is known here that is not drained: connection_sync needs a"
-          + " peer line for those of all sites"
+      return directors.stream()
+              .map(Director::site)
+              .filter(other -> !site.equals(other))
+              .findFirst()
+              .map(other ->
+                  "site "
+                      + other
+                      + " is drained, and no other one is left for the clients: 'sluice undrain site "
+                      + other
+                      + "' first")
+              .orElse(
+                  "no director of another site is heard here: connection_sync needs a peer line for those of all sites, and 'sluice get peers' says why one is away")
           + FORCE;
     }
     return directors.stream()

@@ -37,7 +37,7 @@ class ObstaclesTest {
     assertThat(Obstacles.of(nat, false, true))
         .singleElement()
         .asString()
-        .contains("192.0.2.10:80")
+        .contains("192.0.2.10:80", "servers with NAT or full NAT")
         .endsWith("; remedy: sysctl -w net.ipv4.ip_forward=1");
     assertThat(Obstacles.of(nat, true, false)).isEmpty();
     assertThat(Obstacles.of(table(WEB, ForwardingMethod.DR), false, false)).isEmpty();

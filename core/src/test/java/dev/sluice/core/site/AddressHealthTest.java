@@ -10,6 +10,7 @@ import dev.sluice.core.site.AddressHealth.Service;
 import dev.sluice.lvs.pool.OwnServers;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** What name servers hear of a director that has just started. */
@@ -42,5 +43,12 @@ class AddressHealthTest {
   @Test
   void norDoesASiteThatMayBeDrained() {
     assertThat(health(Order.AWAITED, false, service(80, false)).reason()).contains("sync_wait");
+  }
+
+  @Test
+  void theRemedyForTooFewServersLeadsBeyondTheStatus() {
+    var none = Map.of(service(80, false).key(), new OwnServers(0, 2, false, true));
+    assertThat(SiteConditions.quorum("north", none, false).text())
+        .endsWith("'sluice why service 198.51.100.10:80/tcp'");
   }
 }

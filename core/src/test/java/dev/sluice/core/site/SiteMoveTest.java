@@ -29,7 +29,8 @@ class SiteMoveTest {
     assertThat(
             with(new Director("b", "south", Set.of(), true), SiteOrders.NONE.with("south", true, 1))
                 .obstacle())
-        .contains("no director of another site");
+        .contains("site south is drained", "'sluice undrain site south'")
+        .doesNotContain("peer line");
   }
 
   @Test

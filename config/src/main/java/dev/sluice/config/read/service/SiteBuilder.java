@@ -106,25 +106,52 @@ public final class SiteBuilder {
             "correct the length, or write the network's first address");
       }
     }
-    List<VirtualServer> foreign =
+    List<VirtualServer> written =
         Stream.concat(
                 in.virtualServers().stream(), in.selectedServices().stream().map(s -> s.service()))
-            .filter(s ->
-                s.sources().isEmpty()
-                    && s.realServers().stream().noneMatch(r -> site.tiers().owns(r.address())))
+            .filter(s -> s.sources().isEmpty())
             .toList();
+    Share quorum = site.tiers().quorum();
+    List<VirtualServer> small =
+        written.stream()
+            .filter(s -> !quorum.percent() && own(site, s) > 0 && own(site, s) < quorum.value())
+            .toList();
+    if (!small.isEmpty()) {
+      diagnostics.lint(
+          config.siteAt,
+          "site-quorum",
+          "quorum "
+              + quorum
+              + " of site "
+              + site.name()
+              + " is more than the number of its own servers, "
+              + own(site, small.getFirst())
+              + ", in virtual_server "
+              + first(small),
+          "the site has its quorum there while all of its own servers are alive",
+          "a lower quorum, or a percentage");
+    }
+    List<VirtualServer> foreign = written.stream().filter(s -> own(site, s) == 0).toList();
     if (!foreign.isEmpty()) {
       diagnostics.lint(
           config.siteAt,
           "site-without-servers",
           "no real_server of virtual_server "
-              + foreign.getFirst().key()
-              + (foreign.size() == 1 ? "" : " (and of " + (foreign.size() - 1) + " more)")
+              + first(foreign)
               + " is in a network of site "
               + site.name(),
           "the site never has its quorum there",
           "network NET for each network of the site's own servers");
     }
+  }
+
+  private static long own(Site site, VirtualServer service) {
+    return service.realServers().stream().filter(r -> site.tiers().owns(r.address())).count();
+  }
+
+  private static String first(List<VirtualServer> services) {
+    return services.getFirst().key()
+        + (services.size() == 1 ? "" : " (and " + (services.size() - 1) + " more)");
   }
 
   /** A number of servers, or a percentage of them. */
