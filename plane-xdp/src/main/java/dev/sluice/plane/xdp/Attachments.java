@@ -164,7 +164,7 @@ final class Attachments implements AutoCloseable {
         if (before != null) {
           drop(before);
         }
-        if (!link.loopback()) {
+        if (!link.loopback() && !holdsAnnounced(link)) {
           left.put(link.index(), new Attachment(link.name(), link.index(), null, unsuitable));
         }
       } else {
@@ -201,6 +201,9 @@ final class Attachments implements AutoCloseable {
     if (!only.isEmpty() && !only.contains(link.name())) {
       return "not among the interfaces asked for";
     }
+    if (holdsAnnounced(link)) {
+      return "holds announced addresses, and gets no packet";
+    }
     if (HeaderlessDevices.is(link)) {
       return link.up() ? null : "down; gets the plane when it is up";
     }
@@ -211,6 +214,11 @@ final class Attachments implements AutoCloseable {
       return "belongs to the device with index " + link.masterIndex() + ", which has the plane";
     }
     return null;
+  }
+
+  /** The daemon's own devices, one for each class (docs/fabric.md#classes). */
+  private static boolean holdsAnnounced(Link link) {
+    return link.name().matches("sluice-(up|backup|drain|last)");
   }
 
   /** Changes the hook: detaches the old one once the new one is attached. */
