@@ -217,6 +217,7 @@ class AnnounceTest {
     a.start();
     lab.await("the plane", () -> a.verb("why", "vip", VIP).out().contains("xdp forwards on"));
     assertThat(a.verb("why", "vip", VIP).out()).contains("is announced as drain", "> drain");
+    assertThat(a.process().log()).doesNotContain("forwarding on sluice-");
     succeeds(a, "undrain", "director");
     lab.await("the class up", () -> host.hasAddress("sluice-up", VIP));
     assertThat(routes.log()).doesNotContain("Deleted " + VIP);

@@ -182,4 +182,53 @@ class SitesTest {
         .contains("below its quorum")
         .endsWith("503");
   }
+
+  @Test
+  @Tag("long")
+  void aDirectorSaysWhatItDoesNotKnowOrCannotKeep(Lab lab) throws IOException {
+    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    Place north = sites.north();
+    sites.both().forEach(place -> serve(place.servers()));
+    Host host = north.directors().getFirst();
+    Path key = lab.folder("etc").resolve("sync.key");
+    String _ = host.exec(Requirements.launcher().toString(), "sync-key", key.toString());
+    String peers =
+        ConfigBlocks.connectionSync(key, north.address(12)).replace("}", "sync_wait 60\n}");
+    String file = sites.configuration(north, "", "FNAT", CHECK);
+    Director near = Director.sluice(host, Requirements.launcher(), file + peers + API).start();
+    near.awaitReal(north.address(21), "up");
+    lab.await("the plane", () -> near.process().log().contains("plane: 1 service added"));
+    assertThat(health(host, north.address(11), VIP)).contains("sync_wait").endsWith("503");
+
+    Director typo = sites.start(north, 1, file.replace("site north", "site nort"));
+    lab.await("the peer's word", () -> health(host, north.address(11), VIP).endsWith("200"));
+    lab.await("the warning", () -> near.verb("status").out().contains("but names site nort,"));
+    Command.Result refused = near.verb("drain", "site", "north", "--dry-run");
+    assertThat(refused.status()).isEqualTo(3);
+    assertThat(refused.err()).contains("but names site nort,");
+
+    Files.createDirectories(typo.runtimeDirectory().resolve("sites/in-the-way"));
+    Files.createDirectories(typo.runtimeDirectory().resolve("drained/in-the-way"));
+    Command.Result site = typo.verb("drain", "site", "nort", "--force");
+    assertThat(site.out()).contains("by full NAT only");
+    assertThat(site.err()).contains("lost with the next start");
+    assertThat(typo.verb("drain", "director", "--force").err())
+        .contains("lost with the next start");
+    assertThat(typo.verb("status").out())
+        .contains("orders to drain sites would not survive", "orders to drain would not survive");
+
+    // Nothing listens at this port, and the first check may be a minute away.
+    near.configure(
+        file.replace(" 80 {", " 81 {").replace("delay_loop 1", "delay_loop 60") + peers + API);
+    near.process().terminate(Lab.PATIENCE);
+    near.start();
+    lab.await("the port", () -> near.process().log().contains("answers HTTP at"));
+    lab.await(
+        "the servers to be the reason",
+        () -> {
+          String answer = health(host, north.address(11), VIP);
+          assertThat(answer).endsWith("503");
+          return answer.contains("passed its checks yet") || answer.contains("below its quorum");
+        });
+  }
 }
