@@ -183,6 +183,11 @@ public interface Plane extends AutoCloseable {
   /** The kind of plane and where it is attached, with the reason per interface. */
   Status status();
 
+  /** The same, perhaps without verdicts: adding those up takes milliseconds. */
+  default Status placement() {
+    return status();
+  }
+
   /**
    * What an operator should know though all is forwarded, in sentences with the remedy: entries
    * that others made, settings that the kernel refused. From any thread.

@@ -155,7 +155,7 @@ public final class AnnounceService implements AutoCloseable {
       settings.addresses().forEach(a -> all.put(a.address(), List.of(missing)));
       return all;
     }
-    Condition forwards = AddressConditions.plane(plane.status());
+    Condition forwards = AddressConditions.plane(plane.placement());
     Condition connections = connections();
     servicesOf(settings)
         .forEach((address, its) ->

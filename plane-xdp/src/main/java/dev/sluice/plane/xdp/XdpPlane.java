@@ -544,6 +544,15 @@ public final class XdpPlane implements Plane {
   public Status status() {
     Map<String, Long> verdicts = new LinkedHashMap<>();
     counting.verdicts().forEach((v, n) -> verdicts.put(v.label(), n));
+    return status(verdicts);
+  }
+
+  @Override
+  public Status placement() {
+    return status(Map.of());
+  }
+
+  private Status status(Map<String, Long> verdicts) {
     return new Status(
         "xdp",
         options.mode().name().toLowerCase(java.util.Locale.ROOT),

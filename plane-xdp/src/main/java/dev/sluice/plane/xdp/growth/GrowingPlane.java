@@ -307,6 +307,11 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
+  public Status placement() {
+    return plane.placement();
+  }
+
+  @Override
   public void remove() {
     closed = true;
     unwatch();
