@@ -47,6 +47,7 @@ record SnmpMachine(Host host, Path folder) {
         master agentx
         agentXSocket %s
         agentXTimeout 10
+        dontLogTCPWrappersConnects yes
         agentAddress udp:%s
         trapsess -v2c -c public %s:127.0.0.1:1162
         [snmp] mibs :

@@ -108,11 +108,13 @@ public final class AgentLink implements AutoCloseable {
     Session session = sessions.get();
     send(channel, key, session.open(System.nanoTime()));
     boolean known = false;
+    var pace = new WalkPace(System.nanoTime());
     while (!ended || hasLastWords()) {
-      selector.select(ended ? LAST_WORDS.toMillis() : TURN_MILLIS);
+      awaitAgent(pace);
       for (Pdu pdu : received(channel)) {
         for (Pdu answer : session.heard(pdu, System.nanoTime())) {
           send(channel, key, answer);
+          pace.answered(System.nanoTime());
         }
       }
       for (Pdu pdu : session.tick(System.nanoTime())) {
@@ -129,6 +131,17 @@ public final class AgentLink implements AutoCloseable {
       }
     }
     send(channel, key, session.close());
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // a plain spin keeps the agent from this processor
+  private void awaitAgent(WalkPace pace) throws IOException {
+    long now = System.nanoTime();
+    if (pace.staysAwake(now)) {
+      Thread.yield();
+      pace.gaveWay(now, System.nanoTime());
+    } else {
+      selector.select(ended ? LAST_WORDS.toMillis() : TURN_MILLIS);
+    }
   }
 
   private boolean hasLastWords() {
