@@ -66,6 +66,7 @@ public final class Main {
     ALL.put("control-moves", ControlBench::moves);
     ALL.put("sync", SyncBench::run);
     ALL.put("fabric", FabricBench::run);
+    ALL.put("fabric-routes", FabricBench::routes);
     ALL.put("bfd-detection", BfdBench::detection);
     ALL.put("bfd-cpu", BfdBench::cost);
     ALL.put("bfd-steady", BfdBench::steady);

@@ -22,6 +22,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,13 +63,22 @@ public final class FabricBench {
 
   /** Prints the figures. */
   public static void run(Run run) {
+    run(run, run.number(3, 1));
+  }
+
+  /** Prints how soon a router follows an order, a part of {@link #run}. */
+  public static void routes(Run run) {
+    run(run, 0);
+  }
+
+  private static void run(Run run, int rounds) {
     var figures = new Figures();
     try (Table table = run.figures("what")) {
       orders(run, false, figures);
       if (Frr.installed("bgpd")) {
         orders(run, true, figures);
       }
-      for (int i = 0; i < run.number(3, 1); i++) {
+      for (int i = 0; i < rounds; i++) {
         for (Case of : Case.values()) {
           losses(run, of, figures);
         }
@@ -91,10 +101,17 @@ public final class FabricBench {
       for (int i = -4; i < run.number(40, 6); i++) {
         Run.pass(REST);
         boolean back = i % 2 != 0;
-        double millis = untilRoute(lab, routes, () -> order(ordered, back));
+        int before = routes.log().length();
+        Instant sent = order(ordered, back);
+        Instant routed = nextRoute(lab, routes, before);
+        String to = " to the router's kernel, " + (frr ? "FRR" : "BIRD") + ", ms";
         if (i >= 0) {
-          figures.add(
-              "from an order to the router's kernel, " + (frr ? "FRR" : "BIRD") + ", ms", millis);
+          figures.add("from an order" + to, millis(sent, routed));
+        }
+        if (i >= 0 && !back) {
+          // The daemon notes when it decided to drain, before it does anything for that.
+          String noted = Files.readString(ordered.runtimeDirectory().resolve("drained")).strip();
+          figures.add("from the decision" + to, millis(Instant.parse(noted), routed));
         }
       }
     }
@@ -130,11 +147,20 @@ public final class FabricBench {
   static double untilRoute(Lab lab, LabProcess routes, Callable<Instant> cause) throws Exception {
     int before = routes.log().length();
     Instant began = cause.call();
+    return millis(began, nextRoute(lab, routes, before));
+  }
+
+  private static double millis(Instant from, Instant to) {
+    return Duration.between(from, to).toNanos() / 1e6;
+  }
+
+  /** The time of the first route for the VIP behind so many characters of the monitor's log. */
+  private static Instant nextRoute(Lab lab, LabProcess routes, int before) {
     lab.await("the router's route", () -> routes.log().indexOf(VIP, before) >= 0);
     String log = routes.log();
     int stamp = log.lastIndexOf('[', log.indexOf(VIP, before)) + 1;
     var at = LocalDateTime.parse(log.substring(stamp, log.indexOf(']', stamp)));
-    return Duration.between(began, at.toInstant(ZoneOffset.UTC)).toNanos() / 1e6;
+    return at.toInstant(ZoneOffset.UTC);
   }
 
   private static void losses(Run run, Case of, Figures figures) throws Exception {
