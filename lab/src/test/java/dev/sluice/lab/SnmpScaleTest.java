@@ -4,6 +4,8 @@ import static dev.sluice.lab.SnmpMachine.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -13,7 +15,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Walks over 10,000 services of 10 servers, beside adverts every 100 ms. The servers' columns are
- * walked in bulk: for 100,000 single requests snmpd alone needs most of the ten seconds.
+ * walked in bulk: for 100,000 single requests snmpd alone needs most of the ten seconds. What the
+ * host of a virtual machine takes away does not count.
  */
 @Tag("netns")
 @Tag("xdp")
@@ -77,9 +80,11 @@ class SnmpScaleTest {
             new Walk("snmpbulkwalk", ".3.4.1.6", "realServerStatus", SERVICES * SERVERS),
             new Walk("snmpbulkwalk", ".3.4.1.14", "realServerStatsConns", SERVICES * SERVERS),
             new Walk("snmpwalk", ".3.3.1.27", "virtualServerStatsConns", SERVICES))) {
+      Duration stolenBefore = stolen();
       long begin = System.nanoTime();
       String lines = machine.run(walk.program, MIB + walk.column).orThrow();
       long end = System.nanoTime();
+      Duration stolen = stolen().minus(stolenBefore);
       lab.await("the next advert", () -> !wire.adverts(end).isEmpty());
       long longest = 0;
       long before = begin;
@@ -88,11 +93,22 @@ class SnmpScaleTest {
         before = advert.nanos();
       }
       System.out.printf(
-          "%s %s: %d rows in %.1f s, at most %d ms between adverts%n",
-          walk.program, walk.name, walk.rows, (end - begin) / 1e9, longest / 1_000_000);
+          "%s %s: %d rows in %.1f s, at most %d ms between adverts, %.1f s stolen%n",
+          walk.program,
+          walk.name,
+          walk.rows,
+          (end - begin) / 1e9,
+          longest / 1_000_000,
+          stolen.toMillis() / 1e3);
       assertThat(lines.lines().count()).isEqualTo(walk.rows);
       assertThat(Duration.ofNanos(longest)).isLessThan(SILENCE);
-      assertThat(Duration.ofNanos(end - begin)).isLessThan(WALK);
+      assertThat(Duration.ofNanos(end - begin).minus(stolen)).isLessThan(WALK);
     }
+  }
+
+  /** The time that the processors of a virtual machine have waited for their host: proc(5). */
+  private static Duration stolen() throws IOException {
+    String[] ticks = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
+    return Duration.ofMillis(10 * Long.parseLong(ticks[8]));
   }
 }
