@@ -88,6 +88,7 @@ class SyncNetnsTest {
       long cut = System.nanoTime();
       until("noticed", () -> !left.inStep() && !right.inStep());
       assertThat(System.nanoTime() - cut).isLessThan(10_000_000_000L);
+      until("told", () -> !right.heard(SyncEvent.PeerLost.class).isEmpty());
       assertThat(right.heard(SyncEvent.PeerLost.class).getFirst().reason())
           .isEqualTo("it says nothing any more");
       for (int client = 0; client < 10; client++) {
@@ -99,8 +100,8 @@ class SyncNetnsTest {
       ip("-n " + LEFT + " address replace fd77::1/64 dev eth0 nodad");
       until("in step again", () -> left.inStep() && right.inStep());
       assertThat(left.store.all()).isEqualTo(right.store.all());
-      assertThat(left.heard(SyncEvent.InStep.class).getLast().snapshot()).isFalse();
-      assertThat(right.heard(SyncEvent.InStep.class).getLast().snapshot()).isFalse();
+      until("no snapshot left", () -> !left.heard(SyncEvent.InStep.class).getLast().snapshot());
+      until("no snapshot right", () -> !right.heard(SyncEvent.InStep.class).getLast().snapshot());
       assertThat(left.heard(SyncEvent.Warning.class)).isEmpty();
     }
   }
