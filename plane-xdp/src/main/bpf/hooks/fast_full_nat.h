@@ -24,7 +24,7 @@ static __always_inline void fetch_given(struct packet *p, __u64 endpoint)
 	if (!has_local_ports())
 		return;
 	bucket = AT(service_table, endpoint * SERVICE_HASH >> 48);
-	if (likely(!bucket || !READ(bucket->way[0].full_nat)))
+	if (likely(!bucket || !READ(bucket->way[0].full_nat)) || READ(bucket->way[0].key) != endpoint)
 		return;
 	given = given_at(MAIN, set_of(MAIN, flow_hash(client_key(p, sender_of(p), p->source_port), endpoint), 0), 0);
 	if (given)
