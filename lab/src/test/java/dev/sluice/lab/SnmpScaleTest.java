@@ -15,8 +15,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Walks over 10,000 services of 10 servers, beside adverts every 100 ms. The servers' columns are
- * walked in bulk: for 100,000 single requests snmpd alone needs most of the ten seconds. What the
- * host of a virtual machine takes away does not count.
+ * walked in bulk: for 100,000 single requests snmpd alone needs most of the ten seconds. A busy
+ * host can make it fail, so it says how much time that has taken away.
  */
 @Tag("netns")
 @Tag("xdp")
@@ -102,7 +102,9 @@ class SnmpScaleTest {
           stolen.toMillis() / 1e3);
       assertThat(lines.lines().count()).isEqualTo(walk.rows);
       assertThat(Duration.ofNanos(longest)).isLessThan(SILENCE);
-      assertThat(Duration.ofNanos(end - begin).minus(stolen)).isLessThan(WALK);
+      assertThat(Duration.ofNanos(end - begin))
+          .as("the walk, with %s stolen", stolen)
+          .isLessThan(WALK);
     }
   }
 
