@@ -12,6 +12,7 @@
 #define HOOK FROM_TC
 #define HOOK_PASS TC_ACT_UNSPEC
 #define HOOK_DROP TC_ACT_SHOT
+#define HOOK_FRAME_BYTES(skb) ((skb)->len)
 /* Among these flags of a next hop only HOP_RESOLVED may be set, or the packet cannot leave here. */
 #define HOOK_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_IPSEC)
 
@@ -190,6 +191,7 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 	__u32 verdict;
 	int action = TC_ACT_SHOT;
 
+	trace_frame(skb);
 	tc_pull(skb);
 	p.ctx = skb;
 	p.data = (void *)(long)skb->data;

@@ -16,6 +16,7 @@ static __always_inline void hook_pull(struct xdp_md *ctx, __u32 bytes)
 #define HOOK FROM_XDP
 #define HOOK_PASS XDP_PASS
 #define HOOK_DROP XDP_DROP
+#define HOOK_FRAME_BYTES(ctx) ((void *)(long)(ctx)->data_end - (void *)(long)(ctx)->data)
 /* Among these flags of a next hop only HOP_RESOLVED may be set, or the packet cannot leave here. */
 #define HOOK_HOP_FLAGS (HOP_RESOLVED | HOP_LOCAL | HOP_BY_TC | HOP_IPSEC)
 
@@ -166,6 +167,7 @@ static __always_inline int xdp_serve(struct xdp_md *ctx, __u32 family)
 	__u32 verdict, number;
 	int action = XDP_DROP;
 
+	trace_frame(ctx);
 	p.ctx = ctx;
 	p.data = (void *)(long)ctx->data;
 	p.data_end = (void *)(long)ctx->data_end;

@@ -452,10 +452,11 @@ struct trace_filter {
 	__u32 seen; /* programs: how many matched */
 	__u16 port; /* 0: any */
 	__u8 family; /* 0: any */
-	__u8 spare;
+	__u8 frames; /* 1: records have the frame, too */
 };
 
 #define TRACE_RECORDS 1024
+#define TRACE_FRAME 1520 /* a whole frame at an MTU of 1500, with a VLAN tag */
 
 /* One of them and its verdict. */
 struct trace_record {
@@ -472,6 +473,16 @@ struct trace_record {
 	__u8 verdict;
 	__u8 family;
 	__u8 spare[5];
+	__u64 nanos; /* CLOCK_MONOTONIC */
+	__u32 frame_bytes;
+	__u32 captured; /* bytes in frame */
+	__u8 frame[TRACE_FRAME]; /* as it arrived */
+};
+
+/* A record while it is written. hook_read() at XDP needs a buffer of HOOK_READ_AT_MOST bytes. */
+struct trace_draft {
+	struct trace_record record;
+	__u8 slack[2048 - TRACE_FRAME];
 };
 
 /* Which datagram a fragment belongs to; an IPv4 address in the first word, the others 0. */

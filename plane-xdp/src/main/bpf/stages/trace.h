@@ -7,10 +7,11 @@
  * maps:     watches (read; counts up), sights (write), services (read)
  * verdicts: none
  *
+ * trace_frame() copies the frame before any stage changes it, for `sluice trace --pcap`.
  * trace() describes the packet before the hook rewrites it; trace_end() writes the record once the hook
  * knows the verdict, as a reply may have no route.
  *
- * Without FEATURE_TRACE this costs one comparison, in the full program only.
+ * Without FEATURE_TRACE this costs a comparison each, in the full program only.
  */
 #ifndef SLUICE_TRACE_H
 #define SLUICE_TRACE_H
@@ -20,7 +21,7 @@
 #include "nat_service.h"
 
 /* 0 -> the record that is being written; a processor has one packet at a time. */
-PERCPU_MAP(trace_records, struct trace_record, 1);
+PERCPU_MAP(trace_records, struct trace_draft, 1);
 
 static __always_inline int matches_filter(const struct address *a, const struct trace_filter *w)
 {
@@ -33,7 +34,7 @@ static __always_inline int matches_filter(const struct address *a, const struct 
 /* Stores the record if the filter matches: one end has the address, and one end the port. */
 __noinline int store_trace_record(struct trace_record *s)
 {
-	__u32 first = 0, number;
+	__u32 first = 0, number, slot;
 	struct trace_filter *w = bpf_map_lookup_elem(&watches, &first);
 	struct trace_record *to;
 
@@ -44,13 +45,39 @@ __noinline int store_trace_record(struct trace_record *s)
 	if (w->port && w->port != s->source_port && w->port != s->destination_port)
 		return 0;
 	number = __sync_fetch_and_add(&w->seen, 1);
-	s->number = number + 1;
-	number %= TRACE_RECORDS;
-	to = bpf_map_lookup_elem(&sights, &number);
-	if (to)
-		*to = *s;
+	slot = number % TRACE_RECORDS;
+	to = bpf_map_lookup_elem(&sights, &slot);
+	if (!to)
+		return 0;
+	s->nanos = bpf_ktime_get_ns();
+	/* The slot has no number while it is written. Atomics, as they also order the copy between them. */
+	__sync_lock_test_and_set(&to->number, 0);
+	bpf_map_update_elem(&sights, &slot, s, BPF_ANY);
+	__sync_lock_test_and_set(&to->number, number + 1);
 	return 1;
 }
+
+#ifdef HOOK_FRAME_BYTES
+/* A function of its own, so that the full programs' stack stays as it is. */
+__noinline int copy_frame(HOOK_CTX *ctx)
+{
+	__u32 first = 0;
+	struct trace_filter *w = bpf_map_lookup_elem(&watches, &first);
+	struct trace_record *s = bpf_map_lookup_elem(&trace_records, &first);
+
+	if (!w || !s)
+		return 0;
+	s->frame_bytes = HOOK_FRAME_BYTES(ctx);
+	s->captured = w->frames ? hook_read(ctx, 0, s->frame, TRACE_FRAME) : 0;
+	return 1;
+}
+
+static __always_inline void trace_frame(HOOK_CTX *ctx)
+{
+	if (config.features & FEATURE_TRACE)
+		copy_frame(ctx);
+}
+#endif
 
 /* Describes the packet for trace_end(). */
 static __always_inline void trace(struct packet *p)
@@ -65,7 +92,7 @@ static __always_inline void trace(struct packet *p)
 	s = bpf_map_lookup_elem(&trace_records, &number);
 	if (!s)
 		return;
-	__builtin_memset(s, 0, sizeof(*s));
+	__builtin_memset(s, 0, __builtin_offsetof(struct trace_record, nanos));
 	if (is_ipv6(p)) {
 		s->source = *address_of(&p->ip6->saddr);
 		s->destination = *address_of(&p->ip6->daddr);

@@ -2,6 +2,7 @@ package dev.sluice.lvs;
 
 import dev.sluice.config.model.VirtualServer;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * The plane's verdicts on traced packets.
  *
  * @param last the number of the newest one, to go on from
+ * @param missed packets that were overwritten before they were read; while several filters are in
+ *     use, those of the others count, too
  */
-public record Trace(int last, List<Packet> packets) {
+public record Trace(int last, List<Packet> packets, int missed) {
   public Trace {
     packets = List.copyOf(packets);
   }
@@ -20,10 +23,13 @@ public record Trace(int last, List<Packet> packets) {
    *
    * @param host null: any
    * @param port 0: any
+   * @param frames whether the bytes of the packets are wanted, too
    */
-  public record Filter(ServiceTable.@Nullable Prefix host, int port) {
-    /** Lets every packet through. */
-    public static final Filter ALL = new Filter(null, 0);
+  public record Filter(ServiceTable.@Nullable Prefix host, int port, boolean frames) {
+    /** Without the bytes. */
+    public Filter(ServiceTable.@Nullable Prefix host, int port) {
+      this(host, port, false);
+    }
 
     /** Whether it lets a packet through. */
     public boolean matches(Packet p) {
@@ -41,6 +47,8 @@ public record Trace(int last, List<Packet> packets) {
    * @param verdict as in the plane's status
    * @param service null: it belongs to none
    * @param real the server it went to, or came from; null: none
+   * @param nanos when its verdict was final, by {@link System#nanoTime}
+   * @param frame null: it was not asked for
    */
   public record Packet(
       InetAddress source,
@@ -52,5 +60,15 @@ public record Trace(int last, List<Packet> packets) {
       int ifindex,
       String verdict,
       VirtualServer.@Nullable Key service,
-      ServiceTable.@Nullable RealKey real) {}
+      ServiceTable.@Nullable RealKey real,
+      long nanos,
+      @Nullable Frame frame) {}
+
+  /**
+   * An Ethernet frame as it arrived.
+   *
+   * @param bytes read-only; of a long frame only the beginning
+   * @param length of the whole frame
+   */
+  public record Frame(ByteBuffer bytes, int length) {}
 }

@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -13,6 +14,7 @@ import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,24 +63,27 @@ final class Tracer {
     choose();
     int newest = SharedMemory.getInt(traceFilter, Layout.TRACE_FILTER_SEEN);
     if (after < 0) {
-      return new Trace(newest, List.of());
+      return new Trace(newest, List.of(), 0);
     }
     List<Trace.Packet> found = new ArrayList<>();
-    int last = newest;
     int from = after > newest ? 0 : after; // a new plane, which counts from 1
+    int last = from;
+    int read = 0;
     for (int n = Math.max(from, newest - Layout.TRACE_RECORDS) + 1; n <= newest; n++) {
       long at = (long) ((n - 1) % Layout.TRACE_RECORDS) * Layout.TRACE_RECORD_BYTES;
       if (holds(at, n)) {
-        Trace.Packet packet = read(at, names);
+        Trace.Packet packet = read(at, names, wanted.frames());
+        SharedMemory.keepReadsInOrder();
         if (holds(at, n)) {
           last = n;
+          read++;
           if (wanted.matches(packet)) {
             found.add(packet);
           }
         }
       }
     }
-    return new Trace(last, found);
+    return new Trace(last, found, last - from - read);
   }
 
   /** False: the packet was overwritten meanwhile, or is not yet written. */
@@ -101,7 +106,7 @@ final class Tracer {
         switch (asked.size()) {
           case 0 -> null;
           case 1 -> asked.keySet().iterator().next();
-          default -> Filter.ALL;
+          default -> new Filter(null, 0, asked.keySet().stream().anyMatch(Filter::frames));
         };
     filter = now;
     if (now != null && !now.equals(before)) {
@@ -126,9 +131,10 @@ final class Tracer {
         JAVA_BYTE,
         Layout.TRACE_FILTER_FAMILY,
         (byte) (host == null ? 0 : AddressBytes.family(host.address())));
+    traceFilter.set(JAVA_BYTE, Layout.TRACE_FILTER_FRAMES, (byte) (wanted.frames() ? 1 : 0));
   }
 
-  private Trace.Packet read(long at, TableReader.Names names) {
+  private Trace.Packet read(long at, TableReader.Names names, boolean withFrame) {
     int family = records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_FAMILY);
     return new Trace.Packet(
         AddressBytes.read(records, at + Layout.TRACE_RECORD_SOURCE, family),
@@ -140,7 +146,22 @@ final class Tracer {
         records.get(JAVA_INT, at + Layout.TRACE_RECORD_IFINDEX),
         Verdict.of(records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_VERDICT)).label(),
         names.service(records.get(JAVA_INT, at + Layout.TRACE_RECORD_SERVICE)),
-        names.real(records.get(JAVA_INT, at + Layout.TRACE_RECORD_REAL)));
+        names.real(records.get(JAVA_INT, at + Layout.TRACE_RECORD_REAL)),
+        records.get(JAVA_LONG, at + Layout.TRACE_RECORD_NANOS),
+        withFrame ? frame(at) : null);
+  }
+
+  private Trace.@Nullable Frame frame(long at) {
+    // A record that is being overwritten may hold any number.
+    int captured =
+        Math.clamp(records.get(JAVA_INT, at + Layout.TRACE_RECORD_CAPTURED), 0, Layout.TRACE_FRAME);
+    if (captured == 0) {
+      return null;
+    }
+    byte[] bytes = records.asSlice(at + Layout.TRACE_RECORD_FRAME, captured).toArray(JAVA_BYTE);
+    return new Trace.Frame(
+        ByteBuffer.wrap(bytes).asReadOnlyBuffer(),
+        records.get(JAVA_INT, at + Layout.TRACE_RECORD_FRAME_BYTES));
   }
 
   private int port(long at) {

@@ -186,11 +186,20 @@ class LayoutTest {
         "trace_filter",
         Layout.TRACE_FILTER_BYTES,
         Map.of(
-            "address", Layout.TRACE_FILTER_ADDRESS,
-            "mask", Layout.TRACE_FILTER_MASK,
-            "seen", Layout.TRACE_FILTER_SEEN,
-            "port", Layout.TRACE_FILTER_PORT,
-            "family", Layout.TRACE_FILTER_FAMILY));
+            "address",
+            Layout.TRACE_FILTER_ADDRESS,
+            "mask",
+            Layout.TRACE_FILTER_MASK,
+            "seen",
+            Layout.TRACE_FILTER_SEEN,
+            "port",
+            Layout.TRACE_FILTER_PORT,
+            "family",
+            Layout.TRACE_FILTER_FAMILY,
+            "frames",
+            Layout.TRACE_FILTER_FRAMES));
+    put(e, "TRACE_FRAME", Layout.TRACE_FRAME);
+    struct(e, "trace_draft", Layout.TRACE_DRAFT_BYTES, Map.of("record", 0));
     struct(
         e,
         "trace_record",
@@ -207,7 +216,11 @@ class LayoutTest {
             Map.entry("destination_port", Layout.TRACE_RECORD_DESTINATION_PORT),
             Map.entry("protocol", Layout.TRACE_RECORD_PROTOCOL),
             Map.entry("verdict", Layout.TRACE_RECORD_VERDICT),
-            Map.entry("family", Layout.TRACE_RECORD_FAMILY)));
+            Map.entry("family", Layout.TRACE_RECORD_FAMILY),
+            Map.entry("nanos", Layout.TRACE_RECORD_NANOS),
+            Map.entry("frame_bytes", Layout.TRACE_RECORD_FRAME_BYTES),
+            Map.entry("captured", Layout.TRACE_RECORD_CAPTURED),
+            Map.entry("frame", Layout.TRACE_RECORD_FRAME)));
     struct(
         e,
         "call",

@@ -10,6 +10,7 @@ import dev.sluice.lvs.Trace.Filter;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -110,6 +111,35 @@ class TraceTest {
       assertThat(seen.packets()).hasSize(Layout.TRACE_RECORDS);
       assertThat(seen.packets().getFirst().sourcePort()).isEqualTo(1010);
       assertThat(seen.last()).isEqualTo(Layout.TRACE_RECORDS + 10);
+      assertThat(seen.missed()).isEqualTo(10);
+    }
+  }
+
+  /** NAT rewrites the packet in place, and a capture must not show it half changed. */
+  @ParameterizedTest
+  @EnumSource
+  void framesAreCopiedAsTheyArrived(Hook hook) {
+    Filter frames = new Filter(null, 0, true);
+    try (Rig rig = Rig.open()) {
+      rig.apply(
+          Rig.table(
+              Rig.WEB, "rr", List.of(new Real(Rig.real(11, 1).key(), 1, ForwardingMethod.NAT))));
+      for (int payload : List.of(0, 3, 1400, 2000)) {
+        int before = rig.plane.trace(frames, -1).last();
+        byte[] sent = Frame.tcp().payload("x".repeat(payload)).bytes();
+        long start = System.nanoTime();
+        var _ = rig.send(hook, sent.clone());
+
+        Trace.Packet seen = rig.plane.trace(frames, before).packets().getFirst();
+        assertThat(seen.frame())
+            .isEqualTo(
+                new Trace.Frame(
+                    ByteBuffer.wrap(sent, 0, Math.min(sent.length, Layout.TRACE_FRAME)),
+                    sent.length));
+        assertThat(seen.nanos()).isBetween(start, System.nanoTime());
+        assertThat(rig.plane.trace(new Filter(null, 0), before).packets().getFirst().frame())
+            .isNull();
+      }
     }
   }
 }

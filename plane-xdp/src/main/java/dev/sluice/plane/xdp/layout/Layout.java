@@ -250,9 +250,12 @@ public final class Layout {
   public static final int TRACE_FILTER_SEEN = 32;
   public static final int TRACE_FILTER_PORT = 36;
   public static final int TRACE_FILTER_FAMILY = 38;
+  public static final int TRACE_FILTER_FRAMES = 39;
 
   public static final int TRACE_RECORDS = 1024;
-  public static final int TRACE_RECORD_BYTES = 64;
+  public static final int TRACE_FRAME = 1520;
+  public static final int TRACE_DRAFT_BYTES = 2128;
+  public static final int TRACE_RECORD_BYTES = 1600;
   public static final int TRACE_RECORD_SOURCE = 0;
   public static final int TRACE_RECORD_DESTINATION = 16;
   public static final int TRACE_RECORD_NUMBER = 32;
@@ -265,6 +268,10 @@ public final class Layout {
   public static final int TRACE_RECORD_PROTOCOL = 56;
   public static final int TRACE_RECORD_VERDICT = 57;
   public static final int TRACE_RECORD_FAMILY = 58;
+  public static final int TRACE_RECORD_NANOS = 64;
+  public static final int TRACE_RECORD_FRAME_BYTES = 72;
+  public static final int TRACE_RECORD_CAPTURED = 76;
+  public static final int TRACE_RECORD_FRAME = 80;
 
   public static final int DATAGRAM_BYTES = 40;
   public static final int TRAIL_BYTES = 32;
@@ -419,7 +426,7 @@ public final class Layout {
           new MapShape("outgoings", "outgoings", MapType.PERCPU_ARRAY, 4, OUTGOING_BYTES, 0),
           new MapShape("proofs", "proofs", MapType.PERCPU_ARRAY, 4, PROOF_BYTES, 0),
           new MapShape(
-              "trace_records", "trace_records", MapType.PERCPU_ARRAY, 4, TRACE_RECORD_BYTES, 0),
+              "trace_records", "trace_records", MapType.PERCPU_ARRAY, 4, TRACE_DRAFT_BYTES, 0),
           shared("rules", RULE_BYTES),
           new MapShape("places", "places", MapType.LRU_HASH, PLACE_KEY_BYTES, PLACE_BYTES, 0),
           shared("watches", TRACE_FILTER_BYTES),
