@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param before the state, priority or weight that was; null: it has none, or nobody knows
  * @param after the same now: {@code MASTER}, {@code up}, {@code 100}
  * @param cause in a sentence part; null: none is told apart from the text
+ * @param serviceName the service's name; null: it has none
+ * @param realName the name of the real server that is its subject; null: it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Event(
@@ -28,4 +30,22 @@ public record Event(
     @Nullable String service,
     @Nullable String before,
     @Nullable String after,
-    @Nullable String cause) {}
+    @Nullable String cause,
+    @Nullable String serviceName,
+    @Nullable String realName) {
+
+  /** Without names. */
+  public Event(
+      long id,
+      String at,
+      String type,
+      String level,
+      String text,
+      @Nullable String subject,
+      @Nullable String service,
+      @Nullable String before,
+      @Nullable String after,
+      @Nullable String cause) {
+    this(id, at, type, level, text, subject, service, before, after, cause, null, null);
+  }
+}

@@ -100,6 +100,8 @@ public record IpvsTable(
    *
    * @param protocol {@code TCP}, {@code UDP}, {@code SCTP}; {@code IP}: template of a mark
    * @param engineData what the persistence engine knows the client by; null: nothing
+   * @param serviceName the service's name; null: it has none
+   * @param serverName the server's name; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Connection(
@@ -113,5 +115,37 @@ public record IpvsTable(
       String server,
       int serverPort,
       @Nullable String engine,
-      @Nullable String engineData) {}
+      @Nullable String engineData,
+      @Nullable String serviceName,
+      @Nullable String serverName) {
+
+    /** Without names. */
+    public Connection(
+        String protocol,
+        long expiresInSeconds,
+        String state,
+        String client,
+        int clientPort,
+        String virtual,
+        int virtualPort,
+        String server,
+        int serverPort,
+        @Nullable String engine,
+        @Nullable String engineData) {
+      this(
+          protocol,
+          expiresInSeconds,
+          state,
+          client,
+          clientPort,
+          virtual,
+          virtualPort,
+          server,
+          serverPort,
+          engine,
+          engineData,
+          null,
+          null);
+    }
+  }
 }

@@ -92,6 +92,7 @@ public record Overview(
    * @param connections so far, as all counters
    * @param since the last change of a server's state; null: none is known
    * @param dropped packets that reached no server, so far
+   * @param serviceName from the configuration; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -112,5 +113,49 @@ public record Overview(
       long inPackets,
       long inBytes,
       @Nullable String since,
-      long dropped) {}
+      long dropped,
+      @Nullable String serviceName) {
+
+    /** Without a name. */
+    public Service(
+        String name,
+        String vip,
+        int port,
+        String protocol,
+        String scheduler,
+        String mode,
+        String state,
+        boolean unchecked,
+        String serving,
+        int serversUp,
+        int servers,
+        int draining,
+        long active,
+        long connections,
+        long inPackets,
+        long inBytes,
+        @Nullable String since,
+        long dropped) {
+      this(
+          name,
+          vip,
+          port,
+          protocol,
+          scheduler,
+          mode,
+          state,
+          unchecked,
+          serving,
+          serversUp,
+          servers,
+          draining,
+          active,
+          connections,
+          inPackets,
+          inBytes,
+          since,
+          dropped,
+          null);
+    }
+  }
 }

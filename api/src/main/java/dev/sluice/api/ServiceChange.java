@@ -8,15 +8,17 @@ import org.jspecify.annotations.Nullable;
  * file until it is reset, or until the file drops its object.
  *
  * @param operation the kind of change, which says what of the rest counts
- * @param service an address, with or without port and protocol, or {@code fwmark 7}; null: every
- *     service that has the server
- * @param real a server's address, with or without port; null: every server of the service
+ * @param service a name, an address with or without port and protocol, or {@code fwmark 7}; null:
+ *     every service that has the server
+ * @param real a server's name, or its address with or without port; null: every server of the
+ *     service
  * @param weight of {@code set} and {@code add}
  * @param deadlineSeconds of {@code drain}: the time until {@code then}; null: none
  * @param then of {@code drain} with a deadline: what becomes of connections that are left; {@code
  *     keep}, {@code reset}, or {@code drop}: as if the server was removed
  * @param block of {@code add} without a server: a {@code virtual_server} block in the
  *     configuration's language
+ * @param name of {@code add} with a server: its name; null: none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChange(
@@ -26,7 +28,20 @@ public record ServiceChange(
     @Nullable Integer weight,
     @Nullable Long deadlineSeconds,
     @Nullable Then then,
-    @Nullable String block) {
+    @Nullable String block,
+    @Nullable String name) {
+
+  /** Without a name. */
+  public ServiceChange(
+      Operation operation,
+      @Nullable String service,
+      @Nullable String real,
+      @Nullable Integer weight,
+      @Nullable Long deadlineSeconds,
+      @Nullable Then then,
+      @Nullable String block) {
+    this(operation, service, real, weight, deadlineSeconds, then, block, null);
+  }
 
   /** The kind of change. */
   public enum Operation {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param added the file does not have it
  * @param removed the file has it, and it does not run
  * @param block the text of an added service; else null
+ * @param name of an added server; null: it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverride(
@@ -29,7 +30,23 @@ public record ServiceOverride(
     ServiceChange.@Nullable Then then,
     boolean added,
     boolean removed,
-    @Nullable String block) {
+    @Nullable String block,
+    @Nullable String name) {
+
+  /** Without a name. */
+  public ServiceOverride(
+      String service,
+      @Nullable String real,
+      @Nullable Integer weight,
+      @Nullable String admin,
+      String since,
+      @Nullable String deadline,
+      ServiceChange.@Nullable Then then,
+      boolean added,
+      boolean removed,
+      @Nullable String block) {
+    this(service, real, weight, admin, since, deadline, then, added, removed, block, null);
+  }
 
   /** The words behind {@code sluice reset} or {@code undrain} that end it. */
   public String words() {
@@ -40,6 +57,12 @@ public record ServiceOverride(
   /** The same for everybody: a block may have passwords. */
   public ServiceOverride withoutBlock() {
     return new ServiceOverride(
-        service, real, weight, admin, since, deadline, then, added, removed, null);
+        service, real, weight, admin, since, deadline, then, added, removed, null, name);
+  }
+
+  /** The same with the name of an added server. */
+  public ServiceOverride named(@Nullable String otherName) {
+    return new ServiceOverride(
+        service, real, weight, admin, since, deadline, then, added, removed, block, otherName);
   }
 }

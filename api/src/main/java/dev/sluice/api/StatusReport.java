@@ -1,5 +1,6 @@
 package dev.sluice.api;
 
+import dev.sluice.linux.ObjectNames;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import java.util.Map;
@@ -330,6 +331,7 @@ public record StatusReport(
    * @param synProxy whether its SYN proxy answers SYNs now
    * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
    * @param notForwarded why this director cannot forward it; null: it can, or the daemon is older
+   * @param name from the configuration; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -356,7 +358,68 @@ public record StatusReport(
       @Nullable List<String> localAddresses,
       boolean synProxy,
       boolean failOpenActive,
-      @Nullable String notForwarded) {
+      @Nullable String notForwarded,
+      @Nullable String name) {
+
+    /** Without a name. */
+    public Service(
+        String vip,
+        int port,
+        String protocol,
+        String scheduler,
+        String mode,
+        String state,
+        int quorum,
+        @Nullable String sorryServer,
+        boolean sorryServerActive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        List<Real> reals,
+        boolean byHand,
+        @Nullable String serving,
+        long persistence,
+        int clientPrefix,
+        long outPackets,
+        long outBytes,
+        @Nullable Map<String, Long> drops,
+        @Nullable List<String> localAddresses,
+        boolean synProxy,
+        boolean failOpenActive,
+        @Nullable String notForwarded) {
+      this(
+          vip,
+          port,
+          protocol,
+          scheduler,
+          mode,
+          state,
+          quorum,
+          sorryServer,
+          sorryServerActive,
+          connections,
+          inPackets,
+          inBytes,
+          reals,
+          byHand,
+          serving,
+          persistence,
+          clientPrefix,
+          outPackets,
+          outBytes,
+          drops,
+          localAddresses,
+          synProxy,
+          failOpenActive,
+          notForwarded,
+          null);
+    }
+
+    /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
+    public String label() {
+      return ObjectNames.label(name, WhyReal.endpoint(vip, port) + "/" + protocol);
+    }
+
     /** Whether its clients go to another director, or to none. */
     public boolean clientsStayAway() {
       return switch (serving) {
@@ -408,6 +471,7 @@ public record StatusReport(
           null,
           false,
           false,
+          null,
           null);
     }
   }
@@ -419,6 +483,7 @@ public record StatusReport(
    * @param state {@code up}, {@code going_down}, {@code down}, {@code going_up}, {@code unchecked}
    * @param silent {@code passive_check} keeps new clients from it
    * @param reserve it is another site's, and gets no new clients while this one has enough servers
+   * @param name from the configuration; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -435,7 +500,56 @@ public record StatusReport(
       @Nullable Check check,
       List<CheckDetail> checks,
       boolean silent,
-      boolean reserve) {
+      boolean reserve,
+      @Nullable String name) {
+
+    /** Without a name. */
+    public Real(
+        String address,
+        int port,
+        int weight,
+        int configuredWeight,
+        String state,
+        int active,
+        int inactive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        @Nullable Check check,
+        List<CheckDetail> checks,
+        boolean silent,
+        boolean reserve) {
+      this(
+          address,
+          port,
+          weight,
+          configuredWeight,
+          state,
+          active,
+          inactive,
+          connections,
+          inPackets,
+          inBytes,
+          check,
+          checks,
+          silent,
+          reserve,
+          null);
+    }
+
+    /** Whether a typed name or address, with or without its port, means this server. */
+    public boolean isCalled(String typed) {
+      return typed.equals(name)
+          || typed.equals(address)
+          || typed.equals("[" + address + "]")
+          || typed.equals(WhyReal.endpoint(address, port));
+    }
+
+    /** {@code web1 (192.0.2.21:80)}, or address and port alone. */
+    public String label() {
+      return ObjectNames.label(name, WhyReal.endpoint(address, port));
+    }
+
     /** One that is not in reserve. */
     public Real(
         String address,
@@ -465,7 +579,8 @@ public record StatusReport(
           check,
           checks,
           silent,
-          false);
+          false,
+          null);
     }
 
     /** Whether new clients come to it, as far as its state decides that. */

@@ -26,6 +26,8 @@ public record TraceAnswer(int last, List<Packet> packets) {
    * @param server where it went, or where it came from; null: nowhere
    * @param at ISO-8601, UTC: when the daemon saw it, which looks when it is asked; null: an older
    *     daemon does not say
+   * @param serviceName the service's name; null: it has none
+   * @param serverName the server's name; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Packet(
@@ -37,5 +39,22 @@ public record TraceAnswer(int last, List<Packet> packets) {
       String verdict,
       @Nullable String service,
       @Nullable String server,
-      @Nullable String at) {}
+      @Nullable String at,
+      @Nullable String serviceName,
+      @Nullable String serverName) {
+
+    /** Without names. */
+    public Packet(
+        String source,
+        String destination,
+        String protocol,
+        int bytes,
+        String device,
+        String verdict,
+        @Nullable String service,
+        @Nullable String server,
+        @Nullable String at) {
+      this(source, destination, protocol, bytes, device, verdict, service, server, at, null, null);
+    }
+  }
 }

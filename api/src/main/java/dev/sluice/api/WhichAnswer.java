@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param expiresSeconds until the connection, or persistence, is forgotten without another packet;
  *     null: it is neither
  * @param explanation in words
+ * @param serviceName the service's name; null: it has none
+ * @param serverName the server's name; null: it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhichAnswer(
@@ -31,4 +33,32 @@ public record WhichAnswer(
     @Nullable String method,
     String reason,
     @Nullable Long expiresSeconds,
-    String explanation) {}
+    String explanation,
+    @Nullable String serviceName,
+    @Nullable String serverName) {
+
+  /** Without names. */
+  public WhichAnswer(
+      boolean served,
+      String client,
+      String destination,
+      @Nullable String service,
+      @Nullable String server,
+      @Nullable String method,
+      String reason,
+      @Nullable Long expiresSeconds,
+      String explanation) {
+    this(
+        served,
+        client,
+        destination,
+        service,
+        server,
+        method,
+        reason,
+        expiresSeconds,
+        explanation,
+        null,
+        null);
+  }
+}

@@ -3,6 +3,7 @@ package dev.sluice.api;
 import io.avaje.jsonb.Json;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why a real server takes traffic or not: itself, in every service that has it.
@@ -17,6 +18,7 @@ public record WhyReal(List<Place> places) implements WhyAnswer {
    *
    * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
    * @param signs that clients are not served, which concern it
+   * @param serviceName the service's name; null: it has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Place(
@@ -26,7 +28,21 @@ public record WhyReal(List<Place> places) implements WhyAnswer {
       boolean sorryServerActive,
       boolean failOpenActive,
       StatusReport.Real real,
-      List<StatusReport.Symptom> signs) {}
+      List<StatusReport.Symptom> signs,
+      @Nullable String serviceName) {
+
+    /** Without a name. */
+    public Place(
+        String vip,
+        int port,
+        String protocol,
+        boolean sorryServerActive,
+        boolean failOpenActive,
+        StatusReport.Real real,
+        List<StatusReport.Symptom> signs) {
+      this(vip, port, protocol, sorryServerActive, failOpenActive, real, signs, null);
+    }
+  }
 
   /** The real server of this address, with or without its port; no places: there is none. */
   public static WhyReal of(StatusReport report, String name) {

@@ -75,7 +75,8 @@ public final class ChangeReader {
             weight == null ? null : weight.intValue(),
             deadline,
             then,
-            null);
+            null,
+            operation == Operation.ADD ? in.optionalText("name") : null);
     in.refuseUnread("'" + operation.word() + "'");
     return change;
   }

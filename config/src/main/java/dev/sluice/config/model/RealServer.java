@@ -2,6 +2,7 @@ package dev.sluice.config.model;
 
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param inhibitOnFailure weight 0 instead of removal while it is down
  * @param alpha starts down until its first success
  * @param admin what an operator asked of it; null: nothing, as in every file
+ * @param name for people, not part of its identity; null: it has none
  */
 public record RealServer(
     InetAddress address,
@@ -22,7 +24,8 @@ public record RealServer(
     List<Checker> checkers,
     List<BfdCheck> bfdChecks,
     ServerNotification notification,
-    @Nullable AdminState admin) {
+    @Nullable AdminState admin,
+    @Nullable String name) {
 
   public RealServer {
     checkers = List.copyOf(checkers);
@@ -52,6 +55,7 @@ public record RealServer(
         checkers,
         bfdChecks,
         notification,
+        null,
         null);
   }
 
@@ -77,12 +81,32 @@ public record RealServer(
         checkers,
         bfdChecks,
         notification,
-        admin);
+        admin,
+        name);
+  }
+
+  /** This server with another name; null: with none. */
+  public RealServer named(@Nullable String otherName) {
+    return Objects.equals(name, otherName)
+        ? this
+        : new RealServer(
+            address,
+            port,
+            weight,
+            forwarding,
+            thresholds,
+            inhibitOnFailure,
+            alpha,
+            checkers,
+            bfdChecks,
+            notification,
+            admin,
+            otherName);
   }
 
   /**
    * A server configured as this one: what checks this one, checks that one. Its BFD session is its
-   * own, and a script that checks this one knows only this one.
+   * own, and a script that checks this one knows only this one. It has no name.
    */
   public RealServer like(InetAddress otherAddress, int otherPort) {
     return new RealServer(
@@ -115,7 +139,8 @@ public record RealServer(
         checked ? checkers : List.of(),
         checked ? bfdChecks : List.of(),
         notification,
-        wanted);
+        wanted,
+        name);
   }
 
   /**

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * {@code virtual_server}.
  *
  * @param mark 0, or the firewall mark that selects the service instead of an address
+ * @param name for people, not part of its identity; null: it has none
  */
 public record VirtualServer(
     InetAddress address,
@@ -23,10 +24,37 @@ public record VirtualServer(
     Pool pool,
     ConnectionLimits limits,
     ServerNotification notification,
-    List<RealServer> realServers) {
+    List<RealServer> realServers,
+    @Nullable String name) {
 
   public VirtualServer {
     realServers = List.copyOf(realServers);
+  }
+
+  /** Without a name. */
+  public VirtualServer(
+      InetAddress address,
+      int port,
+      Protocol protocol,
+      long mark,
+      Scheduling scheduling,
+      Forwarding forwarding,
+      Pool pool,
+      ConnectionLimits limits,
+      ServerNotification notification,
+      List<RealServer> realServers) {
+    this(
+        address,
+        port,
+        protocol,
+        mark,
+        scheduling,
+        forwarding,
+        pool,
+        limits,
+        notification,
+        realServers,
+        null);
   }
 
   /**
@@ -170,7 +198,8 @@ public record VirtualServer(
         pool.at(key.port()),
         limits,
         notification,
-        realServers.stream().map(r -> r.port() == 0 ? r.at(key.port()) : r).toList());
+        realServers.stream().map(r -> r.port() == 0 ? r.at(key.port()) : r).toList(),
+        name);
   }
 
   /** Where further servers are looked up. */
@@ -189,7 +218,33 @@ public record VirtualServer(
   /** This service with other real servers. */
   public VirtualServer with(List<RealServer> others) {
     return new VirtualServer(
-        address, port, protocol, mark, scheduling, forwarding, pool, limits, notification, others);
+        address,
+        port,
+        protocol,
+        mark,
+        scheduling,
+        forwarding,
+        pool,
+        limits,
+        notification,
+        others,
+        name);
+  }
+
+  /** This service with another name; null: with none. */
+  public VirtualServer named(@Nullable String otherName) {
+    return new VirtualServer(
+        address,
+        port,
+        protocol,
+        mark,
+        scheduling,
+        forwarding,
+        pool,
+        limits,
+        notification,
+        realServers,
+        otherName);
   }
 
   /** The identity of the service. */

@@ -38,6 +38,7 @@ public final class RealServerBuilder {
     long lowerThreshold;
     @Nullable Boolean smtpAlert;
     @Nullable String snmpName;
+    @Nullable String name;
 
     /** Not null: the block stands for all servers from there. */
     ServerSource.@Nullable Origin origin;

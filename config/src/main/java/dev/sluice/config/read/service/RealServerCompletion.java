@@ -179,7 +179,9 @@ final class RealServerCompletion {
             details.notifyUp,
             details.notifyDown,
             details.smtpAlert != null ? details.smtpAlert : alerts,
-            details.snmpName));
+            details.snmpName),
+        null,
+        details.name);
   }
 
   /** How packets reach a server of a service. */

@@ -13,6 +13,12 @@ final class RealServerTable {
 
   static {
     TABLE
+        .row("name", new NameType(), (b, v) -> b.details().name = v)
+        .since("sluice")
+        .fromOutside()
+        .meaning(
+            "Shown beside its address, and accepted in its place. A name selects all servers that have it.");
+    TABLE
         .row("weight", Types.integer(0, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
         .standard("1")
         .fromOutside()

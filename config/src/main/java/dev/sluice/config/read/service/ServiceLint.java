@@ -45,6 +45,7 @@ public final class ServiceLint {
     config.virtualServers.forEach(this::services);
     fullNat();
     loops();
+    NameLint.run(config.virtualServers, diagnostics);
   }
 
   /** Looked at with each load: they depend on addresses elsewhere in the file. */

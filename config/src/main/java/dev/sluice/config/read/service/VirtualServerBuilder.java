@@ -80,6 +80,7 @@ public final class VirtualServerBuilder {
   int family;
   @Nullable Boolean smtpAlert;
   @Nullable String snmpName;
+  @Nullable String name;
   @Nullable TextSpan haSuspendAt;
   public @Nullable CheckSettings checkSettings;
   public boolean throughVip;

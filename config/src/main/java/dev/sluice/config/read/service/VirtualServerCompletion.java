@@ -154,7 +154,8 @@ public final class VirtualServerCompletion {
     for (RealServer real : second.realServers()) {
       reals.putIfAbsent(new RealServerCompletion.Endpoint(real.address(), real.port()), real);
     }
-    return first.with(List.copyOf(reals.values()));
+    return (first.name() == null ? first.named(second.name()) : first)
+        .with(List.copyOf(reals.values()));
   }
 
   /** Only programs of this machine reach such an address, and other machines cannot answer them. */
@@ -301,7 +302,8 @@ public final class VirtualServerCompletion {
             poolPolicy(b, sources)),
         limits,
         notification,
-        reals);
+        reals,
+        b.name);
   }
 
   private static final InetAddress ANY = InetAddress.ofLiteral("0.0.0.0");

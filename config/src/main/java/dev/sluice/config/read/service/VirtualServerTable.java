@@ -390,6 +390,12 @@ public final class VirtualServerTable {
         .row("snmp_name", Types.text("NAME"), (b, v) -> b.snmpName = v)
         .fromOutside()
         .meaning("Name for SNMP.");
+    TABLE
+        .row("name", new NameType(), (b, v) -> b.name = v)
+        .since("sluice")
+        .fromOutside()
+        .meaning(
+            "Shown beside its address, and accepted in its place. A name selects all services that have it.");
   }
 
   private static void own() {

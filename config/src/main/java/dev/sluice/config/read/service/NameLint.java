@@ -1,0 +1,66 @@
+package dev.sluice.config.read.service;
+
+import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Warns where {@code sluice drain real NAME} would drain more, or less, than one machine. */
+final class NameLint {
+  private NameLint() {}
+
+  /** Runs with each load, also for unchanged services: the result depends on the others. */
+  static void run(List<VirtualServerBuilder> services, Diagnostics diagnostics) {
+    Map<InetAddress, String> names = new HashMap<>();
+    for (VirtualServerBuilder b : services) {
+      for (RealServer real : servers(b)) {
+        String name = real.name();
+        if (name != null) {
+          names.putIfAbsent(real.address(), name);
+        }
+      }
+    }
+    if (!names.isEmpty()) {
+      services.forEach(b -> check(b, names, diagnostics));
+    }
+  }
+
+  private static List<RealServer> servers(VirtualServerBuilder b) {
+    VirtualServer service = b.server;
+    return service == null ? List.of() : service.realServers();
+  }
+
+  private static void check(
+      VirtualServerBuilder b, Map<InetAddress, String> names, Diagnostics diagnostics) {
+    Map<String, InetAddress> addresses = new HashMap<>();
+    for (RealServer real : servers(b)) {
+      String name = real.name();
+      if (name != null) {
+        InetAddress first = addresses.putIfAbsent(name, real.address());
+        if (first != null && !first.equals(real.address())) {
+          diagnostics.lint(
+              b.at,
+              "duplicate-name",
+              "%s and %s of virtual_server %s are both named %s"
+                  .formatted(
+                      Addresses.text(first), Addresses.text(real.address()), b.label(), name),
+              "'sluice drain real " + name + "' drains both",
+              "give each machine its own name");
+        }
+      } else if (names.containsKey(real.address())) {
+        String elsewhere = names.get(real.address());
+        diagnostics.lint(
+            b.at,
+            "missing-name",
+            "real_server %s has no name in virtual_server %s, but is named %s elsewhere"
+                .formatted(Addresses.text(real.address()), b.label(), elsewhere),
+            "'sluice drain real " + elsewhere + "' does not drain it here",
+            "add 'name " + elsewhere + "' to this real_server");
+      }
+    }
+  }
+}
