@@ -96,7 +96,7 @@ final class ContestDetector {
     long interval = backup.masterIntervalNanos();
     long silence = settings.downTimerAdverts() * interval;
     if (backup.released() || releasedElsewhere) {
-      predecessor = new Predecessor(heard.address(), false, now + silence);
+      predecessor = new Predecessor(heard.address(), false, now + gap(interval));
       return backup.released() && heard.atNanos() < yieldedUntilNanos;
     }
     if (backup.judgement() == Phase.Judgement.LOWER) {
@@ -118,7 +118,7 @@ final class ContestDetector {
       InstanceSettings settings, MachineEvent.AdvertSeen advert, long now) {
     InetAddress source = advert.source();
     long interval = Math.max(settings.advertIntervalNanos(), advert.intervalNanos());
-    long until = now + Math.max(2, settings.downTimerAdverts()) * interval;
+    long until = now + gap(interval);
     Predecessor last = predecessor;
     if (last != null && last.address().equals(source) && now < last.untilNanos()) {
       if (last.preempted()) {
@@ -134,5 +134,10 @@ final class ContestDetector {
       return false;
     }
     return rivals.put(source, until) == null;
+  }
+
+  /** One missed advert may have been a split, in which the other router got new connections. */
+  private static long gap(long intervalNanos) {
+    return intervalNanos * 3 / 2;
   }
 }
