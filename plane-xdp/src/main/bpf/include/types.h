@@ -639,6 +639,7 @@ struct config {
 	__u16 gap;
 	__u16 spare;
 	__u32 ports_crowded; /* programs set it, Java clears it: free ports had no free slot in local_ports */
+	__u64 awaiting_from; /* CLOCK_MONOTONIC, ns: from then on as with KNOB_AWAITING; 0: never */
 };
 
 #endif

@@ -31,7 +31,9 @@
  */
 static __always_inline int is_migrating(void)
 {
-	return config.knobs & (KNOB_MIGRATING | KNOB_AWAITING);
+	__u64 from = config.awaiting_from;
+
+	return config.knobs & (KNOB_MIGRATING | KNOB_AWAITING) || (from && bpf_ktime_get_ns() >= from);
 }
 
 /* Is a packet that opens a connection certainly without an entry in the main table? Mostly it is. */

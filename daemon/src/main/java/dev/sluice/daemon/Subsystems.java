@@ -111,7 +111,14 @@ final class Subsystems {
     orders = new HandoverOrders(director, runtime, this::append);
     vrrp =
         new VrrpService(
-            scripts, timers, runtime, director, orders::switchovers, plane::contested, this::heard);
+            scripts,
+            timers,
+            runtime,
+            director,
+            orders::switchovers,
+            plane::contested,
+            plane::holdResetsFrom,
+            this::heard);
     bfd = new BfdService(timers, this::append, this::bfdChanged, vrrp);
     sync = new SyncService(director, coreExecutor, plane::get, this::append);
     announced = new AnnounceService(director, this::append);

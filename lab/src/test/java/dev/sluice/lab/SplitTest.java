@@ -72,20 +72,38 @@ class SplitTest {
 
   private static void freeze(SyncedPair pair, boolean virtualMac) throws IOException {
     Director a = pair.a;
-    // A known limit: until its lease ends, a frozen master's kernel answers ARP from the virtual
-    // MAC. The switch then sends it clients, which its plane resets. This is about its waking.
-    String before = a.host().sysctl(ARP_IGNORE);
     outlive(
         pair,
         "freeze",
         () -> {
           a.process().signal("STOP");
-          a.host().sysctl(ARP_IGNORE, virtualMac ? "8" : before);
+          if (virtualMac) {
+            a.host().sysctl(ARP_IGNORE, "8"); // the connections have to begin at b
+          }
         },
         () -> {
+          if (virtualMac) {
+            drawClientsToFrozenMaster(pair);
+          }
           a.process().signal("CONT");
-          a.host().sysctl(ARP_IGNORE, before);
         });
+  }
+
+  /** Until its lease ends, a frozen master's kernel answers ARP from the virtual MAC. */
+  private static void drawClientsToFrozenMaster(SyncedPair pair) {
+    Host frozen = pair.a.host();
+    String usual = pair.b.host().sysctl(ARP_IGNORE);
+    frozen.sysctl(ARP_IGNORE, usual);
+    pair.b.host().sysctl(ARP_IGNORE, "8");
+    long before = frozen.counters("eth0").rxPackets();
+    pair.lab.await(
+        "segments to reach the frozen master",
+        () -> {
+          pair.client.ip("neigh", "flush", "all");
+          return !frozen.holds(VIP)
+              || frozen.counters("eth0").rxPackets() > before + 10 * CONNECTIONS;
+        });
+    pair.b.host().sysctl(ARP_IGNORE, usual);
   }
 
   /** Opens connections at b while a is away; some are busy when a returns, some idle. */

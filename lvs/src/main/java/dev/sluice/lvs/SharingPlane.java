@@ -23,4 +23,12 @@ public interface SharingPlane {
    * nothing.
    */
   default void awaitConnections(boolean awaited) {}
+
+  /**
+   * Has the plane drop segments without an entry from a moment on, even if this process is frozen
+   * or dead by then. Any thread may call it. A plane may forget the moment, so repeat the call.
+   *
+   * @param nanos on the scale of {@link System#nanoTime}; 0: never
+   */
+  default void awaitConnectionsFrom(long nanos) {}
 }

@@ -20,4 +20,13 @@ public interface VrrpListener {
    * @param contests how often that has happened since the start
    */
   default void contested(long contests) {}
+
+  /**
+   * A MASTER with a virtual MAC has sent an advert. If this thread stands still, the kernel goes on
+   * answering ARP from that MAC, and draws the clients of the next master here.
+   *
+   * @param nanos when the next advert is overdue, on the scale of {@link System#nanoTime}; 0: the
+   *     instance has stopped advertising
+   */
+  default void virtualMacOverdueAt(long nanos) {}
 }

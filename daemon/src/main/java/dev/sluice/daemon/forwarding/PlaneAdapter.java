@@ -169,6 +169,14 @@ public final class PlaneAdapter {
     holdResets(resets);
   }
 
+  /** Takes VRRP's word on when a silent daemon may have a successor; on VRRP's thread. */
+  public synchronized void holdResetsFrom(long nanos) {
+    Plane of = plane;
+    if (of != null) {
+      of.awaitConnectionsFrom(resets.armed() ? nanos : 0);
+    }
+  }
+
   /** Runs the plane's housekeeping, and then looks at it; once a second. */
   public void tick(Consumer<@Nullable Plane> look) {
     Plane of = plane;

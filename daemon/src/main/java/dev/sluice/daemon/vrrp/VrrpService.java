@@ -62,6 +62,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
   private final boolean afterKill;
   private final Supplier<Map<String, Instant>> standingBack;
   private final LongConsumer contested;
+  private final LongConsumer overdue;
   private final Runnable statusChanged;
   private volatile @Nullable VrrpDriver driver;
   private volatile VrrpStatus status = VrrpStatus.NONE;
@@ -75,6 +76,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
    *
    * @param standingBack gives the instances that leave the mastership to others
    * @param contested see {@link VrrpListener#contested}
+   * @param overdue see {@link VrrpListener#virtualMacOverdueAt}
    */
   public VrrpService(
       ScriptRunner runner,
@@ -83,6 +85,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
       DirectorLoop director,
       Supplier<Map<String, Instant>> standingBack,
       LongConsumer contested,
+      LongConsumer overdue,
       Consumer<JournalEvent> journal) {
     this.journal = journal;
     this.lastAdverts = runtime.lastAdverts();
@@ -90,6 +93,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
     this.afterKill = Files.exists(lastAdverts);
     this.standingBack = standingBack;
     this.contested = contested;
+    this.overdue = overdue;
     this.statusChanged = director.whenChanged(() -> new Input.Vrrp(status));
     this.trackers = new VrrpTrackers(() -> driver, runner, timers, text -> warn("", text));
   }
@@ -113,6 +117,11 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
     @Override
     public void contested(long contests) {
       contested.accept(contests);
+    }
+
+    @Override
+    public void virtualMacOverdueAt(long nanos) {
+      overdue.accept(nanos);
     }
   }
 

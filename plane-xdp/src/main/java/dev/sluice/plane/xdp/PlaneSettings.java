@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionState;
@@ -26,6 +27,7 @@ final class PlaneSettings {
     writeTimes();
     set(first);
     awaitConnections(false); // a daemon may have been killed while it waited
+    awaitConnectionsFrom(0);
   }
 
   IpvsSysctls knobs() {
@@ -78,6 +80,15 @@ final class PlaneSettings {
           config, Layout.CONFIG_KNOBS, Layout.KNOB_AWAITING, awaited ? Layout.KNOB_AWAITING : 0);
     } catch (IllegalStateException _) {
       // The plane was closed, and its tables are no longer mapped.
+    }
+  }
+
+  /** Any thread, as above. */
+  void awaitConnectionsFrom(long nanos) {
+    try {
+      config.set(JAVA_LONG, Layout.CONFIG_AWAITING_FROM, nanos);
+    } catch (IllegalStateException _) {
+      // The plane was closed.
     }
   }
 

@@ -388,6 +388,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public void awaitConnectionsFrom(long nanos) {
+    settings.awaitConnectionsFrom(nanos);
+  }
+
+  @Override
   public long connectionTableSize() {
     return size().connections();
   }

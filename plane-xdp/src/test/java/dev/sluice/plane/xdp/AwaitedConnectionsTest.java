@@ -159,6 +159,20 @@ class AwaitedConnectionsTest {
   }
 
   @Test
+  void aPlaneWhoseDaemonIsOverdueDropsUnknownSegments() {
+    run((frozen, _) -> {
+      turnOn(frozen, "sloppy_tcp");
+      frozen.apply(table(LostServer.PLANE, server(ForwardingMethod.DR)));
+      frozen.plane.awaitConnectionsFrom(System.nanoTime());
+      assertThat(send(frozen, request(1, Frame.ACK)).dropped(hook)).isTrue();
+      var _ = connect(frozen, 2);
+
+      frozen.plane.awaitConnectionsFrom(System.nanoTime() + 3_600_000_000_000L);
+      var _ = forward(frozen, request(1, Frame.ACK));
+    });
+  }
+
+  @Test
   void anUnknownSegmentIsDroppedWhateverWouldScheduleIt() {
     run((winner, _) -> {
       winner.plane.awaitConnections(true);

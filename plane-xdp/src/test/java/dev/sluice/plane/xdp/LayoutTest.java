@@ -142,6 +142,7 @@ class LayoutTest {
     put(e, "offsetof(struct proxied_port, state)", Layout.PROXIED_PORT_STATE);
     put(e, "offsetof(struct proxied_port, since)", Layout.PROXIED_PORT_SINCE);
     put(e, "offsetof(struct config, ports_crowded)", Layout.CONFIG_PORTS_CROWDED);
+    put(e, "offsetof(struct config, awaiting_from)", Layout.CONFIG_AWAITING_FROM);
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);
     put(e, "SERVICE_PROXIED", Layout.SERVICE_PROXIED);
     put(e, "TOLD_ALL", Layout.TOLD_ALL);

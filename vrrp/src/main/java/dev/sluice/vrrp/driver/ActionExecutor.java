@@ -142,6 +142,11 @@ final class ActionExecutor {
 
   /** Notes an advert for a successor; priority 0: there is nothing to go on with. */
   void spoke(RunningInstance instance, int priority) {
+    if (instance.advertDevice != null) {
+      long interval = instance.config.timing().advertInterval().toNanos();
+      engine.listener.virtualMacOverdueAt(
+          priority == 0 ? 0 : engine.loop.nowNanos() + 2 * interval);
+    }
     LastAdverts to = engine.lastAdverts;
     if (to != null && priority == 0) {
       to.silent(instance.place);

@@ -263,6 +263,11 @@ final class GrowingPlane implements Plane {
     publishAwaiting();
   }
 
+  @Override
+  public void awaitConnectionsFrom(long nanos) {
+    plane.awaitConnectionsFrom(nanos);
+  }
+
   /** Without a lock: whoever may have overwritten a newer value writes again. */
   private void publishAwaiting() {
     boolean written;

@@ -284,7 +284,7 @@ public final class Layout {
 
   public static final int LOCKS = 4096;
 
-  public static final int CONFIG_BYTES = 272;
+  public static final int CONFIG_BYTES = 280;
   public static final int CONFIG_MAGIC = 0;
   public static final int CONFIG_LAYOUT = 4;
   public static final int CONFIG_SEED = 8;
@@ -313,6 +313,7 @@ public final class Layout {
   public static final int CONFIG_GAP_FROM = 262;
   public static final int CONFIG_GAP = 264;
   public static final int CONFIG_PORTS_CROWDED = 268;
+  public static final int CONFIG_AWAITING_FROM = 272;
   public static final int FEATURE_RULES = 1;
   public static final int FEATURE_FTP = 2;
   public static final int FEATURE_PORTS = 4;
