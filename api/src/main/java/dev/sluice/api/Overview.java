@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param services with what is in a row of a list; their servers have answers of their own
  * @param edition names this answer in the next question; null: only changes are numbered
  * @param since {@code services} has only those that changed since this edition; null: all
+ * @param site of this director, with the other sites; null: it has none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Overview(
@@ -35,7 +36,8 @@ public record Overview(
     StatusReport.Plane plane,
     List<Service> services,
     @Nullable Long edition,
-    @Nullable Long since) {
+    @Nullable Long since,
+    @Nullable SiteReport site) {
 
   /**
    * A director.

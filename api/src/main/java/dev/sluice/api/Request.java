@@ -131,6 +131,14 @@ public sealed interface Request {
    */
   record Which(WhichQuestion question) implements Request {}
 
+  /**
+   * The active configuration; the answer is an {@link ActiveConfiguration}. No {@link Look}, as
+   * only root may read the file.
+   *
+   * @param search only the top-level blocks that contain this text; null: all
+   */
+  record ShowConfiguration(@Nullable String search) implements Request {}
+
   /** What happened, and what will; the answer is an {@link EventList}. */
   record Events(EventQuestion question) implements Look {}
 
@@ -192,6 +200,7 @@ public sealed interface Request {
       case ChangeServices _ -> "change-services";
       case Trace _ -> "trace";
       case Which _ -> "which";
+      case ShowConfiguration _ -> "configuration";
       case Events _ -> "events";
       case Switchover _ -> "switchover";
       case Director _ -> "director";

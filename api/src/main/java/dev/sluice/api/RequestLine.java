@@ -90,6 +90,7 @@ public record RequestLine(
         line.name = name;
       }
       case Request.History(String service) -> line.name = service;
+      case Request.ShowConfiguration(String search) -> line.name = search;
       case Request.Text(List<String> command) -> line.words = command;
       case Request.Services(IpvsKey only, boolean _) -> line.service = only;
       case Request.Change(List<IpvsChange> changes) -> line.changes = changes;

@@ -63,6 +63,7 @@ class RequestLineTest {
         new Request.Reload(true),
         new Request.Overview(),
         new Request.History("192.0.2.10:80/tcp"),
+        new Request.ShowConfiguration("web"),
         new Request.Diff(null),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),
         new Request.Rollback(),

@@ -129,6 +129,7 @@ public final class ConfigFile {
         diagnostics.list(),
         diagnostics.verdict(),
         new Positions(context.positions()),
-        onIpvs);
+        onIpvs,
+        new ConfigText(reader.transcript()));
   }
 }

@@ -13,13 +13,15 @@ import java.util.stream.Stream;
  * @param verdict keepalived's judgement
  * @param positions where the named blocks stand
  * @param onIpvs further complaints where the kernel's IPVS forwards: see {@link #forIpvs}
+ * @param text the lines that were read
  */
 public record LoadResult(
     Configuration configuration,
     List<Diagnostic> diagnostics,
     LoadVerdict verdict,
     Positions positions,
-    List<Diagnostic> onIpvs) {
+    List<Diagnostic> onIpvs,
+    ConfigText text) {
   /** The code of a service that the kernel's IPVS cannot serve. */
   public static final String UNSERVED_BY_IPVS = "ipvs-unserved";
 
@@ -100,13 +102,13 @@ public record LoadResult(
     onIpvs = List.copyOf(onIpvs);
   }
 
-  /** Without further complaints. */
+  /** Without further complaints, and without a text. */
   public LoadResult(
       Configuration configuration,
       List<Diagnostic> diagnostics,
       LoadVerdict verdict,
       Positions positions) {
-    this(configuration, diagnostics, verdict, positions, List.of());
+    this(configuration, diagnostics, verdict, positions, List.of(), ConfigText.none());
   }
 
   /**
@@ -119,6 +121,8 @@ public record LoadResult(
         configuration,
         Stream.concat(diagnostics.stream(), onIpvs.stream()).toList(),
         unserved && verdict.exitStatus() == 0 ? new LoadVerdict(5, verdict.startable()) : verdict,
-        positions);
+        positions,
+        List.of(),
+        text);
   }
 }

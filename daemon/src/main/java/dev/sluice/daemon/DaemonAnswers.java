@@ -109,6 +109,8 @@ final class DaemonAnswers implements DaemonApi {
       case Request.Overview(@Nullable Long since) ->
           asked(network, e -> Answer.of(e.overview(since)));
       case Request.History(@Nullable String service) -> asked(network, e -> e.history(service));
+      case Request.ShowConfiguration(@Nullable String search) ->
+          asked(network, e -> Answer.of(e.configuration(search)));
       case Request.Text(List<String> command) -> asked(network, e -> text(command, e));
       case Request.Metrics(boolean exporterNames) ->
           asked(network, e -> Answer.ofText(out -> e.metrics(exporterNames, out)));

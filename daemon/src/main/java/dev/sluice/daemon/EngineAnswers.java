@@ -1,5 +1,6 @@
 package dev.sluice.daemon;
 
+import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.Answer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.EventQuestion;
@@ -16,6 +17,7 @@ import dev.sluice.api.TraceQuestion;
 import dev.sluice.api.TrafficHistory;
 import dev.sluice.api.WhichQuestion;
 import dev.sluice.api.token.Tokens;
+import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.RunOptions;
@@ -194,6 +196,20 @@ final class EngineAnswers implements CommandTexts.Subject {
         parts.sync.snapshot(),
         readings,
         rows == null ? null : rows.look(readings));
+  }
+
+  /** The blocks of the active configuration that contain a text; null: all. */
+  ActiveConfiguration configuration(@Nullable String search) {
+    ConfigText text =
+        core.ask(
+            CoreThread.ANSWER_MILLIS,
+            () -> {
+              LoadResult loaded = running.loaded();
+              return loaded == null ? ConfigText.none() : loaded.text();
+            });
+    ConfigText.Excerpt found =
+        text.blocksWith(search == null ? "" : search, ActiveConfiguration.MAX_LINES);
+    return new ActiveConfiguration(found.lines(), found.truncated());
   }
 
   /** The traffic of the last hour. */

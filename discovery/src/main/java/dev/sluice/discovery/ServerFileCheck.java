@@ -38,7 +38,12 @@ public final class ServerFileCheck {
       }
     }
     return new LoadResult(
-        loaded.configuration(), check.all, loaded.verdict(), loaded.positions(), loaded.onIpvs());
+        loaded.configuration(),
+        check.all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
   }
 
   private void read(VirtualServer service, ServerSource source) {

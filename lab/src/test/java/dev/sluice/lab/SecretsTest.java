@@ -285,6 +285,7 @@ class SecretsTest {
               "/api/v1/overview",
               "/api/v1/history",
               "/api/v1/diff",
+              "/api/v1/configuration",
               "/api/v1/events?since=0",
               "/api/v1/services",
               "/api/v1/services/10.94.1.100:81/tcp",

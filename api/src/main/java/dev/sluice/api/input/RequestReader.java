@@ -111,6 +111,7 @@ public final class RequestReader {
       case "why" -> why(in);
       case "overview" -> new Request.Overview(since(in));
       case "history" -> new Request.History(in.optionalText("name"));
+      case "configuration" -> new Request.ShowConfiguration(in.optionalText("name"));
       case "text" -> new Request.Text(in.texts("words"));
       case "metrics" -> new Request.Metrics();
       case "exporter-metrics" -> new Request.Metrics(true);

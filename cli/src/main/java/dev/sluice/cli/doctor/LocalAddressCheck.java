@@ -78,7 +78,12 @@ public final class LocalAddressCheck {
               List.of()));
     }
     return new LoadResult(
-        loaded.configuration(), all, loaded.verdict(), loaded.positions(), loaded.onIpvs());
+        loaded.configuration(),
+        all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
   }
 
   private static Set<Problem> problems(Configuration configuration) {

@@ -50,7 +50,12 @@ public final class RoutedServers {
     return all.size() == loaded.diagnostics().size()
         ? loaded
         : new LoadResult(
-            loaded.configuration(), all, loaded.verdict(), loaded.positions(), loaded.onIpvs());
+            loaded.configuration(),
+            all,
+            loaded.verdict(),
+            loaded.positions(),
+            loaded.onIpvs(),
+            loaded.text());
   }
 
   /** Those of a configuration. */

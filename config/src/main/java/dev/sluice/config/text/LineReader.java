@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LineReader {
   private final StringPool pool = new StringPool();
+  private final Transcript transcript = new Transcript();
   private final ConfigEnvironment environment;
   private final Diagnostics diagnostics;
   private final Definitions definitions;
@@ -93,6 +94,11 @@ public final class LineReader {
     }
     frames.push(new Frame.File(source));
     return true;
+  }
+
+  /** The lines that were read so far. */
+  public Transcript transcript() {
+    return transcript;
   }
 
   /** {@code random_seed}. */
@@ -225,7 +231,13 @@ public final class LineReader {
         continue;
       }
       staged = sourceOf(frame);
+      long before = interpreted;
       TracedText ready = line.isEmpty() ? null : stages(line, staged);
+      if (frame instanceof Frame.File && interpreted == before) {
+        transcript.addFrom(staged);
+      } else if (ready != null) {
+        transcript.add(ready.text());
+      }
       if (ready != null) {
         return ready;
       }

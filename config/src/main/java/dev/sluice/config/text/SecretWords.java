@@ -23,7 +23,7 @@ final class SecretWords {
   private SecretWords() {}
 
   /** Where the first secret of a line begins; the line's length if it has none. */
-  private static int start(String line) {
+  static int start(String line) {
     int start = line.length();
     boolean keywordPlace = true;
     int previousEnd = 0;
@@ -50,7 +50,7 @@ final class SecretWords {
   }
 
   /** The end of a line without the braces that close it. */
-  private static int end(String line) {
+  static int end(String line) {
     int end = line.length();
     while (end > 0 && " \t{}".indexOf(line.charAt(end - 1)) >= 0) {
       end--;

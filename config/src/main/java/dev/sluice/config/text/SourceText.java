@@ -16,6 +16,8 @@ public final class SourceText {
   private int line;
   private int lineStart;
   private int lineEnd;
+  private int previousEnd;
+  private int currentEnd;
 
   /**
    * @param name what diagnostics call it
@@ -82,6 +84,8 @@ public final class SourceText {
       stop--;
     }
     lineEnd = stop;
+    previousEnd = currentEnd;
+    currentEnd = next;
     line++;
     return true;
   }
@@ -95,6 +99,11 @@ public final class SourceText {
   /** Where the line begins that {@link #advance} goes to next. */
   int nextLine() {
     return next;
+  }
+
+  /** The end of the line that was read before the current one; {@link #pass} leaves a gap. */
+  int previousEnd() {
+    return previousEnd;
   }
 
   StringPool pool() {

@@ -311,7 +311,9 @@ public final class Reloader {
             read.configuration().keeping(running.loaded.configuration()),
             read.diagnostics(),
             read.verdict(),
-            read.positions());
+            read.positions(),
+            List.of(),
+            read.text());
     ConfigurationLog.write(loaded, running.loaded, name);
     String refusal = preview.refusal(loaded, running, force, rival, onTrial);
     return refusal == null

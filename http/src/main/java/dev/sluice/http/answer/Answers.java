@@ -66,6 +66,8 @@ record Answers(DaemonApi daemon) {
       case Resource.History(@Nullable String service) -> history(service, reply);
       case Resource.Trace trace -> trace(trace, reply);
       case Resource.Diff _ -> json(ask(new Request.Diff(null)), reply);
+      case Resource.Configuration(@Nullable String search) ->
+          packed(ask(new Request.ShowConfiguration(search)), reply);
       case Resource.Which which -> which(which, reply);
       case Resource.OpenApi _ -> openApi(reply);
     };

@@ -82,6 +82,9 @@ sealed interface Resource {
   /** {@code /api/v1/diff}: the daemon's own file and what runs. */
   record Diff() implements Resource {}
 
+  /** {@code /api/v1/configuration}; only the blocks that contain a text, if there is one. */
+  record Configuration(@Nullable String search) implements Resource {}
+
   /** {@code /api/v1/openapi.json}. */
   record OpenApi() implements Resource {}
 
@@ -91,7 +94,7 @@ sealed interface Resource {
       case Healthz _ -> Right.HEALTH;
       case Metrics _ -> Right.METRICS;
       case Overview _, History _, Status _, Services _, Service _, Why _, OpenApi _ -> Right.STATUS;
-      case Connections _, Which _, Events _, Trace _, Diff _ -> Right.READ;
+      case Connections _, Which _, Events _, Trace _, Configuration _, Diff _ -> Right.READ;
     };
   }
 
@@ -148,6 +151,7 @@ sealed interface Resource {
                   (int) query.number("after", -1, 0, Integer.MAX_VALUE)),
               (int) query.number("count", 1000, 1, 10_000),
               (int) query.number("seconds", 5, 0, 60));
+      case "/api/v1/configuration" -> new Configuration(query.text("search"));
       case "/api/v1/diff" -> new Diff();
       case "/api/v1/openapi.json" -> new OpenApi();
       default -> null;

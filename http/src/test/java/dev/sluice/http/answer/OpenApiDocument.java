@@ -1,5 +1,6 @@
 package dev.sluice.http.answer;
 
+import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.DiffAnswer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.Failure;
@@ -74,7 +75,7 @@ final class OpenApiDocument {
                     "scheme",
                     "bearer",
                     "description",
-                    "Made by 'sluice token make NAME'. On loopback only connections, which, events, trace and diff need one, and with --admin all that changes things."))));
+                    "Made by 'sluice token make NAME'. On loopback only connections, which, events, trace, configuration and diff need one, and with --admin all that changes things."))));
   }
 
   private void describeMonitoring() {
@@ -217,6 +218,12 @@ final class OpenApiDocument {
             query("count", "answer when there are so many; 1000 without it", "integer"),
             query("seconds", "answer then at the latest, up to 60; 5 without it", "integer"),
             query("after", "'last' of the answer before, to miss none", "integer"));
+    get(
+            "/api/v1/configuration",
+            "getConfiguration",
+            "The active configuration, without secrets",
+            schema(ActiveConfiguration.class))
+        .parameters(query("search", "only the top-level blocks that contain this text", "string"));
     get("/api/v1/diff", "getDiff", "What a reload would change now", schema(DiffAnswer.class));
   }
 

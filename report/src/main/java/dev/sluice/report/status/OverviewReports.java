@@ -71,7 +71,8 @@ public record OverviewReports(
         status.plane(),
         services,
         edition,
-        since);
+        since,
+        status.site());
   }
 
   private List<Overview.Director> directors() {

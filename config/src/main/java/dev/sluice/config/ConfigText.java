@@ -1,0 +1,106 @@
+package dev.sluice.config;
+
+import dev.sluice.config.text.Transcript;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * The text of a configuration as it was read: includes and variables are expanded, and comments and
+ * secrets are left out (docs/concepts/security.md#masked-values).
+ */
+public final class ConfigText {
+  private static final String INDENT = "  ";
+
+  /** Indentation stops here, so that unbalanced braces cannot inflate the text. */
+  private static final int MAX_DEPTH = 8;
+
+  private final Transcript transcript;
+
+  ConfigText(Transcript transcript) {
+    this.transcript = transcript;
+  }
+
+  /** The text of a configuration that was not read. */
+  public static ConfigText none() {
+    return new ConfigText(new Transcript());
+  }
+
+  /**
+   * Indented lines.
+   *
+   * @param truncated whether the limit has cut off further lines
+   */
+  public record Excerpt(List<String> lines, boolean truncated) {}
+
+  /**
+   * The top-level blocks that contain a text, in any letter case. Secrets never match.
+   *
+   * @param search empty: all blocks
+   * @param limit the most lines to return
+   */
+  public Excerpt blocksWith(String search, int limit) {
+    var collector = new Collector(search.toLowerCase(Locale.ROOT), limit);
+    transcript.forEachWhile(collector::add);
+    collector.endBlock();
+    List<String> lines = collector.lines;
+    return new Excerpt(
+        List.copyOf(lines.subList(0, Math.min(limit, lines.size()))), lines.size() > limit);
+  }
+
+  private static final class Collector {
+    private record Line(String text, int depth) {}
+
+    private final String search;
+    private final int limit;
+    private final List<String> lines = new ArrayList<>();
+    private final List<Line> block = new ArrayList<>();
+    private boolean matches;
+    private int depth;
+
+    Collector(String search, int limit) {
+      this.search = search;
+      this.limit = limit;
+    }
+
+    /** Returns whether there is room for more. */
+    boolean add(String line) {
+      // A block's opening brace may be on the line after its name.
+      if (depth == 0 && !line.startsWith("{")) {
+        endBlock();
+      }
+      if (block.size() <= limit) {
+        block.add(new Line(line, Math.clamp(depth - (line.startsWith("}") ? 1 : 0), 0, MAX_DEPTH)));
+      }
+      // Masking is the costly step, so only candidates go through it.
+      matches = matches || (contains(line) && contains(Transcript.withoutSecrets(line)));
+      depth = Math.max(0, depth + depthChange(line));
+      return lines.size() <= limit;
+    }
+
+    void endBlock() {
+      if (matches) {
+        block.forEach(l -> lines.add(INDENT.repeat(l.depth) + Transcript.withoutSecrets(l.text)));
+      }
+      block.clear();
+      matches = false;
+    }
+
+    private boolean contains(String line) {
+      return line.toLowerCase(Locale.ROOT).contains(search);
+    }
+
+    private static int depthChange(String line) {
+      int change = 0;
+      boolean quoted = false;
+      for (int i = 0; i < line.length(); i++) {
+        char c = line.charAt(i);
+        quoted ^= c == '"';
+        if (!quoted && (c == '{' || c == '}')) {
+          change += c == '{' ? 1 : -1;
+        }
+      }
+      return change;
+    }
+  }
+}
