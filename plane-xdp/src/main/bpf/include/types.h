@@ -248,7 +248,7 @@ struct tunnel {
 #define REAL_REMOVED 2
 #define REAL_BY_ROUTE 8 /* of such a service */
 #define REAL_LOST 16 /* of weight 0 as it does not serve, or as one of the next two */
-#define REAL_DRAINED 32 /* by an operator: its established connections stay, whatever the service says */
+#define REAL_DRAINED 32 /* by an operator: its established connections stay, whatever the service says; without REAL_LOST, UDP flows too */
 #define REAL_ENDED 64 /* an operator's deadline is over: its connections end, whatever the service says */
 #define REAL_HOP 4 /* which of the two hops counts: the other one can be written */
 /* With METHOD_NAT: it answers to an address of ours, and not to the client's: stages/local_port.h */

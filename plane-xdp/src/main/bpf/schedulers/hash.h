@@ -86,7 +86,7 @@ static __always_inline int is_lost_at(struct slots *s, __u32 slot)
 {
 	struct real *real = AT(reals, pool_at(s->base + slot));
 
-	return real && real->flags & REAL_LOST;
+	return real && real->flags & (REAL_LOST | REAL_DRAINED);
 }
 
 /* The next attempt of the fallback. Not static, so that it is verified once, and not for each of them. */

@@ -52,7 +52,7 @@ static __always_inline int template_holds(__u32 number, struct service *service,
 {
 	struct real *real = AT(reals, number);
 
-	if (!real || real->flags & (REAL_REMOVED | REAL_LOST))
+	if (!real || real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED))
 		return 0;
 	if ((__s32)age > 0 && age > service->persistence + 4 * config.settle)
 		return 0;

@@ -365,8 +365,15 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     FAILED,
     /** An operator drains it: it keeps them, whatever {@link LostServer} says. */
     DRAINED,
+    /** The same for a UDP service with {@code drain_udp}: it keeps its flows, too. */
+    DRAINED_WITH_FLOWS,
     /** An operator's deadline is over: its connections are reset. */
-    ENDED
+    ENDED;
+
+    /** Whether it keeps its connections, and only gets no new ones. */
+    public boolean isDrained() {
+      return this == DRAINED || this == DRAINED_WITH_FLOWS;
+    }
   }
 
   /**

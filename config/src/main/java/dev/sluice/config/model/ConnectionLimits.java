@@ -15,6 +15,7 @@ import java.util.List;
  * @param deny but not these; the longest prefix that fits decides
  * @param newConnections the most in a second, further ones are dropped; 0: no limit
  * @param synProxy whether clients answer the director before their server hears of them
+ * @param drain which connections a drain waits for
  */
 public record ConnectionLimits(
     int tcpSeconds,
@@ -24,9 +25,11 @@ public record ConnectionLimits(
     List<Net> allow,
     List<Net> deny,
     int newConnections,
-    SynProxy synProxy) {
+    SynProxy synProxy,
+    Drain drain) {
   private static final ConnectionLimits NONE =
-      new ConnectionLimits(0, 0, 0, LostServer.STANDARD, List.of(), List.of(), 0, SynProxy.OFF);
+      new ConnectionLimits(
+          0, 0, 0, LostServer.STANDARD, List.of(), List.of(), 0, SynProxy.OFF, Drain.STANDARD);
 
   public ConnectionLimits {
     allow = List.copyOf(allow);
@@ -58,6 +61,16 @@ public record ConnectionLimits(
     public String toString() {
       return !wanted ? "off" : above == 0 ? "on" : "auto " + above;
     }
+  }
+
+  /**
+   * {@code drain_idle} and {@code drain_udp}.
+   *
+   * @param idleSeconds a drained server without a packet for so long counts as empty
+   * @param udp UDP flows stay with a drained server
+   */
+  public record Drain(int idleSeconds, boolean udp) {
+    public static final Drain STANDARD = new Drain(60, false);
   }
 
   /** {@code lost_server}. */

@@ -253,4 +253,9 @@ public record VirtualServer(
         ? new Key(address, port, protocol)
         : Key.ofMark(mark, address instanceof Inet6Address ? 6 : 4);
   }
+
+  /** Whether it is a UDP service whose flows stay with a drained server. */
+  public boolean keepsFlowsInDrain() {
+    return limits.drain().udp() && (protocol() == Protocol.UDP || mark() != 0);
+  }
 }

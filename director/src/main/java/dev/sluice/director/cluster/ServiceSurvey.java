@@ -155,7 +155,7 @@ public final class ServiceSurvey {
       pool.configured().forEach(r -> up.put(groups.place(pool.key(), key, r.key()), unknown));
     }
     for (ServiceTable.Real real : service.reals()) {
-      boolean keepsConnections = real.lost() == Lost.NO || real.lost() == Lost.DRAINED;
+      boolean keepsConnections = real.lost() == Lost.NO || real.lost().isDrained();
       up.put(real.key(), (keepsConnections || unknown) && plane.took(key, real.key()));
     }
     Set<RealKey> busy = new HashSet<>();

@@ -46,8 +46,7 @@ public final class AddressConditions {
         boolean proven,
         Fallback fallback) {
       boolean serves =
-          service.reals().stream()
-              .anyMatch(real -> real.weight() > 0 || real.lost() == ServiceTable.Lost.DRAINED);
+          service.reals().stream().anyMatch(real -> real.weight() > 0 || real.lost().isDrained());
       return new Service(service.key(), inPlane, quorate && serves, serves, proven, fallback);
     }
   }

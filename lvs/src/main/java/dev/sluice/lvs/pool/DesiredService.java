@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * traffic with their weights.
  *
  * <p>A server that is not alive is absent, or there with weight 0 and as lost under {@code
- * inhibit_on_failure}. While the sorry server is in, that holds for every real server.
+ * inhibit_on_failure}. While the sorry server is in, that holds for every real server. One that an
+ * operator has taken out stays with weight 0, whatever its checks say.
  */
 final class DesiredService {
   private DesiredService() {}
@@ -46,6 +47,9 @@ final class DesiredService {
           sorry != null && isSorry && quorum.sorry() != null
               ? real(m.key(), 1, sorry)
               : real(drained, quorum.reserves(config, m), m, quorum, scale);
+      if (real != null && real.lost() == Lost.DRAINED && config.keepsFlowsInDrain()) {
+        real = real.as(Lost.DRAINED_WITH_FLOWS);
+      }
       if (real != null) {
         reals.add(real);
         sorryPlaced |= isSorry;
@@ -79,8 +83,12 @@ final class DesiredService {
     if (admin == AdminState.LEFT) {
       return null;
     }
-    if (admin != null && m.alive()) {
+    // Applications fail their check on purpose while they shut down, and finish what they have.
+    if (admin != null && m.unusable() == null) {
       return real(m, 0).as(admin == AdminState.ENDED ? Lost.ENDED : Lost.DRAINED);
+    }
+    if (m.returning() && !quorum.failOpen()) {
+      return real(m, 0).as(Lost.DRAINED);
     }
     if (reserve && m.alive()) {
       // It keeps the clients that it has, and those that come over from its own site.

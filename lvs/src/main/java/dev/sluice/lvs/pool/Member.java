@@ -44,9 +44,10 @@ record Member(
    * The state of one checker.
    *
    * @param held alpha and no verdict yet: counts as down
+   * @param resumed it began when maintenance ended
    * @param last null: never heard of
    */
-  record Check(Checker checker, boolean held, @Nullable Said last) {
+  record Check(Checker checker, boolean held, boolean resumed, @Nullable Said last) {
     boolean decided() {
       return last != null && last.decided();
     }
@@ -83,7 +84,7 @@ record Member(
   static Member fresh(RealServer config, long nowNanos) {
     var checks = new ArrayList<Check>();
     for (Checker c : config.checkers()) {
-      checks.add(new Check(c, c.pace().alpha(), null));
+      checks.add(new Check(c, c.pace().alpha(), false, null));
     }
     RealKey key = new RealKey(config.address(), config.port());
     return new Member(key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null);
@@ -136,6 +137,11 @@ record Member(
         && config.admin() != AdminState.MAINTENANCE
         && checks.stream()
             .anyMatch(c -> !c.decided() && !(c.checker() instanceof Checker.FileValue));
+  }
+
+  /** Its maintenance has ended, and its checks have no verdict yet: it keeps its connections. */
+  boolean returning() {
+    return !failed() && checks.stream().anyMatch(c -> c.resumed() && !c.decided());
   }
 
   /** It is known not to serve; an alpha server that nobody asked yet is not. */
@@ -251,7 +257,7 @@ record Member(
       return this;
     }
     var next = new ArrayList<>(checks);
-    next.set(i, new Check(before.checker(), before.held(), said));
+    next.set(i, new Check(before.checker(), before.held(), before.resumed(), said));
     return stamped(
         new Member(key, config, next, newNanos, sinceNanos, risenNanos, tenths, unusable),
         nowNanos);
@@ -285,6 +291,7 @@ record Member(
             new Check(
                 checker,
                 old.held(),
+                old.resumed(),
                 last == null
                     ? null
                     : new Said(
@@ -295,7 +302,7 @@ record Member(
                         last.evidence())));
       } else {
         // After maintenance nobody knows how the server is.
-        next.add(new Check(checker, returns || (checker.pace().alpha() && hold), null));
+        next.add(new Check(checker, returns || (checker.pace().alpha() && hold), returns, null));
       }
     }
     return stamped(

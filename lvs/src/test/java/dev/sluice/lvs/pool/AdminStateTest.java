@@ -68,8 +68,34 @@ class AdminStateTest extends PoolFixture {
     assertThat(ask(2, AdminState.MAINTENANCE)).doesNotContain("up2", "down2");
     assertThat(states()).endsWith("up maintenance");
     assertThat(ask(2, null)).doesNotContain("up2", "down2");
-    assertThat(table()).as("nobody has checked it yet").isEqualTo("1:1");
+    assertThat(table()).as("nobody has checked it yet").isEqualTo("1:1 2:0");
+    assertThat(why()).as("it keeps its connections").containsExactly(Lost.NO, Lost.DRAINED);
     assertThat(up(2)).contains("up2");
     assertThat(table()).isEqualTo("1:1 2:1");
+  }
+
+  @Test
+  void aDrainedServerKeepsItsConnectionsWhenItsCheckFails() {
+    setup.weights = new int[] {1, 1};
+    start();
+    up(1);
+    up(2);
+    ask(1, AdminState.DRAIN);
+    assertThat(down(1)).contains("down1");
+    assertThat(why()).containsExactly(Lost.DRAINED, Lost.NO);
+    ask(1, null);
+    assertThat(table()).as("without the drain it is a failed server").isEqualTo("2:1");
+  }
+
+  @Test
+  void aServerThatFailsItsFirstCheckAfterMaintenanceLeaves() {
+    setup.weights = new int[] {1, 1};
+    start();
+    up(1);
+    up(2);
+    ask(2, AdminState.MAINTENANCE);
+    ask(2, null);
+    down(2);
+    assertThat(table()).isEqualTo("1:1");
   }
 }

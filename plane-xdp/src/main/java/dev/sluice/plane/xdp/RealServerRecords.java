@@ -238,6 +238,7 @@ final class RealServerRecords {
       case NO -> 0;
       case FAILED -> Layout.REAL_LOST;
       case DRAINED -> Layout.REAL_LOST | Layout.REAL_DRAINED;
+      case DRAINED_WITH_FLOWS -> Layout.REAL_DRAINED;
       case ENDED -> Layout.REAL_LOST | Layout.REAL_ENDED;
     };
   }
@@ -245,7 +246,9 @@ final class RealServerRecords {
   /** What {@link #lost} has set. */
   static ServiceTable.Lost lost(int flags) {
     if ((flags & Layout.REAL_DRAINED) != 0) {
-      return ServiceTable.Lost.DRAINED;
+      return (flags & Layout.REAL_LOST) != 0
+          ? ServiceTable.Lost.DRAINED
+          : ServiceTable.Lost.DRAINED_WITH_FLOWS;
     }
     if ((flags & Layout.REAL_ENDED) != 0) {
       return ServiceTable.Lost.ENDED;

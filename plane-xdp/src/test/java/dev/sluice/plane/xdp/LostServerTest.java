@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
@@ -158,6 +159,29 @@ class LostServerTest {
           Frame syn = Frame.tcp().from("198.51.100." + port, 5000).flags(Frame.SYN);
           assertThat(rig.send(hook, syn).server()).as(scheduler).isEqualTo(12);
         }
+        rig.forgetConnections();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void withDrainUdpFlowsStayAndNewOnesGoElsewhere(Hook hook) {
+    var dns = new VirtualServer.Key(Rig.WEB.address(), 53, Protocol.UDP);
+    try (Rig rig = Rig.open()) {
+      for (String scheduler : List.of("rr", "mh", "maglev")) {
+        rig.apply(table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, FIRST));
+        assertThat(rig.send(hook, datagram()).server()).isEqualTo(11);
+        Real keeping = FIRST.as(Lost.DRAINED_WITH_FLOWS);
+        rig.apply(table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, keeping, SECOND));
+        assertThat(rig.send(hook, datagram()).server()).as(scheduler).isEqualTo(11);
+        for (int client = 7; client < 23; client++) {
+          Frame another = datagram().from("198.51.100." + client, 4001);
+          assertThat(rig.send(hook, another).server()).as(scheduler).isEqualTo(12);
+        }
+        rig.apply(
+            table(dns, scheduler, FIVE_MINUTES, LostServer.RESET, FIRST.as(Lost.DRAINED), SECOND));
+        assertThat(rig.send(hook, datagram()).server()).as("without the option").isEqualTo(12);
         rig.forgetConnections();
       }
     }

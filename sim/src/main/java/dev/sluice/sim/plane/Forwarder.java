@@ -124,7 +124,7 @@ final class Forwarder {
   private static boolean isLeaving(Server server, boolean opens) {
     return switch (server.real.lost()) {
       case NO -> false;
-      case DRAINED -> opens;
+      case DRAINED, DRAINED_WITH_FLOWS -> opens;
       case ENDED -> true;
       case FAILED ->
           switch (server.service.applied.features().lostServer()) {

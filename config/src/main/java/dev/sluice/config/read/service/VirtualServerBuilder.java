@@ -92,6 +92,8 @@ public final class VirtualServerBuilder {
   int timeoutTcpFin;
   int timeoutUdp;
   int newConnections;
+  int drainIdle = ConnectionLimits.Drain.STANDARD.idleSeconds();
+  boolean drainUdp;
   ConnectionLimits.SynProxy synProxy = ConnectionLimits.SynProxy.OFF;
   @Nullable TextSpan synProxyAt;
   ConnectionLimits.LostServer lostServer = ConnectionLimits.LostServer.STANDARD;

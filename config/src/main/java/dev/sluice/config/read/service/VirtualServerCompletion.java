@@ -403,7 +403,8 @@ public final class VirtualServerCompletion {
             lists.allow(),
             lists.deny(),
             b.newConnections,
-            synProxy);
+            synProxy,
+            new ConnectionLimits.Drain(b.drainIdle, b.drainUdp));
     return limits.equals(ConnectionLimits.none()) ? ConnectionLimits.none() : limits;
   }
 

@@ -480,6 +480,7 @@ public final class VirtualServerTable {
             "The most new connections that the service takes in a second; what comes beyond is"
                 + " dropped, and its clients try again. Open connections do not notice.");
     SynProxies.rows(TABLE);
+    DrainKeywords.rows(TABLE);
     TABLE
         .row("allow", new Networks(), (b, v) -> b.allow.addAll(v))
         .since("sluice")
