@@ -177,13 +177,13 @@ package_modules() {
 }
 
 build() {
-  local log=$root/.build/build.log
+  local log=$root/.build/build.log plugin name
   require_build_tools
   say "building (the first time takes a minute or two, and fetches libraries) ..."
   # The list is taken before the build: an edit during it makes the build stale.
   tracked_sources >"$root/.build/sources"
   # Else a library's old version stays with the new one.
-  rm -rf "$root/cli/target/modules"
+  rm -rf "$root/cli/target/modules" "$root"/*/target/plugin
   # Two modules at a time. Maven 3.8 has no lock for its repository: where that fails, one at a time.
   if ! package_modules -T 2 >"$log" 2>&1 8<&- && ! package_modules >"$log" 2>&1 8<&-; then
     restore_ownership
@@ -195,6 +195,13 @@ build() {
   mkdir -p "$app"
   cp -r "$root/cli/target/modules" "$app/modules"
   cp "$root/cli/target/sluice-cli.jar" "$app/modules/"
+  for plugin in "$root"/*/target/plugin; do
+    name=${plugin%/target/plugin}
+    name=${name##*/}
+    [ -d "$plugin" ] || continue
+    mkdir -p "$app/plugins/$name"
+    cp "$plugin"/*.jar "$root/$name/target/sluice-$name.jar" "$app/plugins/$name/"
+  done
   # Its classes are of Java 5, which no start cache takes: every command would load them again.
   "$JAVA_HOME/bin/java" "$root/tools/UpdateClassFormat.java" "$app"/modules/picocli-*.jar >>"$log" 2>&1 8<&- || true
   "$root/tools/train" "$app" >/dev/null 2>&1 8<&- || true

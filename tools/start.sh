@@ -86,8 +86,9 @@ start_sluice() {
     flags=(-XX:+UseSerialGC -Xms16m -Xmx1g -XX:SurvivorRatio=2 -XX:-UsePerfData
       -XX:CompileThresholdScaling=10 -XX:TrimNativeHeapInterval=60000
       # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
-      # command need not resolve.
-      --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre)
+      # command need not resolve. Plugins cannot bring modules of the JDK themselves.
+      --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre,java.net.http
+      "-Dsluice.plugins=${app:-/nonexistent}/plugins")
     start_cache daemon warning
     # keepalived's signals are read by signalfd, so no thread of the JVM may take them: blocked here,
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with
