@@ -10,6 +10,18 @@ import org.jspecify.annotations.Nullable;
  * @param to the director that is to have them: its address or host name; null: whoever is next
  * @param back ends the state that the order leaves behind
  * @param force without asking the other directors
+ * @param by who gives the order, for the log; null: unknown. By HTTP it is always the token
  */
 @Json
-public record SwitchoverOrder(String instance, @Nullable String to, boolean back, boolean force) {}
+public record SwitchoverOrder(
+    String instance, @Nullable String to, boolean back, boolean force, @Nullable String by) {
+  /** Of an unknown author. */
+  public SwitchoverOrder(String instance, @Nullable String to, boolean back, boolean force) {
+    this(instance, to, back, force, null);
+  }
+
+  /** The same of another author. */
+  public SwitchoverOrder withAuthor(String author) {
+    return new SwitchoverOrder(instance, to, back, force, author);
+  }
+}

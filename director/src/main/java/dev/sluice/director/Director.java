@@ -269,7 +269,8 @@ public final class Director {
                     parts.readiness().unforwarded().keySet(),
                     parts.handover().question(),
                     questions,
-                    questions.isEmpty() ? List.of() : parts.survey().all()))));
+                    questions.isEmpty() ? List.of() : parts.survey().all()),
+                parts.handover().notice())));
   }
 
   /** When {@link #reconcile} is due, if no input comes before. */

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param site its own; null: it has none
  * @param orders what it knows of drained sites
  * @param health what it can serve; null: it is of a version that cannot tell
+ * @param handover why it moves VRRP instances; null: it moves none, or does not say
  */
 public record DirectorSummary(
     String name,
@@ -30,7 +31,8 @@ public record DirectorSummary(
     @Nullable List<Table> tables,
     @Nullable String site,
     SiteOrders orders,
-    @Nullable ServiceHealth health) {
+    @Nullable ServiceHealth health,
+    @Nullable HandoverNotice handover) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
 
@@ -41,6 +43,20 @@ public record DirectorSummary(
     routers = List.copyOf(routers);
     announced = Collections.unmodifiableSet(new LinkedHashSet<>(announced));
     tables = tables == null ? null : List.copyOf(tables);
+  }
+
+  /** Of a director that moves no instances. */
+  public DirectorSummary(
+      String name,
+      boolean handsOver,
+      boolean follows,
+      List<Router> routers,
+      Set<InetAddress> announced,
+      @Nullable List<Table> tables,
+      @Nullable String site,
+      SiteOrders orders,
+      @Nullable ServiceHealth health) {
+    this(name, handsOver, follows, routers, announced, tables, site, orders, health, null);
   }
 
   /** Of a director that does not report its health. */

@@ -4,6 +4,7 @@ import dev.sluice.vrrp.machine.TrackerReading;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Everything outside VRRP that keeps instances from taking over.
@@ -16,17 +17,33 @@ import java.util.Map;
  * @param unforwarded the addresses whose services this director cannot forward, each with the
  *     reason as a sentence part. An instance with such an address, and its sync group, never
  *     preempts, unless it is the address owner.
+ * @param move null: no handover is under way
  */
 public record VrrpHolds(
     TrackerReading plane,
     String evidence,
     Duration connectionsWait,
-    Map<InetAddress, String> unforwarded) {
+    Map<InetAddress, String> unforwarded,
+    @Nullable PlannedMove move) {
   /** Nothing holds an instance back. */
   public static final VrrpHolds NONE =
       new VrrpHolds(new TrackerReading.Unknown(), "", Duration.ZERO, Map.of());
 
   public VrrpHolds {
     unforwarded = Map.copyOf(unforwarded);
+  }
+
+  /** Without a handover. */
+  public VrrpHolds(
+      TrackerReading plane,
+      String evidence,
+      Duration connectionsWait,
+      Map<InetAddress, String> unforwarded) {
+    this(plane, evidence, connectionsWait, unforwarded, null);
+  }
+
+  /** The same during a handover; null: there is none. */
+  public VrrpHolds during(@Nullable PlannedMove handover) {
+    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, handover);
   }
 }

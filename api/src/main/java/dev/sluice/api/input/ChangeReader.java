@@ -20,14 +20,20 @@ public final class ChangeReader {
   public static ServiceChanges changes(Fields in) {
     refuseBareChange(in);
     in.refuseUnknown(ServiceChanges.class);
-    String by = in.optionalText("by");
+
     return new ServiceChanges(
         in.required("changes", in.has("changes") ? in.objects("changes") : null).stream()
             .map(ChangeReader::change)
             .toList(),
         in.flag("dry_run"),
         generation(in),
-        by == null ? null : Names.oneLine(by, MAX_AUTHOR_LENGTH));
+        author(in));
+  }
+
+  /** Who gives an order, as one short line; null: unknown. */
+  static @Nullable String author(Fields in) {
+    String by = in.optionalText("by");
+    return by == null ? null : Names.oneLine(by, MAX_AUTHOR_LENGTH);
   }
 
   /** Refuses the fields of a single change where the list of changes is expected. */
@@ -87,7 +93,11 @@ public final class ChangeReader {
     boolean back = in.flag("back");
     var order =
         new SwitchoverOrder(
-            in.text("instance"), back ? null : in.optionalText("to"), back, in.flag("force"));
+            in.text("instance"),
+            back ? null : in.optionalText("to"),
+            back,
+            in.flag("force"),
+            author(in));
     in.refuseUnread(back ? "a switchover with 'back'" : "a switchover");
     return order;
   }

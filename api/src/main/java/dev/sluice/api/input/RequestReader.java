@@ -89,7 +89,12 @@ public final class RequestReader {
   private static DirectorOrder director(Fields in) {
     in.refuseUnknown(DirectorOrder.class);
     var order =
-        new DirectorOrder(in.flag("back"), in.flag("force"), in.flag("waits"), in.flag("dry_run"));
+        new DirectorOrder(
+            in.flag("back"),
+            in.flag("force"),
+            in.flag("waits"),
+            in.flag("dry_run"),
+            ChangeReader.author(in));
     in.refuseUnread("a drain");
     return order;
   }

@@ -12,7 +12,6 @@ import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -174,9 +173,7 @@ public final class ServiceChangeCall {
 
   /** Who is at the keyboard, for the log. */
   public static String user(Verb.Context context) {
-    Map<String, String> environment = context.terminal().environment();
-    return environment.getOrDefault("SUDO_USER", System.getProperty("user.name", "somebody"))
-        + " by 'sluice ";
+    return context.terminal().user() + " by 'sluice ";
   }
 
   public static String text(ServiceChangesAnswer answer) {

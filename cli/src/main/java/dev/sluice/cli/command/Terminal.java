@@ -45,4 +45,9 @@ public record Terminal(
   public void complain(String sentence) {
     err.println("sluice: " + sentence);
   }
+
+  /** Who is at the keyboard, for the daemon's log. */
+  public String user() {
+    return environment.getOrDefault("SUDO_USER", System.getProperty("user.name", "somebody"));
+  }
 }

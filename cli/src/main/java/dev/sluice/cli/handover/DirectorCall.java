@@ -84,7 +84,11 @@ public final class DirectorCall {
     Output output = Output.of(line);
     var order =
         new DirectorOrder(
-            back, line.hasMatchedOption(FORCE), waits, line.hasMatchedOption("--dry-run"));
+            back,
+            line.hasMatchedOption(FORCE),
+            waits,
+            line.hasMatchedOption("--dry-run"),
+            context.terminal().user());
     String site = line.matchedPositionalValue(1, (String) null);
     Request request = site == null ? new Request.Director(order) : new Request.Site(site, order);
     long end = System.nanoTime() + (nanos == null ? 0 : nanos);

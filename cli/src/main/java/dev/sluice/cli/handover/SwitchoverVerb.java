@@ -70,7 +70,12 @@ public final class SwitchoverVerb implements Verb {
         DaemonQuestion.ask(
             context.runtime(),
             new Request.Switchover(
-                new SwitchoverOrder(instance, to, back, line.hasMatchedOption("--force"))),
+                new SwitchoverOrder(
+                    instance,
+                    to,
+                    back,
+                    line.hasMatchedOption("--force"),
+                    context.terminal().user())),
             SwitchoverAnswer.class);
     if (output == Output.JSON) {
       context.terminal().out().println(Api.toJson(answer));

@@ -80,17 +80,17 @@ class SimulateTest {
                0.000 s  VI_1  b INIT -> BACKUP: started
                3.414 s  VI_1  a BACKUP -> MASTER: no master heard
                5.000 s  *     a is killed
-               8.024 s  VI_1  b BACKUP -> MASTER: no better advert than that of 192.0.2.1 within Master_Down_Interval
+               8.024 s  VI_1  b BACKUP -> MASTER: master 192.0.2.1 fell silent for 3.6 s
               12.000 s  *     a starts
               12.000 s  VI_1  a INIT -> BACKUP: started
-              15.414 s  VI_1  a BACKUP -> MASTER: no better advert than that of 192.0.2.2 within Master_Down_Interval
-              15.415 s  VI_1  b MASTER -> BACKUP: 192.0.2.1 has the higher priority 150
+              15.414 s  VI_1  a BACKUP -> MASTER: preempted 192.0.2.2 (priority 150 over 100)
+              15.415 s  VI_1  b MASTER -> BACKUP: preempted by 192.0.2.1 (priority 150 over 100)
               20.000 s  *     b no longer hears a
               20.000 s  *     a no longer hears b
-              23.026 s  VI_1  b BACKUP -> MASTER: no better advert than that of 192.0.2.1 within Master_Down_Interval
+              23.026 s  VI_1  b BACKUP -> MASTER: master 192.0.2.1 fell silent for 3.6 s
               25.000 s  *     b hears a again
               25.000 s  *     a hears b again
-              25.028 s  VI_1  b MASTER -> BACKUP: 192.0.2.1 has the higher priority 150
+              25.028 s  VI_1  b MASTER -> BACKUP: preempted by 192.0.2.1 (priority 150 over 100)
 
             VI_1 (vrid 51, eth0)
                  0.000 s -    3.414 s  nobody  3414 ms
@@ -131,7 +131,7 @@ class SimulateTest {
         .contains("no warnings");
     assertThat(simulate("a.conf", "b.conf", "--priority", "a:VI_1:-60@5s").out())
         .contains("a: script simulated adds -60 to VI_1")
-        .contains("a MASTER -> BACKUP: 192.0.2.2 has the higher priority 100");
+        .contains("a MASTER -> BACKUP: preempted by 192.0.2.2 (priority 100 over");
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.sluice.director.readiness.Readiness;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.PlannedMove;
 import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
@@ -23,6 +24,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,7 @@ public final class Instances {
   private VrrpHolds holds = VrrpHolds.NONE;
   private VrrpStatus status = VrrpStatus.NONE;
   private List<DirectorSummary.Router> routers = List.of();
+  private @Nullable PlannedMove planned;
   private boolean reconfigured;
   private boolean servicesChanged;
   private boolean rolesChanged;
@@ -113,7 +116,7 @@ public final class Instances {
       return;
     }
     holds = readiness.ofVrrp();
-    out.set(new Effect.HoldVrrp(holds));
+    out.set(new Effect.HoldVrrp(holds.during(planned)));
     if (reconfigured || servicesChanged) {
       Map<String, PlaneNeed> next =
           options.plane() == Options.PlanePolicy.NEVER
@@ -150,6 +153,14 @@ public final class Instances {
     out.set(new Effect.FollowRoles(masters));
     if (FailoverSessions.followMasters(configuration)) {
       out.set(bfd());
+    }
+  }
+
+  /** Tells VRRP the reason of a handover before it happens; null: none is under way. */
+  public void explainMoves(@Nullable PlannedMove move) {
+    if (options.vrrp() && !Objects.equals(move, planned)) {
+      planned = move;
+      out.set(new Effect.HoldVrrp(holds.during(planned)));
     }
   }
 

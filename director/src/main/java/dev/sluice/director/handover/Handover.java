@@ -20,6 +20,7 @@ import dev.sluice.director.port.Order;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
@@ -67,6 +68,8 @@ public final class Handover {
   /** The order of the present stage; null: there is none, or this director gives way. */
   private Input.@Nullable Ordered ordered;
 
+  private final MoveReasons reasons = new MoveReasons();
+
   private boolean advanced;
   private long lingersUntil;
   private boolean lingers;
@@ -113,6 +116,8 @@ public final class Handover {
           case Emptying s -> empty(s, time);
         };
     advanced = !Objects.equals(stage, before);
+    reasons.reconcile(() -> stage != null || !now.instances().isCurrent() || isOffering(), time);
+    now.instances().explainMoves(reasons.forVrrp(now.peers().all()));
     if (lingers && isOffering()) {
       lingersUntil = time.nanos() + AFTERWARDS_NANOS;
     }
@@ -164,6 +169,8 @@ public final class Handover {
   }
 
   private Stage start(Plan plan, Moment time) {
+    reasons.begin(ordered == null ? null : ordered.order(), plan);
+    now.instances().explainMoves(reasons.forVrrp(List.of()));
     return plan.preparation() instanceof Plan.Followers
         ? new Preparing(plan, time.nanos() + PEER_NANOS)
         : moveInstances(plan, time);
@@ -360,6 +367,11 @@ public final class Handover {
     }
     return Math.min(
         stage == null ? Moment.NEVER : stage.deadline(), lingers ? lingersUntil : Moment.NEVER);
+  }
+
+  /** Why this director moves VRRP instances; null: it moves none. */
+  public @Nullable HandoverNotice notice() {
+    return reasons.notice();
   }
 
   /** Whether an order is being carried out. */

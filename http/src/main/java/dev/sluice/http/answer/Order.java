@@ -77,7 +77,9 @@ enum Order {
       }
       case SWITCHOVER ->
           Request.Guarded.of(
-              new Request.Switchover(ChangeReader.switchover(in)), dryRun, generation);
+              new Request.Switchover(ChangeReader.switchover(in).withAuthor("token " + token)),
+              dryRun,
+              generation);
       case RELOAD ->
           Request.Guarded.of(
               new Request.Reload(in.flag("force") || query.flag("force")), dryRun, generation);

@@ -19,6 +19,7 @@ import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.BareEnvironment;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
+import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,11 +57,19 @@ final class ScriptedPair {
   /** Whether the two hear each other. */
   boolean connected = true;
 
+  /** The changes of state so far, as "a web MASTER: CAUSE". */
+  final List<String> changes = new ArrayList<>();
+
   private final Cluster cluster;
   private final List<Verdict> firstVerdicts = new ArrayList<>();
 
   /** No daemon runs yet. */
   ScriptedPair(long seed, String fileOfA, String fileOfB) {
+    this(seed, fileOfA, fileOfB, DELAYS);
+  }
+
+  /** The same with other delays. */
+  ScriptedPair(long seed, String fileOfA, String fileOfB, Physics delays) {
     var reach =
         new Reach() {
           @Override
@@ -74,7 +83,21 @@ final class ScriptedPair {
           }
         };
     List<MachineSpec> specs = List.of(spec("a", 1, fileOfA), spec("b", 2, fileOfB));
-    cluster = new Cluster(specs, DELAYS, reach, seed, Observer.NONE);
+    cluster =
+        new Cluster(
+            specs,
+            delays,
+            reach,
+            seed,
+            new Observer() {
+              @Override
+              public void vrrp(Machine machine, String instance, Action action) {
+                if (action instanceof Action.StateChanged changed) {
+                  changes.add(
+                      "%s %s %s: %s".formatted(machine, instance, changed.to(), changed.cause()));
+                }
+              }
+            });
     a = cluster.machines().getFirst();
     b = cluster.machines().getLast();
   }

@@ -97,6 +97,13 @@ final class FrameFormat {
   static final int SITE_ORDER_NUMBERS = 9;
 
   /**
+   * Why the director moves VRRP instances: whether they return to it (8 bits), a bit for each
+   * virtual router ID (256 bits), the reason. It belongs to the next {@link #DIRECTOR}. Earlier
+   * releases skip it.
+   */
+  static final int HANDOVER = 48;
+
+  /**
    * Begins the director's {@code ServiceHealth}: its question (64 bits), then how many unforwarded
    * addresses, answers, services and servers follow (32 bits each). All of it belongs to the next
    * {@link #DIRECTOR}. Releases without it skip this frame and the four below.

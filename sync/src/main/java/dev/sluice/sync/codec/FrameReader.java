@@ -132,6 +132,10 @@ public final class FrameReader {
         nextSummary().site(body);
         yield null;
       }
+      case FrameFormat.HANDOVER -> {
+        nextSummary().handover(need(type, body, HandoverFrame.HEAD));
+        yield null;
+      }
       case FrameFormat.SITE_ORDER -> {
         nextSummary().order(need(type, body, FrameFormat.SITE_ORDER_NUMBERS));
         yield null;

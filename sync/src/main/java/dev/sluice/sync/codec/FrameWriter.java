@@ -93,6 +93,9 @@ public final class FrameWriter {
 
   private void summary(DirectorSummary director) throws IOException {
     sites(director);
+    if (director.handover() != null) {
+      HandoverFrame.write(director.handover(), this);
+    }
     if (director.health() != null) {
       HealthWriter.write(director.health(), this);
     }

@@ -3,6 +3,7 @@ package dev.sluice.sync.codec;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;
 import java.net.ProtocolException;
@@ -21,6 +22,7 @@ final class SummaryReader {
   private final List<DirectorSummary.Table> tables = new ArrayList<>();
   private final Map<String, SiteOrders.Order> orders = new HashMap<>();
   private @Nullable String site;
+  private @Nullable HandoverNotice handover;
   private @Nullable HealthReader health;
   private boolean begun;
   private int flags;
@@ -45,6 +47,11 @@ final class SummaryReader {
   /** Reads the name of the director's site. */
   void site(ByteBuffer body) {
     site = FrameReader.oneLine(body, FrameFormat.MAX_NAME);
+  }
+
+  /** Reads why the director moves instances. */
+  void handover(ByteBuffer body) {
+    handover = HandoverFrame.read(body);
   }
 
   /** Reads an order about a site. */
@@ -149,6 +156,7 @@ final class SummaryReader {
                 (flags & FrameFormat.TELLS_TABLES) == 0 ? null : tables,
                 site,
                 new SiteOrders(orders),
-                health == null ? null : health.complete()));
+                health == null ? null : health.complete(),
+                handover));
   }
 }

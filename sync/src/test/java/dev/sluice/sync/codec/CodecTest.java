@@ -7,6 +7,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SiteOrders;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -191,6 +192,20 @@ class CodecTest {
     same(
         "00000005 0b 02 0000 61",
         new Message.Summary(new DirectorSummary("a", false, true, List.of())));
+    same(
+        "00000024 30 01 000000000000 08" + "00".repeat(24) + "80 6279" + "00000005 0b 01 0000 61",
+        new Message.Summary(
+            new DirectorSummary(
+                "a",
+                true,
+                false,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                SiteOrders.NONE,
+                null,
+                new HandoverNotice("by", true, Set.of(51, 255)))));
     // What is announced, and the tables, come first, in frames that earlier releases pass over.
     same(
         "00000005 0d c0000264"

@@ -408,7 +408,8 @@ final class BackupRules {
     }
     if (!settings.inSyncGroup()) {
       String although = state.barred() ? "; takes over although " + state.holds().barWords() : "";
-      return transitions.becomeMaster(state, now, silence(backup, now) + although, out);
+      return transitions.becomeMaster(
+          state, now, Causes.takeover(state, backup, transitions, now) + although, out);
     }
     out.add(new Action.AskGroup());
     return state.in(waitAgain(state, backup, now).with(backup.takeover().awaitingGroup(true)));
@@ -434,26 +435,5 @@ final class BackupRules {
         backup.master() != null && backup.masterPriority() >= ours(state, backup)
             ? waitAgain(state, next, now)
             : next.downAt(now));
-  }
-
-  private static String silence(Phase.Backup backup, long now) {
-    InetAddress master = backup.master();
-    if (master == null) {
-      return "no master heard";
-    }
-    BfdLoss loss = backup.bfdLoss();
-    if (loss != null) {
-      return "BFD no longer hears master %s: MASTER after %d ms"
-          .formatted(Addresses.text(loss.master()), (now - loss.sinceNanos()) / 1_000_000);
-    }
-    if (backup.takeover().relieves()) {
-      return "master %s has fallen to priority %d"
-          .formatted(Addresses.text(master), backup.masterPriority());
-    }
-    return backup.masterPriority() == 0
-        ? "master " + Addresses.text(master) + " left"
-        : "no better advert than that of "
-            + Addresses.text(master)
-            + " within Master_Down_Interval";
   }
 }

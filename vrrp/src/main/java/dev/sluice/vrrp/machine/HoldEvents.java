@@ -2,6 +2,7 @@ package dev.sluice.vrrp.machine;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.PlaneNeed;
+import dev.sluice.vrrp.PlannedMove;
 import dev.sluice.vrrp.VrrpHolds;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -29,6 +30,13 @@ public final class HoldEvents {
     long wait = need == null ? 0 : holds.connectionsWait().toNanos();
     if (wait != state.connectionsWaitNanos()) {
       events.add(new MachineEvent.ConnectionsAwaited(wait));
+    }
+    PlannedMove move =
+        holds.move() != null && holds.move().routerIds().contains(instance.virtualRouterId())
+            ? holds.move()
+            : null;
+    if (!Objects.equals(move, state.holds().move())) {
+      events.add(new MachineEvent.MovePlanned(move));
     }
     // The plane comes last: it releases a takeover that has waited for it.
     events.addAll(

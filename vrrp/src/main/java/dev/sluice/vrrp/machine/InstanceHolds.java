@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.machine;
 
+import dev.sluice.vrrp.PlannedMove;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,21 +11,29 @@ import org.jspecify.annotations.Nullable;
  * @param unforwarded an address of the instance that this director cannot forward, and why; null:
  *     there is none
  * @param groupBarred whether a member of its sync group has such an address
+ * @param move the handover that it is part of; null: none
  */
 public record InstanceHolds(
-    long connectionsWaitNanos, @Nullable String unforwarded, boolean groupBarred) {
-  static final InstanceHolds NONE = new InstanceHolds(0, null, false);
+    long connectionsWaitNanos,
+    @Nullable String unforwarded,
+    boolean groupBarred,
+    @Nullable PlannedMove move) {
+  static final InstanceHolds NONE = new InstanceHolds(0, null, false, null);
 
   InstanceHolds awaitingConnections(long nanos) {
-    return new InstanceHolds(nanos, unforwarded, groupBarred);
+    return new InstanceHolds(nanos, unforwarded, groupBarred, move);
   }
 
   InstanceHolds withUnforwarded(@Nullable String what) {
-    return new InstanceHolds(connectionsWaitNanos, what, groupBarred);
+    return new InstanceHolds(connectionsWaitNanos, what, groupBarred, move);
   }
 
   InstanceHolds withGroupBarred(boolean barred) {
-    return new InstanceHolds(connectionsWaitNanos, unforwarded, barred);
+    return new InstanceHolds(connectionsWaitNanos, unforwarded, barred, move);
+  }
+
+  InstanceHolds during(@Nullable PlannedMove handover) {
+    return new InstanceHolds(connectionsWaitNanos, unforwarded, groupBarred, handover);
   }
 
   /** The reason for the bar, as a sentence part. */

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.machine;
 
+import dev.sluice.vrrp.PlannedMove;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +54,9 @@ public sealed interface MachineEvent {
 
   /** Whether {@link Unforwarded} bars a member of the sync group, and so all of them. */
   record GroupBarred(boolean barred) implements MachineEvent {}
+
+  /** The instance is part of a handover; null: no longer. */
+  record MovePlanned(@Nullable PlannedMove move) implements MachineEvent {}
 
   /** A MASTER that cannot forward offers its addresses; see {@link StandBack}. */
   record GiveWay() implements MachineEvent {}

@@ -306,19 +306,11 @@ final class MasterRules {
         return state.in(repairAgain(next.with(bids), now));
       }
     }
-    boolean equal = advert.priority() == ours;
-    return giveWay(
-        state,
-        advert,
-        false,
-        who
-            + " has "
-            + (equal ? "the same" : "the higher")
-            + " priority "
-            + advert.priority()
-            + (equal ? " and the higher address" : ""),
-        now,
-        out);
+    String cause =
+        master.listening()
+            ? who + " took over while this director was stalled"
+            : Causes.preemptedBy(advert, ours);
+    return giveWay(state, advert, false, cause, now, out);
   }
 
   /** Another advert of one that wants to be MASTER. */

@@ -74,7 +74,7 @@ final class OfferRules {
         String cause = who + " took over because " + cannotForward(state);
         return transitions.leaveMaster(state, backup, cause, now, out);
       }
-      String cause = who + " took over, as ordered (switchover)";
+      String cause = Causes.ordered(state, false, who + " took over");
       return transitions.leaveMaster(
           state.standingBack(StandBack.ORDERED), backup, cause, now, out);
     }

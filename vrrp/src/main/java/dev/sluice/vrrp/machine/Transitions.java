@@ -37,7 +37,8 @@ final class Transitions {
   }
 
   /** The advert goes first, so that the old master has left before the announcements. */
-  InstanceState becomeMaster(InstanceState state, long now, String cause, List<Action> out) {
+  InstanceState becomeMaster(InstanceState state, long now, String why, List<Action> out) {
+    String cause = Causes.during(state, true, why);
     VrrpState from = state.kind();
     InetAddress before = state.phase() instanceof Phase.Backup backup ? backup.master() : null;
     int beforePriority = state.phase() instanceof Phase.Backup backup ? backup.masterPriority() : 0;
@@ -81,7 +82,8 @@ final class Transitions {
   }
 
   InstanceState leaveMaster(
-      InstanceState state, Phase next, String cause, long now, List<Action> out) {
+      InstanceState state, Phase next, String why, long now, List<Action> out) {
+    String cause = next instanceof Phase.Fault ? why : Causes.during(state, false, why);
     if (next instanceof Phase.Fault) {
       out.add(new Action.SendAdvert(0));
     }

@@ -102,7 +102,8 @@ public final class VrrpMachine {
   public Step on(InstanceState state, MachineEvent event, long nowNanos) {
     List<Action> out = new ArrayList<>();
     InstanceState next = on(state, event, nowNanos, out);
-    return new Step(underHolds(state, next, nowNanos), out);
+    return new Step(
+        event instanceof MachineEvent.MovePlanned ? next : underHolds(state, next, nowNanos), out);
   }
 
   /** A hold counts at once, also for a timer that already runs. */
@@ -152,14 +153,16 @@ public final class VrrpMachine {
           holding(state, state.holds().withUnforwarded(unforwarded.what()), now);
       case MachineEvent.GroupBarred(boolean barred) ->
           holding(state, state.holds().withGroupBarred(barred), now);
+      case MachineEvent.MovePlanned planned -> state.with(state.holds().during(planned.move()));
       case MachineEvent.GiveWay _ ->
           state.phase() instanceof Phase.Master master
               ? offering.giveWay(state, master, now, out)
               : state;
       case MachineEvent.LocalAddressIs(InetAddress address) -> state.at(address);
       case MachineEvent.Promoted _ ->
-          state.phase() instanceof Phase.Backup
-              ? transitions.becomeMaster(state, now, "the sync group goes to MASTER", out)
+          state.phase() instanceof Phase.Backup backup
+              ? transitions.becomeMaster(
+                  state, now, Causes.withGroup(state, backup, transitions, now), out)
               : state;
       case MachineEvent.Demoted(String cause, boolean announced) -> {
         if (!(state.phase() instanceof Phase.Master)) {
@@ -180,7 +183,8 @@ public final class VrrpMachine {
                 offering.withdraw(state, master, "stays, as ordered (switchover)", now, out);
             case Phase.Master _ -> state;
             case Phase.Backup _ when takesOver && !state.barred() ->
-                transitions.becomeMaster(state, now, "returned, as ordered (switchover)", out);
+                transitions.becomeMaster(
+                    state, now, Causes.ordered(state, true, "took the addresses back"), out);
             case Phase _ -> state.standingBack(null);
           };
       case MachineEvent.LowerPriorityElsewhere _ ->

@@ -140,7 +140,7 @@ class KeepalivedTest {
               e ->
                   e instanceof VrrpEvent.StateChanged changed
                       && changed.to() == VrrpState.MASTER
-                      && changed.cause().contains("within Master_Down_Interval"));
+                      && changed.cause().contains(" fell silent for "));
         }
       }
     }

@@ -139,7 +139,8 @@ class VrrpMachineTest {
         .containsExactly(
             new Action.DropAnnouncements(),
             new Action.RemoveAddresses(),
-            new Action.StateChanged(MASTER, BACKUP, "10.77.0.1 has the higher priority 150"));
+            new Action.StateChanged(
+                MASTER, BACKUP, "preempted by 10.77.0.1 (priority 150 over 100)"));
     assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 100, SECOND, 3));
   }
 
@@ -166,7 +167,7 @@ class VrrpMachineTest {
         .filteredOn(a -> a instanceof Action.StateChanged)
         .singleElement()
         .asString()
-        .contains("no better advert than that of 10.77.0.1");
+        .contains("preempted 10.77.0.1 (priority 150 over 100)");
   }
 
   @Test

@@ -1,0 +1,20 @@
+package dev.sluice.sync;
+
+import java.util.Set;
+
+/**
+ * Why a director moves VRRP instances, so that the one at the other end can log it.
+ *
+ * @param reason for people: "switchover by alice"
+ * @param returning whether the addresses come to the director that says so; else they leave it
+ * @param routerIds their virtual_router_id
+ */
+public record HandoverNotice(String reason, boolean returning, Set<Integer> routerIds) {
+  /** The most characters of a reason that peers get. */
+  public static final int MAX_REASON = 200;
+
+  public HandoverNotice {
+    reason = reason.substring(0, Math.min(reason.length(), MAX_REASON));
+    routerIds = Set.copyOf(routerIds);
+  }
+}
