@@ -29,8 +29,7 @@ public final class ServerTrouble {
     if (state.isEmpty() && servers.isEmpty()) {
       return List.of();
     }
-    String name = WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol();
-    return List.of(name + state + (servers.isEmpty() ? "" : ": " + servers));
+    return List.of(s.label() + state + (servers.isEmpty() ? "" : ": " + servers));
   }
 
   /** The servers of a service that are down, and why; empty: all are up. */
@@ -41,7 +40,8 @@ public final class ServerTrouble {
       if (r.state().equals("down")) {
         String why = r.check() == null ? "" : r.check().evidence();
         remedy = remedy.or(() -> Remedy.in(why));
-        down.computeIfAbsent(Remedy.cut(why), _ -> new ArrayList<>()).add(r.address());
+        down.computeIfAbsent(Remedy.cut(why), _ -> new ArrayList<>())
+            .add(r.name() == null ? r.address() : r.name() + " at " + r.address());
       }
     }
     List<String> parts = new ArrayList<>();

@@ -3,6 +3,7 @@ package dev.sluice.api;
 import io.avaje.jsonb.Json;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,7 +60,7 @@ public record WhyReal(List<Place> places) implements WhyAnswer {
     var places = new ArrayList<Place>();
     for (StatusReport.Service s : services) {
       for (StatusReport.Real r : s.reals()) {
-        if (name.equals(r.address()) || name.equals(endpoint(r.address(), r.port()))) {
+        if (r.isCalled(name)) {
           String service = endpoint(s.vip(), s.port()) + "/" + s.protocol();
           String real = endpoint(r.address(), r.port());
           List<StatusReport.Symptom> signs =
@@ -77,18 +78,20 @@ public record WhyReal(List<Place> places) implements WhyAnswer {
                   s.sorryServerActive(),
                   s.failOpenActive(),
                   r,
-                  signs));
+                  signs,
+                  s.name()));
         }
       }
     }
     return new WhyReal(places);
   }
 
-  /** Address and port of every real server. */
+  /** Name, address and port of every real server. */
   public static List<String> known(StatusReport report) {
     return report.services().stream()
         .flatMap(s -> s.reals().stream())
-        .map(r -> endpoint(r.address(), r.port()))
+        .flatMap(r ->
+            Stream.concat(Stream.ofNullable(r.name()), Stream.of(endpoint(r.address(), r.port()))))
         .distinct()
         .toList();
   }

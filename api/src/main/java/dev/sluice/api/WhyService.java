@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,9 +55,14 @@ public record WhyService(List<Place> services, @Nullable String notForwarded) im
         services.stream().map(s -> new Place(s, which.apply(s))).toList(), notForwarded);
   }
 
-  /** Every service's address and port. */
+  /** Every service's name, address and port. */
   public static List<String> known(StatusReport report) {
-    return report.services().stream().map(s -> WhyReal.endpoint(s.vip(), s.port())).toList();
+    return report.services().stream()
+        .flatMap(s ->
+            Stream.concat(
+                Stream.ofNullable(s.name()), Stream.of(WhyReal.endpoint(s.vip(), s.port()))))
+        .distinct()
+        .toList();
   }
 
   /**
@@ -82,5 +88,33 @@ public record WhyService(List<Place> services, @Nullable String notForwarded) im
 
   private static String name(StatusReport.Service s) {
     return WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol();
+  }
+
+  /**
+   * The one of these services that a client can connect to, as {@code 192.0.2.10:80/tcp}.
+   *
+   * @param name by which they were asked for
+   * @param client its address, with or without port
+   * @param protocol null: any
+   * @throws IllegalArgumentException there is none, or there are several
+   */
+  public String destination(String name, String client, @Nullable String protocol) {
+    boolean ipv6 = client.indexOf(':') != client.lastIndexOf(':');
+    List<String> found =
+        services.stream()
+            .map(Place::service)
+            .filter(s -> s.port() != 0 && s.vip().contains(":") == ipv6)
+            .filter(s -> protocol == null || s.protocol().equalsIgnoreCase(protocol))
+            .map(WhyService::name)
+            .toList();
+    if (found.size() == 1) {
+      return found.getFirst();
+    }
+    throw new IllegalArgumentException(
+        found.isEmpty()
+            ? "'%s' has no address and port for this client and protocol; give them, as 192.0.2.10:80"
+                .formatted(name)
+            : "'%s' matches %d services; give one of them, such as %s"
+                .formatted(name, found.size(), found.getFirst()));
   }
 }

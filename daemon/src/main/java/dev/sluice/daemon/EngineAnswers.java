@@ -19,11 +19,13 @@ import dev.sluice.api.WhichQuestion;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.FileFaults;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.state.LostState;
 import dev.sluice.lvs.PlaneException;
@@ -121,7 +123,7 @@ final class EngineAnswers implements CommandTexts.Subject {
         CoreThread.ANSWER_MILLIS,
         () -> {
           try {
-            return Answer.of(Tracing.answer(parts.services.plane(), question));
+            return Answer.of(Tracing.answer(parts.services.plane(), view.names(), question));
           } catch (PlaneException | IllegalArgumentException e) {
             return Answer.of(new Failure(String.valueOf(e.getMessage())));
           }
@@ -219,6 +221,11 @@ final class EngineAnswers implements CommandTexts.Subject {
         () -> {
           if (service == null) {
             return Answer.of(parts.traffic.all());
+          }
+          List<VirtualServer.Key> named =
+              ObjectNames.isName(service) ? view.names().services(service) : List.of();
+          if (!named.isEmpty()) {
+            return Answer.of(parts.traffic.sum(service, named));
           }
           TrafficHistory one = parts.traffic.of(service);
           return one != null || new ServiceSnapshots(parts.services, core).isNamed(service)

@@ -3,6 +3,7 @@ package dev.sluice.director;
 import dev.sluice.api.SiteReport;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Serving;
@@ -42,7 +43,12 @@ public final class DirectorView {
     return parts.sources().plan();
   }
 
-  /** The same without the runtime overrides. */
+  /** The names of the services that run, and of their servers. */
+  public NameLookup names() {
+    return new NameLookup(plan());
+  }
+
+  /** The plan without the runtime overrides. */
   public ServicePlan planWithoutOverrides() {
     return parts.sources().withoutOverrides();
   }

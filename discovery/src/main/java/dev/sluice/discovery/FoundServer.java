@@ -15,8 +15,16 @@ import org.jspecify.annotations.Nullable;
  * @param port 0: the source does not say
  * @param weight null: the source does not say
  * @param priority 0, or for the fallbacks of SRV a higher number
+ * @param name null: the source does not say
  */
-public record FoundServer(InetAddress address, int port, @Nullable Integer weight, int priority) {
+public record FoundServer(
+    InetAddress address, int port, @Nullable Integer weight, int priority, @Nullable String name) {
+
+  /** Without a name. */
+  public FoundServer(InetAddress address, int port, @Nullable Integer weight, int priority) {
+    this(address, port, weight, priority, null);
+  }
+
   /** DNS rotates its records, which must not look like a change. */
   static final Comparator<FoundServer> ORDER =
       Comparator.comparingInt(FoundServer::priority)
@@ -27,7 +35,7 @@ public record FoundServer(InetAddress address, int port, @Nullable Integer weigh
   private static final Pattern LINE =
       Pattern.compile(
           "(\\d+(?:\\.\\d+){3}|[0-9a-f.]*:[0-9a-f:.]+)(?: (\\d{1,5}))?(?: weight (\\d{1,9}))?"
-              + "(?: priority (\\d{1,5}))?");
+              + "(?: priority (\\d{1,5}))?(?: name ([\\w./-]+))?");
 
   /**
    * Reads what {@link #line} wrote.
@@ -43,7 +51,8 @@ public record FoundServer(InetAddress address, int port, @Nullable Integer weigh
         InetAddress.ofLiteral(parts.group(1)),
         number(parts.group(2)),
         parts.group(3) == null ? null : Integer.valueOf(parts.group(3)),
-        number(parts.group(4)));
+        number(parts.group(4)),
+        parts.group(5));
   }
 
   private static int number(@Nullable String digits) {
@@ -55,7 +64,8 @@ public record FoundServer(InetAddress address, int port, @Nullable Integer weigh
     return Addresses.text(address)
         + (port == 0 ? "" : " " + port)
         + (weight == null ? "" : " weight " + weight)
-        + (priority == 0 ? "" : " priority " + priority);
+        + (priority == 0 ? "" : " priority " + priority)
+        + (name == null ? "" : " name " + name);
   }
 
   InetSocketAddress endpoint() {
@@ -63,6 +73,6 @@ public record FoundServer(InetAddress address, int port, @Nullable Integer weigh
   }
 
   FoundServer withPriority(int other) {
-    return new FoundServer(address, port, weight, other);
+    return new FoundServer(address, port, weight, other, name);
   }
 }

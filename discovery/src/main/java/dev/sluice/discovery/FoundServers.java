@@ -217,7 +217,8 @@ public record FoundServers(
     return source
         .template()
         .like(found.address(), endpoint(source, found).getPort())
-        .with(weight(source, found));
+        .with(weight(source, found))
+        .named(found.name() != null ? found.name() : source.template().name());
   }
 
   private static int weight(ServerSource source, FoundServer found) {

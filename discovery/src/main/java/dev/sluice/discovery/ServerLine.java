@@ -1,5 +1,6 @@
 package dev.sluice.discovery;
 
+import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
 import java.text.ParseException;
 import java.util.ArrayDeque;
@@ -12,7 +13,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A line of a server file: {@code ADDRESS [PORT] [weight N]}, once or several times. Pure. */
+/**
+ * A line of a server file: {@code ADDRESS [PORT] [weight N] [name NAME]}, once or several times.
+ * Pure.
+ */
 final class ServerLine {
   /** With the blanks of Unicode, and the byte order marks that joined files have inside. */
   private static final Pattern SEPARATORS = Pattern.compile("[\\s\\p{Z}\\u200b\\ufeff,;=\"']+");
@@ -77,7 +81,10 @@ final class ServerLine {
       } else if (port == null && numberFollows()) {
         port = words.removeFirst();
       }
-      servers.add(new FoundServer(address, port == null ? 0 : port(port), weight(weightColumn), 0));
+      int number = port == null ? 0 : port(port);
+      String name = name();
+      Integer weight = weight(weightColumn);
+      servers.add(new FoundServer(address, number, weight, 0, name == null ? name() : name));
     }
     return servers;
   }
@@ -94,6 +101,19 @@ final class ServerLine {
       throw new ParseException(quote(words.getFirst()) + " could be a second port or a weight", 0);
     }
     return Integer.valueOf(words.removeFirst());
+  }
+
+  private @Nullable String name() throws ParseException {
+    if (!"name".equalsIgnoreCase(words.peekFirst())) {
+      return null;
+    }
+    words.removeFirst();
+    String name = words.isEmpty() ? "" : words.removeFirst();
+    String fault = ObjectNames.fault(name);
+    if (fault != null) {
+      throw new ParseException(quote(name) + ": " + fault, 0);
+    }
+    return name;
   }
 
   private boolean numberFollows() {

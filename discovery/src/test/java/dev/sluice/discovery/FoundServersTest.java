@@ -1,6 +1,7 @@
 package dev.sluice.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -54,6 +55,22 @@ class FoundServersTest {
     Checker.Connection checked =
         ((Checker.Tcp) now.realServers().getLast().checkers().getFirst()).connection();
     assertThat(Addresses.endpoint(checked.address(), checked.port())).isEqualTo("192.0.2.22:81");
+  }
+
+  @Test
+  void aServerHasTheNameOfItsLineOrElseOfTheBlock() throws Exception {
+    List<FoundServer> read =
+        new ServerLine("192.0.2.22 name web2 weight 3, 192.0.2.23 81 weight=2 name=web3 192.0.2.24")
+            .servers(false);
+    String[] stored = read.stream().map(FoundServer::line).toArray(String[]::new);
+
+    VirtualServer now = with(service("NAT", "real_server srv web.test {\nname pool\n}"), stored);
+
+    assertThat(now.realServers())
+        .extracting(r -> r.name() + " " + r.weight())
+        .containsExactly("web2 3", "web3 2", "pool 1");
+    assertThatThrownBy(() -> new ServerLine("192.0.2.22 name 192.0.2.23").servers(false))
+        .hasMessageContaining("must not look like");
   }
 
   @Test

@@ -22,6 +22,7 @@ public final class AddVerb implements Verb {
         "'add service FILE' adds the virtual_server block of a file; of standard input, if it is"
             + " called -.");
     ServiceChangeCall.option(spec, "N", "of a real server (default: 1)", "--weight");
+    ServiceChangeCall.option(spec, "NAME", "of a real server (default: none)", "--name");
   }
 
   @Override
@@ -38,6 +39,10 @@ public final class AddVerb implements Verb {
     if (!real && weight != null) {
       throw CommandException.usage("add: --weight is for a real server; a block has its own");
     }
+    String name = line.matchedOptionValue("--name", (String) null);
+    if (!real && name != null) {
+      throw CommandException.usage("add: --name is for a real server; write 'name' into the block");
+    }
     return call.send(
         context,
         new ServiceChange(
@@ -47,7 +52,8 @@ public final class AddVerb implements Verb {
             weight == null ? null : Integer.valueOf(weight),
             null,
             null,
-            real ? null : block(call.name())));
+            real ? null : block(call.name()),
+            name));
   }
 
   private static String block(String file) {

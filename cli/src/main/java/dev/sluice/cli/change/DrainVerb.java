@@ -5,7 +5,6 @@ import dev.sluice.api.Request;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChange.Then;
 import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyReal;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.DurationParser;
@@ -138,11 +137,7 @@ public final class DrainVerb implements Verb {
     long left = 0;
     for (StatusReport.Service s : report.services()) {
       for (StatusReport.Real r : s.reals()) {
-        boolean meant =
-            real == null
-                || real.equals(r.address())
-                || real.equals("[" + r.address() + "]")
-                || real.equals(WhyReal.endpoint(r.address(), r.port()));
+        boolean meant = real == null || r.isCalled(real);
         left += meant && r.state().equals("draining") ? r.active() : 0;
       }
     }

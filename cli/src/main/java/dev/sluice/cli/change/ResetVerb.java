@@ -23,7 +23,7 @@ public final class ResetVerb implements Verb {
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description("an address, with or without its port")
+            .description("a name, or an address with or without its port")
             .build());
   }
 

@@ -38,7 +38,7 @@ public final class ServiceChangeCall {
   static void declare(CommandSpec spec, String... description) {
     options(spec, description);
     word(spec, "0", "KIND", "real or service");
-    word(spec, "1", "NAME", "an address, with or without its port");
+    word(spec, "1", "NAME", "a name, or an address with or without its port");
   }
 
   /** The same for a verb that also takes the director, which has no name. */
@@ -57,8 +57,7 @@ public final class ServiceChangeCall {
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description(
-                "an address, with or without its port; a site's name; a director is this machine")
+            .description("a name, or an address with or without its port; none for director")
             .build());
     DirectorCall.declare(spec);
   }
@@ -71,7 +70,11 @@ public final class ServiceChangeCall {
             "",
             "It holds over the configuration file, also after a restart, until 'sluice reset'.",
             "Exit status 1: it was refused, and nothing has changed.");
-    option(spec, "VIP:PORT", "of a real server: only there, and not in every service", "--service");
+    option(
+        spec,
+        "VIP:PORT",
+        "change the real server only in this service (address or name)",
+        "--service");
     spec.addOption(
         OptionSpec.builder("--dry-run")
             .type(boolean.class)

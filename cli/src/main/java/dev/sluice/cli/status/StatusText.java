@@ -22,6 +22,7 @@ import dev.sluice.api.WhyService;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.text.DecimalFormat;
 import java.text.DecimalFormatSymbols;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** A status report as one screen of text: first what is wrong, then how everything stands. */
 public final class StatusText {
@@ -49,6 +51,9 @@ public final class StatusText {
   /** The start of each drain and maintenance, by {@code SERVICE} or {@code SERVICE SERVER}. */
   private final Map<String, String> drainedSince = new HashMap<>();
 
+  /** The names of overridden objects, by the same keys; noted while the services are printed. */
+  private final Map<String, @Nullable String> names = new HashMap<>();
+
   /**
    * @param now for "since" as lengths of time
    * @param wide with counters
@@ -59,6 +64,8 @@ public final class StatusText {
     this.wide = wide;
     this.signsOf = WhyService.signs(report.signs());
     for (ServiceOverride o : report.overrides()) {
+      names.put(o.service(), null);
+      names.put(o.service() + " " + o.real(), o.name());
       if (o.admin() != null) {
         drainedSince.put(o.real() == null ? o.service() : o.service() + " " + o.real(), o.since());
       }
@@ -340,6 +347,7 @@ public final class StatusText {
     var out = new StringBuilder();
     for (Service s : report.services()) {
       some = true;
+      noteNames(s);
       out.append("  ").append(serviceLine(s)).append('\n');
       if (s.sorryServer() != null) {
         out.append("      sorry server ")
@@ -362,6 +370,15 @@ public final class StatusText {
     }
   }
 
+  private void noteNames(Service s) {
+    String service = s.vip().startsWith("fwmark ") ? s.vip() : serviceName(s);
+    if (names.containsKey(service)) {
+      names.put(service, s.name());
+      s.reals()
+          .forEach(r -> names.replace(service + " " + endpoint(r.address(), r.port()), r.name()));
+    }
+  }
+
   private static String words(ServiceOverride o) {
     var words = new ArrayList<String>();
     if (o.added() || o.removed()) {
@@ -378,12 +395,20 @@ public final class StatusText {
     return String.join(", ", words);
   }
 
+  private String label(String service) {
+    return ObjectNames.label(names.get(service), service);
+  }
+
   private String overrides() {
     var table = new TextTable("  ");
     for (ServiceOverride o : report.overrides()) {
       String real = o.real();
       table.row(
-          real == null ? o.service() : real + " of " + o.service(),
+          real == null
+              ? label(o.service())
+              : ObjectNames.label(names.get(o.service() + " " + real), real)
+                  + " of "
+                  + label(o.service()),
           words(o),
           "for " + HumanUnits.since(o.since(), now),
           "ends with: " + endCommand(o));
@@ -412,7 +437,7 @@ public final class StatusText {
     for (Real real : s.reals()) {
       up += real.carriesTraffic() ? 1 : 0;
     }
-    return serviceName(s)
+    return s.label()
         + "  "
         + s.scheduler()
         + " "
@@ -493,7 +518,7 @@ public final class StatusText {
             : "weight " + r.weight() + " of " + r.configuredWeight();
     String since = age(s, r);
     table.row(
-        endpoint(r.address(), r.port()),
+        r.label(),
         r.state().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since),
         weight,
         "active " + HumanUnits.amount(r.active()),
@@ -532,8 +557,8 @@ public final class StatusText {
       for (Real r : s.reals()) {
         Check check = wide ? r.check() : null;
         table.row(
-            endpoint(r.address(), r.port()),
-            "of " + serviceName(s),
+            r.label(),
+            "of " + s.label(),
             r.state().toUpperCase(Locale.ROOT),
             "weight " + r.weight(),
             "active " + HumanUnits.amount(r.active()),
@@ -558,8 +583,8 @@ public final class StatusText {
           r.checks().forEach(c -> checkRow(table, s, r, c));
         } else if (check != null) {
           table.row(
-              endpoint(r.address(), r.port()),
-              "of " + serviceName(s),
+              r.label(),
+              "of " + s.label(),
               check.up() ? "passes" : "fails",
               HumanUnits.since(check.since(), now),
               evidence(check));
@@ -571,8 +596,8 @@ public final class StatusText {
 
   private void checkRow(TextTable table, Service s, Real r, CheckDetail c) {
     table.row(
-        endpoint(r.address(), r.port()),
-        "of " + serviceName(s),
+        r.label(),
+        "of " + s.label(),
         c.type() + " " + c.target(),
         c.phase(),
         HumanUnits.since(c.since(), now),

@@ -60,11 +60,11 @@ final class Columns {
     this.top = top;
     int longest = HEADING.length();
     for (ServiceLine s : top.reading().services()) {
-      longest = Math.max(longest, s.name().length());
+      longest = Math.max(longest, s.label().length());
     }
     for (Row row : top.listing().rows()) {
-      if (row instanceof Row.OfServer) {
-        longest = Math.max(longest, INDENT + String.valueOf(row.place().server()).length());
+      if (row instanceof Row.OfServer(String _, Real server)) {
+        longest = Math.max(longest, INDENT + server.label().length());
       }
     }
     int room = top.columns() - MARK.length();
@@ -92,11 +92,11 @@ final class Columns {
     spans.add(Span.of(selected ? MARK : " ".repeat(MARK.length())));
     switch (row) {
       case Row.OfService(ServiceLine s) -> {
-        spans.add(Span.of(PlainText.left(PlainText.cut(s.name(), name), name) + " "));
+        spans.add(Span.of(PlainText.left(PlainText.cut(s.label(), name), name) + " "));
         spans.add(new Span(cell(word(s), s.up() + "/" + s.size()), style(s.fault())));
       }
       case Row.OfServer(String service, Real r) -> {
-        String text = " ".repeat(INDENT) + row.place().server();
+        String text = " ".repeat(INDENT) + r.label();
         spans.add(Span.of(PlainText.left(PlainText.cut(text, name), name) + " "));
         spans.add(
             new Span(

@@ -63,7 +63,7 @@ final class Drains {
               ? s.name().equals(change.service())
               : s.servers().equals(server) || (s.up() == 1 && s.name().equals(here));
       if (alone && s.up() > 0) {
-        sentences.add("! no server is left for new clients of " + s.name());
+        sentences.add("! no server is left for new clients of " + s.label());
       }
     }
     return sentences;

@@ -92,8 +92,9 @@ final class Listing {
 
   private boolean matches(ServiceLine s) {
     return filter.isEmpty()
-        || has(s.name())
+        || has(s.label())
         || has(s.servers())
+        || has(s.serverNames())
         || has(s.state())
         || has(s.trouble());
   }

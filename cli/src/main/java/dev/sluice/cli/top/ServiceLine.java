@@ -8,8 +8,10 @@ import dev.sluice.api.StatusReport.Service;
 import dev.sluice.api.StatusReport.Symptom;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
+import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -24,6 +26,8 @@ import java.util.stream.Collectors;
  * @param active connections
  * @param trouble what is wrong, in a few words; empty: nothing
  * @param servers their addresses and ports, with a blank between them
+ * @param title its configured name; empty: it has none
+ * @param serverNames those of its servers, with a blank between them
  */
 public record ServiceLine(
     String name,
@@ -35,7 +39,14 @@ public record ServiceLine(
     long active,
     Counts counts,
     String trouble,
-    String servers) {
+    String servers,
+    String title,
+    String serverNames) {
+  /** As it is shown. */
+  String label() {
+    return title.isEmpty() ? name : ObjectNames.label(title, name);
+  }
+
   /** How bad it stands, the worst first. */
   enum Fault {
     /** No client is served. */
@@ -89,6 +100,11 @@ public record ServiceLine(
         fault == Fault.NONE ? "" : trouble(s, signs),
         s.reals().stream()
             .map(r -> WhyReal.endpoint(r.address(), r.port()))
+            .collect(Collectors.joining(" ")),
+        Objects.requireNonNullElse(s.name(), ""),
+        s.reals().stream()
+            .map(Real::name)
+            .filter(Objects::nonNull)
             .collect(Collectors.joining(" ")));
   }
 
@@ -135,7 +151,9 @@ public record ServiceLine(
             Long.toString(counts.outPackets()),
             Long.toString(counts.outBytes()),
             PlainText.of(trouble),
-            servers)
+            servers,
+            title,
+            serverNames)
         + "\n";
   }
 
@@ -164,6 +182,8 @@ public record ServiceLine(
             Long.parseLong(field[10]),
             Long.parseLong(field[11])),
         field[12],
-        field[13]);
+        field[13],
+        field.length > 14 ? field[14] : "",
+        field.length > 15 ? field[15] : "");
   }
 }

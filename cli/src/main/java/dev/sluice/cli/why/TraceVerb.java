@@ -9,6 +9,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.linux.ObjectNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -34,7 +35,11 @@ public final class TraceVerb implements Verb {
             "Prints the packets that the forwarding plane sees, its verdict on each, and the real"
                 + " server. It covers TCP, UDP and SCTP. tcpdump sees forwarded packets at tc, but"
                 + " not at XDP.");
-    option(spec, "ADDRESS", "only packets from or to it; a network as ADDRESS/BITS", "--host");
+    option(
+        spec,
+        "ADDRESS",
+        "only packets from or to it; also a name, or a network as ADDRESS/BITS",
+        "--host");
     option(spec, "PORT", "only packets from or to it", "--port");
     option(spec, "PACKETS", "end after so many", "-c", "--count");
     option(spec, "SECONDS", "end after so long", "-t", "--seconds");
@@ -103,7 +108,9 @@ public final class TraceVerb implements Verb {
         + p.bytes()
         + " bytes  "
         + p.verdict()
-        + (p.server() == null ? "" : "  " + p.server())
-        + (wide && p.service() != null ? "  of " + p.service() : "");
+        + (p.server() == null ? "" : "  " + ObjectNames.label(p.serverName(), p.server()))
+        + (wide && p.service() != null
+            ? "  of " + ObjectNames.label(p.serviceName(), p.service())
+            : "");
   }
 }

@@ -5,11 +5,13 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
 import dev.sluice.api.WhichAnswer;
 import dev.sluice.api.WhichQuestion;
+import dev.sluice.api.WhyService;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.linux.ObjectNames;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -26,7 +28,8 @@ public final class WhichVerb implements Verb {
             "Without the client's PORT: from one where it has no connection yet.")
         .footer("", "Exit status 3: no server would get its packets from this director.");
     positional(spec, "0", "CLIENT[:PORT]", "its address, as 198.51.100.7 or [2001:db8::7]:51000");
-    positional(spec, "1", "VIP:PORT", "where it connects to; /udp behind it names the protocol");
+    positional(
+        spec, "1", "VIP:PORT", "where it connects to, optionally with /udp; or a service's name");
     option(spec, "PROTOCOL", "tcp, udp or sctp (default: that of the service there)", "--proto");
     option(spec, "DEVICE", "where its packets come in, if firewall marks depend on that", "--in");
     Output.declare(spec);
@@ -53,7 +56,8 @@ public final class WhichVerb implements Verb {
   public int run(ParseResult line, Context context) {
     Output output = Output.of(line);
     WhichAnswer answer =
-        DaemonQuestion.ask(context.runtime(), new Request.Which(question(line)), WhichAnswer.class);
+        DaemonQuestion.ask(
+            context.runtime(), new Request.Which(question(line, context)), WhichAnswer.class);
     context
         .terminal()
         .out()
@@ -61,13 +65,19 @@ public final class WhichVerb implements Verb {
     return answer.served() ? ExitCode.OK : ExitCode.NO;
   }
 
-  private static WhichQuestion question(ParseResult line) {
+  private static WhichQuestion question(ParseResult line, Context context) {
+    String client = line.matchedPositionalValue(0, "");
+    String service = line.matchedPositionalValue(1, "");
+    String protocol = line.matchedOptionValue("--proto", (String) null);
     try {
+      if (ObjectNames.isName(service)) {
+        service =
+            DaemonQuestion.ask(
+                    context.runtime(), new Request.Why("service", service), WhyService.class)
+                .destination(service, client, protocol);
+      }
       return WhichQuestion.of(
-          line.matchedPositionalValue(0, ""),
-          line.matchedPositionalValue(1, ""),
-          line.matchedOptionValue("--proto", (String) null),
-          line.matchedOptionValue("--in", (String) null));
+          client, service, protocol, line.matchedOptionValue("--in", (String) null));
     } catch (IllegalArgumentException e) {
       throw CommandException.usage("which: " + e.getMessage());
     }
@@ -85,10 +95,17 @@ public final class WhichVerb implements Verb {
     String service = answer.service();
     return answer.client()
         + " to "
-        + answer.destination()
-        + (service == null || service.equals(answer.destination()) ? "" : ", service " + service)
+        + (service == null || service.equals(answer.destination())
+            ? ObjectNames.label(answer.serviceName(), answer.destination())
+            : answer.destination()
+                + ", service "
+                + ObjectNames.label(answer.serviceName(), service))
         + ": "
-        + (answer.served() ? answer.server() + " by " + answer.method() : "no server")
+        + (answer.served()
+            ? ObjectNames.label(answer.serverName(), String.valueOf(answer.server()))
+                + " by "
+                + answer.method()
+            : "no server")
         + "\n  "
         + TroubleText.onTwoLines(answer.explanation())
         + "\n";

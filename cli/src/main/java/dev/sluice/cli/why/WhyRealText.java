@@ -7,6 +7,7 @@ import dev.sluice.api.WhyReal.Place;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.linux.ObjectNames;
 import java.time.Instant;
 
 /** {@code sluice why real ADDRESS[:PORT]}: why a real server takes traffic, or does not. */
@@ -40,11 +41,11 @@ final class WhyRealText {
 
   private void paragraph(StringBuilder text, Place p) {
     Real r = p.real();
-    text.append(WhyReal.endpoint(r.address(), r.port()))
+    text.append(r.label())
         .append(" of ")
-        .append(p.protocol())
-        .append(' ')
-        .append(WhyReal.endpoint(p.vip(), p.port()))
+        .append(
+            ObjectNames.label(
+                p.serviceName(), p.protocol() + " " + WhyReal.endpoint(p.vip(), p.port())))
         .append(" is ")
         .append(r.state())
         .append(", weight ")

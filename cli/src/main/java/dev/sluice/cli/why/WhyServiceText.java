@@ -18,7 +18,7 @@ final class WhyServiceText {
       Service s = p.service();
       String notForwarded = why.notForwarded() != null ? why.notForwarded() : s.notForwarded();
       text.append(text.isEmpty() ? "" : "\n")
-          .append(StatusText.serviceName(s))
+          .append(s.label())
           .append(" is ")
           .append(s.state().replace('_', ' '))
           .append(TroubleText.ofService(p.signs()))

@@ -38,7 +38,7 @@ public final class WhyVerb implements Verb {
             "For a real server: whether it takes traffic, what each check saw, and its history.",
             "For a service: whether its clients are served, and if not, what proves and mends it.");
     positional(spec, "0", "KIND", "instance, vip, real or service");
-    positional(spec, "1", "NAME", "the instance's name, or the address");
+    positional(spec, "1", "NAME", "its name, or its address");
     Output.declare(spec);
     Watch.declare(spec);
   }

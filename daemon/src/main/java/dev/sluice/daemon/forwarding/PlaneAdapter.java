@@ -4,6 +4,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.ResetHold;
 import dev.sluice.linux.ErrorText;
@@ -119,9 +120,10 @@ public final class PlaneAdapter {
       case PlaneEvent.NetworkChanged _ -> networkChanged.run();
       case PlaneEvent.Repaired(String text) -> journal.accept(new JournalEvent.PlaneRepaired(text));
       case PlaneEvent.Flood(VirtualServer.Key service, boolean over) ->
-          journal.accept(new JournalEvent.Flood(service, over));
+          journal.accept(new JournalEvent.Flood(service, over, names(service)));
       case PlaneEvent.SynProxySwitched e ->
-          journal.accept(new JournalEvent.SynProxy(e.service(), e.on(), e.halfOpen()));
+          journal.accept(
+              new JournalEvent.SynProxy(e.service(), e.on(), e.halfOpen(), names(e.service())));
     }
   }
 
@@ -246,5 +248,9 @@ public final class PlaneAdapter {
       of.close();
       plane = null;
     }
+  }
+
+  private ServerNames names(VirtualServer.Key service) {
+    return director.view().names().of(service, null);
   }
 }

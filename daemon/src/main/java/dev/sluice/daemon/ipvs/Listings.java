@@ -6,8 +6,10 @@ import dev.sluice.api.IpvsRules;
 import dev.sluice.api.IpvsTable;
 import dev.sluice.api.PagedList;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.director.manual.ManualRuleTable;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -157,10 +159,12 @@ final class Listings {
 
   /** Every connection; to be read on any thread but the core's. */
   List<IpvsTable.Connection> connections() {
-    return new PagedList<>(entries(false), c -> List.of(listed(c)));
+    NameLookup names = services.view().names();
+    return new PagedList<>(
+        entries(false), c -> List.of(listed(c, names.of(c.service(), c.real()))));
   }
 
-  private static IpvsTable.Connection listed(Plane.Connection c) {
+  private static IpvsTable.Connection listed(Plane.Connection c, ServerNames names) {
     VirtualServer.Key key = c.service();
     return new IpvsTable.Connection(
         key.mark() != 0 ? "IP" : key.protocol().name(),
@@ -173,7 +177,9 @@ final class Listings {
         Addresses.text(c.real().address()),
         c.real().port(),
         c.call() == null ? null : "sip",
-        c.call());
+        c.call(),
+        names.service(),
+        names.real());
   }
 
   private List<Plane.Connection> entries(boolean templates) {

@@ -8,6 +8,7 @@ import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
@@ -190,13 +191,15 @@ final class CheckPlan {
     // A reload reports the state of a check again.
     Long before = failuresLogged.put(id, result.atNanos());
     if (before == null || before != result.atNanos()) {
+      var server = new RealKey(id.address(), id.port());
       out.event(
           new JournalEvent.CheckFailed(
               id.service(),
-              new RealKey(id.address(), id.port()),
+              server,
               outcome.evidence(),
               result.failures(),
-              result.checker().pace().retry()));
+              result.checker().pace().retry(),
+              ServerNames.of(catalog.plan().pools().get(id.service()), server)));
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.director.catalog;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -46,7 +47,7 @@ public final class PassiveChecks {
    *
    * @return whether the table changes
    */
-  boolean look(Map<VirtualServer.Key, List<Plane.Handshakes>> counted, long now) {
+  boolean look(Map<VirtualServer.Key, List<Plane.Handshakes>> counted, NameLookup names, long now) {
     boolean news = false;
     for (Map.Entry<VirtualServer.Key, List<Plane.Handshakes>> e : counted.entrySet()) {
       VirtualServer.Key service = e.getKey();
@@ -56,7 +57,12 @@ public final class PassiveChecks {
               .look(e.getValue(), limits.getOrDefault(service, Integer.MAX_VALUE), now);
       checks.put(service, step.next());
       for (PassiveCheck.Finding finding : step.findings()) {
-        journal.accept(new JournalEvent.Passive(service, finding));
+        RealKey server =
+            switch (finding) {
+              case PassiveCheck.Finding.Silent silent -> silent.real();
+              case PassiveCheck.Finding.Trial trial -> trial.real();
+            };
+        journal.accept(new JournalEvent.Passive(service, finding, names.of(service, server)));
         news = true;
       }
     }

@@ -4,9 +4,11 @@ import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.lvs.pool.PoolInput;
 import dev.sluice.lvs.pool.ServicePool;
 import java.util.ArrayList;
@@ -121,13 +123,30 @@ final class Pools {
     } else {
       growing.remove(key);
     }
-    step.events().forEach(event -> out.event(new JournalEvent.Pool(event)));
+    step.events()
+        .forEach(event -> out.event(new JournalEvent.Pool(event, names(event, pool, step.pool()))));
     boolean differs = step.pool() != pool;
     if (!step.events().isEmpty() || (differs && input instanceof PoolInput.Tick)) {
       needsTable.run();
     } else if (differs) {
       changed.run();
     }
+  }
+
+  /** A server that was just removed has its name only in the earlier pool. */
+  @SuppressWarnings("ReferenceEquality") // only a new configuration is another object
+  private static ServerNames names(PoolEvent event, ServicePool before, ServicePool after) {
+    RealKey server =
+        switch (event) {
+          case PoolEvent.RealUp e -> e.real();
+          case PoolEvent.RealDown e -> e.real();
+          case PoolEvent.WeightChanged e -> e.real();
+          default -> null;
+        };
+    ServerNames names = ServerNames.of(after.config(), server);
+    return names.real() != null || before.config() == after.config()
+        ? names
+        : new ServerNames(names.service(), ServerNames.of(before.config(), server).real());
   }
 
   Collection<ServicePool> all() {

@@ -4,6 +4,7 @@ import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.plane.PlaneLoader;
@@ -120,7 +121,8 @@ public final class ServiceFlow {
 
   /** Takes the counters of {@code passive_check}. */
   public void on(Input.Handshakes counted, Moment now) {
-    tableDue |= catalog.passive().look(counted.services(), now.nanos());
+    tableDue |=
+        catalog.passive().look(counted.services(), new NameLookup(catalog.plan()), now.nanos());
   }
 
   /** Takes the servers that send their packets back. */

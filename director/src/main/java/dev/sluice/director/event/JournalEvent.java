@@ -16,6 +16,11 @@ import java.util.List;
 
 /** Everything worth knowing about the daemon's life. */
 public sealed interface JournalEvent {
+  /** The names that its service and its server had when it happened. */
+  default ServerNames names() {
+    return ServerNames.NONE;
+  }
+
   /** The daemon runs. */
   record Started(String version, long pid) implements JournalEvent {}
 
@@ -63,7 +68,12 @@ public sealed interface JournalEvent {
   record Discovery(DiscoveryEvent event) implements JournalEvent {}
 
   /** Something about a virtual service. */
-  record Pool(PoolEvent event) implements JournalEvent {}
+  record Pool(PoolEvent event, ServerNames names) implements JournalEvent {
+    /** Of a service and a server without names. */
+    public Pool(PoolEvent event) {
+      this(event, ServerNames.NONE);
+    }
+  }
 
   /**
    * A try of a check failed and decided nothing; logged with {@code log_all_failures}.
@@ -72,11 +82,17 @@ public sealed interface JournalEvent {
    * @param retry how many are
    */
   record CheckFailed(
-      VirtualServer.Key service, RealKey real, String evidence, int failures, int retry)
+      VirtualServer.Key service,
+      RealKey real,
+      String evidence,
+      int failures,
+      int retry,
+      ServerNames names)
       implements JournalEvent {}
 
   /** {@code passive_check} keeps new clients from a real server, or tries it again. */
-  record Passive(VirtualServer.Key service, PassiveCheck.Finding finding) implements JournalEvent {}
+  record Passive(VirtualServer.Key service, PassiveCheck.Finding finding, ServerNames names)
+      implements JournalEvent {}
 
   /** A sign that clients are not served, or will not be; logged once while it lasts. */
   record SignSeen(Explanation sign) implements JournalEvent {}
@@ -95,14 +111,16 @@ public sealed interface JournalEvent {
    *
    * @param over no longer
    */
-  record Flood(VirtualServer.Key service, boolean over) implements JournalEvent {}
+  record Flood(VirtualServer.Key service, boolean over, ServerNames names)
+      implements JournalEvent {}
 
   /**
    * {@code syn_proxy auto} has switched a service's SYN proxy.
    *
    * @param halfOpen handshakes a second that were not completed, just before
    */
-  record SynProxy(VirtualServer.Key service, boolean on, long halfOpen) implements JournalEvent {}
+  record SynProxy(VirtualServer.Key service, boolean on, long halfOpen, ServerNames names)
+      implements JournalEvent {}
 
   /**
    * The plane's connection table is full.

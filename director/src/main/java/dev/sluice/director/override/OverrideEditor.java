@@ -169,7 +169,7 @@ public final class OverrideEditor {
   private boolean concerns(ServiceChange c, ServiceOverride o) {
     VirtualServer.Key key = ServiceNames.key(o.service());
     VirtualServer service = result().over(file, now).get(key);
-    return (c.service() == null || ServiceNames.means(c.service(), key))
+    return (c.service() == null || meansService(c.service(), key))
         && service != null
         && service.realServers().stream()
             .anyMatch(r -> ServiceNames.means(String.valueOf(c.real()), r));
@@ -224,7 +224,7 @@ public final class OverrideEditor {
     if (services.size() > 1) {
       throw new IllegalArgumentException(
           c.service()
-              + " is the address of several services: name one with its port and protocol, such as "
+              + " matches several services: give one with its address, port and protocol, such as "
               + services.getFirst().key());
     }
     return services.getFirst();
@@ -253,7 +253,9 @@ public final class OverrideEditor {
               + " changes over the configuration file: write some into the file, and 'sluice reset'"
               + " them");
     }
-    all.put(name, next);
+    all.put(
+        name,
+        before != null && next.added() && next.name() == null ? next.named(before.name()) : next);
   }
 
   private void add(ServiceChange c) {
@@ -274,7 +276,7 @@ public final class OverrideEditor {
       return;
     }
     VirtualServer service = service(c);
-    InetSocketAddress place = ServerAddresses.parse(c.real(), service.port());
+    InetSocketAddress place = ServerAddresses.toAdd(c.real(), service, written(service.key()));
     String name = Addresses.endpoint(place.getAddress(), place.getPort());
     if (service.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(name))) {
       throw new IllegalArgumentException(service.key() + " has the real server " + name);
@@ -299,21 +301,22 @@ public final class OverrideEditor {
               + " configuration file");
     }
     Integer weight = c.weight() == null ? null : weight(c.weight(), "");
+    String label = ServerAddresses.nameToAdd(c.name(), place, service, written);
     edit(
         service.key(),
         name,
-        o -> edited(flagged(o, !written, false, null), weight, null, null, null));
+        o -> edited(flagged(o, !written, false, null), weight, null, null, null).named(label));
   }
 
   /** Whether the file, or the block that brought the service, has this server. */
   private boolean isWritten(VirtualServer.Key key, String real) {
-    VirtualServer written = added.getOrDefault(key, file.get(key));
+    VirtualServer written = written(key);
     return written != null
         && written.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(real));
   }
 
   private boolean isCheckedByScript(VirtualServer.Key key) {
-    VirtualServer written = added.getOrDefault(key, file.get(key));
+    VirtualServer written = written(key);
     return written != null
         && !written.realServers().isEmpty()
         && written.realServers().getFirst().checkers().stream()
@@ -361,8 +364,9 @@ public final class OverrideEditor {
     String real = c.real();
     Predicate<ServiceOverride> meant =
         o ->
-            (service == null || ServiceNames.means(service, ServiceNames.key(o.service())))
-                && (real == null || isCalled(o.real(), real));
+            (service == null || meansService(service, ServiceNames.key(o.service())))
+                && (real == null
+                    || ServiceNames.means(real, o, written(ServiceNames.key(o.service()))));
     boolean found = all.values().removeIf(meant);
     if (!found && (service != null || real != null)) {
       throw new IllegalArgumentException(
@@ -377,10 +381,13 @@ public final class OverrideEditor {
                 .noneMatch(o -> o.block() != null && o.service().equals(key.toString())));
   }
 
-  private static boolean isCalled(@Nullable String name, String typed) {
-    return name != null
-        && (name.equals(typed)
-            || name.substring(0, name.lastIndexOf(':')).equals(typed)
-            || name.substring(0, name.lastIndexOf(':')).equals("[" + typed + "]"));
+  /** A service as the file or an added block has it; null: neither does. */
+  private @Nullable VirtualServer written(VirtualServer.Key key) {
+    return added.getOrDefault(key, file.get(key));
+  }
+
+  private boolean meansService(String typed, VirtualServer.Key key) {
+    VirtualServer written = written(key);
+    return ServiceNames.means(typed, key) || (written != null && typed.equals(written.name()));
   }
 }

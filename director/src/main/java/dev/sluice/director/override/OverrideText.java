@@ -23,14 +23,14 @@ public final class OverrideText {
     before.forEach((key, service) -> {
       VirtualServer now = after.get(key);
       if (now == null) {
-        found.add(key + " is removed");
+        found.add(ServiceNames.label(service) + " is removed");
       } else if (now != service) {
         found.addAll(differences(service, now));
       }
     });
-    after.keySet().stream()
-        .filter(key -> !before.containsKey(key))
-        .forEach(key -> found.add(key + " is added"));
+    after.values().stream()
+        .filter(service -> !before.containsKey(service.key()))
+        .forEach(service -> found.add(ServiceNames.label(service) + " is added"));
     return found;
   }
 
@@ -41,16 +41,21 @@ public final class OverrideText {
     old.forEach((name, server) -> {
       String change = difference(server, now.get(name));
       if (!change.isEmpty()) {
-        found.add(name + " of " + before.key() + " " + change);
+        found.add(ServiceNames.label(server) + " of " + ServiceNames.label(before) + " " + change);
       }
     });
     now.forEach((name, server) -> {
       if (!old.containsKey(name)) {
-        found.add(name + " of " + before.key() + " is added with weight " + server.weight());
+        found.add(
+            ServiceNames.label(server)
+                + " of "
+                + ServiceNames.label(before)
+                + " is added with weight "
+                + server.weight());
       }
     });
     if (found.isEmpty() && !before.equals(after)) {
-      found.add(before.key() + " has other settings");
+      found.add(ServiceNames.label(before) + " has other settings");
     }
     return found;
   }
@@ -95,7 +100,7 @@ public final class OverrideText {
       String real = o.real();
       if (real == null) {
         lines.add(
-            o.service()
+            ServiceNames.label(service)
                 + (o.removed()
                     ? " stays removed"
                     : o.added() ? " stays as it was added" : " stays drained")
@@ -110,9 +115,9 @@ public final class OverrideText {
         Integer weight = o.weight();
         boolean onlyDrained = !o.removed() && (weight == null || weight == server.weight());
         lines.add(
-            real
+            ServiceNames.label(server)
                 + " of "
-                + o.service()
+                + ServiceNames.label(service)
                 + " "
                 + what
                 + "; '"

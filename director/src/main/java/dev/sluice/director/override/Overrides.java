@@ -82,7 +82,7 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
         if (!o.added()) {
           continue; // the file has dropped it, and may bring it back
         }
-        reals.add(likeOthers(service, name));
+        reals.add(likeOthers(service, name).named(o.name()));
       }
       if (o.removed()) {
         reals.remove(at);

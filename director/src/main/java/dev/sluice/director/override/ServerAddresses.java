@@ -1,13 +1,16 @@
 package dev.sluice.director.override;
 
+import dev.sluice.api.input.Names;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -121,5 +124,50 @@ public final class ServerAddresses {
       throw new IllegalArgumentException(
           Addresses.text(address) + " is " + kind + ": a real server needs a unicast address");
     }
+  }
+
+  /**
+   * The address of a server to add. A removed one may be given by the name that the file has for
+   * it.
+   *
+   * @param written the service without overrides; null: there is none
+   */
+  static InetSocketAddress toAdd(
+      String typed, VirtualServer service, @Nullable VirtualServer written) {
+    List<RealServer> named =
+        written == null
+            ? List.of()
+            : written.realServers().stream().filter(r -> typed.equals(r.name())).toList();
+    return named.size() == 1
+        ? new InetSocketAddress(named.getFirst().address(), named.getFirst().port())
+        : parse(typed, service.port());
+  }
+
+  /**
+   * Checks the name of a server to add, and returns it; null: it gets none.
+   *
+   * @param written whether the file has that server
+   */
+  static @Nullable String nameToAdd(
+      @Nullable String name, InetSocketAddress place, VirtualServer service, boolean written) {
+    if (name == null) {
+      return null;
+    }
+    String fault =
+        written
+            ? "this server is in the configuration file; add it without a name, or name it there"
+            : ObjectNames.fault(name);
+    if (fault != null) {
+      throw new IllegalArgumentException(
+          "cannot use the name " + Names.quoted(name) + ": " + fault);
+    }
+    for (RealServer other : service.realServers()) {
+      if (name.equals(other.name()) && !other.address().equals(place.getAddress())) {
+        throw new IllegalArgumentException(
+            "%s already has a server named %s, at %s; choose another name"
+                .formatted(service.key(), name, ServiceNames.of(other)));
+      }
+    }
+    return name;
   }
 }

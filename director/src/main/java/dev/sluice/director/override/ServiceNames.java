@@ -1,15 +1,18 @@
 package dev.sluice.director.override;
 
+import dev.sluice.api.ServiceOverride;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Services and servers by the names that status shows and people type. */
 final class ServiceNames {
@@ -56,7 +59,7 @@ final class ServiceNames {
       // Not the whole name.
     }
     in.forEach((key, service) -> {
-      if (means(typed, key)) {
+      if (typed.equals(service.name()) || means(typed, key)) {
         found.add(service);
       }
     });
@@ -68,10 +71,36 @@ final class ServiceNames {
     return Addresses.endpoint(server.address(), server.port());
   }
 
-  /** Whether somebody who types this means this server: the port may be missing. */
+  /**
+   * Whether somebody who types this means this server: its name, or its address with or without
+   * port.
+   */
   static boolean means(String typed, RealServer server) {
     String address = Addresses.text(server.address());
-    return typed.equals(of(server)) || typed.equals(address) || typed.equals("[" + address + "]");
+    return typed.equals(server.name())
+        || typed.equals(of(server))
+        || typed.equals(address)
+        || typed.equals("[" + address + "]");
+  }
+
+  /**
+   * Whether somebody who types this means the server of an override, also a removed one.
+   *
+   * @param written its service without overrides; null: there is none
+   */
+  static boolean means(String typed, ServiceOverride override, @Nullable VirtualServer written) {
+    String real = override.real();
+    if (real == null) {
+      return false;
+    }
+    String address = real.substring(0, real.lastIndexOf(':'));
+    return typed.equals(real)
+        || typed.equals(address)
+        || address.equals("[" + typed + "]")
+        || typed.equals(override.name())
+        || (written != null
+            && written.realServers().stream()
+                .anyMatch(r -> typed.equals(r.name()) && of(r).equals(real)));
   }
 
   /**
@@ -94,5 +123,15 @@ final class ServiceNames {
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("'" + typed + "' is no address, with or without port", e);
     }
+  }
+
+  /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
+  static String label(VirtualServer service) {
+    return ObjectNames.label(service.name(), service.key());
+  }
+
+  /** {@code web1 (192.0.2.21:80)}, or the address alone. */
+  static String label(RealServer server) {
+    return ObjectNames.label(server.name(), of(server));
   }
 }

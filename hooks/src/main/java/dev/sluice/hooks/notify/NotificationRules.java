@@ -78,7 +78,7 @@ final class NotificationRules {
         Notification notice = vrrp(vrrp);
         yield notice == null ? List.of() : List.of(notice);
       }
-      case JournalEvent.Pool(PoolEvent pool) -> {
+      case JournalEvent.Pool(PoolEvent pool, var _) -> {
         Notification notice = pool(pool);
         yield notice == null ? List.of() : List.of(notice);
       }

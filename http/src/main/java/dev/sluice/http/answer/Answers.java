@@ -20,6 +20,7 @@ import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
+import dev.sluice.linux.ObjectNames;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -178,8 +179,9 @@ record Answers(DaemonApi daemon) {
               name
                   + " has "
                   + found.size()
-                  + " services: name the port, too, and the protocol if need be, as "
-                  + WhyReal.endpoint(name, found.getFirst().service().port())
+                  + " services: give address, port and protocol, as "
+                  + WhyReal.endpoint(
+                      found.getFirst().service().vip(), found.getFirst().service().port())
                   + "/"
                   + found.getFirst().service().protocol());
     };
@@ -204,8 +206,8 @@ record Answers(DaemonApi daemon) {
             table.connections(),
             c ->
                 is(wanted.client(), c.client())
-                    && is(wanted.virtual(), c.virtual())
-                    && is(wanted.server(), c.server()),
+                    && (is(wanted.virtual(), c.virtual()) || is(wanted.virtual(), c.serviceName()))
+                    && (is(wanted.server(), c.server()) || is(wanted.server(), c.serverName())),
             reply);
     return null;
   }
@@ -219,6 +221,13 @@ record Answers(DaemonApi daemon) {
     }
     WhichQuestion question;
     try {
+      if (ObjectNames.isName(service)) {
+        Answer named = ask(new Request.Why("service", service));
+        if (!(named.value() instanceof WhyService found)) {
+          return failure(named);
+        }
+        service = found.destination(service, client, wanted.protocol());
+      }
       question = WhichQuestion.of(client, service, wanted.protocol(), wanted.device());
     } catch (IllegalArgumentException e) {
       return new Refusal(400, String.valueOf(e.getMessage()));
@@ -249,7 +258,7 @@ record Answers(DaemonApi daemon) {
     }
   }
 
-  private static boolean is(@Nullable String wanted, String address) {
+  private static boolean is(@Nullable String wanted, @Nullable String address) {
     return wanted == null || wanted.equals(address);
   }
 

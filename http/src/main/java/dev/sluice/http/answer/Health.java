@@ -3,7 +3,6 @@ package dev.sluice.http.answer;
 import dev.sluice.api.AnnounceReport;
 import dev.sluice.api.SiteReport;
 import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.http.access.Refusal;
 import dev.sluice.linux.Addresses;
@@ -142,12 +141,7 @@ final class Health {
 
   /** Why a service is not served. */
   private static String fault(StatusReport.Service service) {
-    String state =
-        "%s/%s is %s"
-            .formatted(
-                WhyReal.endpoint(service.vip(), service.port()),
-                service.protocol(),
-                service.state());
+    String state = service.label() + " is " + service.state();
     if (service.clientsStayAway()) {
       return state + ", and clients do not come to this director";
     }

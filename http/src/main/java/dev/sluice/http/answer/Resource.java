@@ -3,6 +3,7 @@ package dev.sluice.http.answer;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.api.WhyAnswer;
 import dev.sluice.http.access.Right;
+import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -158,9 +159,9 @@ sealed interface Resource {
     };
   }
 
-  /** An address, or a network as ADDRESS/BITS, as it was written. */
+  /** A name, an address, or a network as ADDRESS/BITS, as it was written. */
   private static @Nullable String network(@Nullable String text) {
-    if (text != null) {
+    if (text != null && !ObjectNames.isName(text)) {
       String[] parts = text.split("/", 2);
       int most = InetAddress.ofLiteral(parts[0]).getAddress().length * 8;
       if (parts.length == 2

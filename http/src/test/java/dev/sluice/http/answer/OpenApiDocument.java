@@ -91,7 +91,7 @@ final class OpenApiDocument {
                 "required",
                 List.of("serving")))
         .parameters(
-            query("service", "one service, as 192.0.2.10:80", "string"),
+            query("service", "one service, as 192.0.2.10:80 or by name", "string"),
             query(
                 "address",
                 "instead: whether the site wants clients at a virtual address; this: the one that is asked",
@@ -126,7 +126,10 @@ final class OpenApiDocument {
             "The traffic of the last hour",
             schema(TrafficHistory.class))
         .parameters(
-            query("service", "as 192.0.2.10:80/tcp; only the busiest 200 have a history", "string"))
+            query(
+                "service",
+                "a name, or as 192.0.2.10:80/tcp; only the busiest 200 have a history",
+                "string"))
         .errors("404");
     get(
             "/api/v1/services",
@@ -138,7 +141,7 @@ final class OpenApiDocument {
             query("state", "up, degraded, below_quorum, down or never_reached", "string"))
         .parameters(paging());
     get("/api/v1/services/{name}", "getService", "One service", schema(StatusReport.Service.class))
-        .parameters(path("name", "192.0.2.10:80/tcp; shorter where that is clear"))
+        .parameters(path("name", "its name, or 192.0.2.10:80/tcp; shorter where that is clear"))
         .errors("404", "409");
     get(
             "/api/v1/events",
@@ -152,7 +155,7 @@ final class OpenApiDocument {
 
   private void describeTroubleshooting() {
     var reasons = List.of(Why.class, WhyAnnounced.class, WhyService.class, WhyReal.class);
-    var name = path("name", "the instance's name, or the address");
+    var name = path("name", "its name, or its address");
     get(
             "/api/v1/why/{kind}/{name}",
             "why",
@@ -193,8 +196,8 @@ final class OpenApiDocument {
             page("connections", IpvsTable.Connection.class))
         .parameters(
             query("client", "an address", "string"),
-            query("virtual", "the address of a service", "string"),
-            query("server", "the address of a real server", "string"))
+            query("virtual", "the address or name of a service", "string"),
+            query("server", "the address or name of a real server", "string"))
         .parameters(paging());
     get(
             "/api/v1/which",
@@ -203,7 +206,8 @@ final class OpenApiDocument {
             schema(WhichAnswer.class))
         .parameters(
             required(query("client", "its address, with or without port", "string")),
-            required(query("service", "where it connects to, as 192.0.2.10:80", "string")),
+            required(
+                query("service", "where it connects to, as 192.0.2.10:80 or by name", "string")),
             query("protocol", "tcp, udp or sctp; else that of the service there", "string"),
             query("device", "where its packets come in; else any", "string"))
         .errors("400");
@@ -213,7 +217,7 @@ final class OpenApiDocument {
             "Packets as the forwarding plane sees them, with its verdicts",
             schema(TraceAnswer.class))
         .parameters(
-            query("host", "an address, or a network as ADDRESS/BITS", "string"),
+            query("host", "an address, a name, or a network as ADDRESS/BITS", "string"),
             query("port", "of one of the packet's ends", "integer"),
             query("count", "answer when there are so many; 1000 without it", "integer"),
             query("seconds", "answer then at the latest, up to 60; 5 without it", "integer"),

@@ -23,6 +23,19 @@ final class Series {
     this.first = first;
   }
 
+  /** Several services together. */
+  static Series sum(List<Series> parts) {
+    var all = new Series(0);
+    for (Series part : parts) {
+      for (int i = 0; i < STEPS; i++) {
+        all.connections[i] += part.connections[i];
+        all.packets[i] += part.packets[i];
+        all.bytes[i] += part.bytes[i];
+      }
+    }
+    return all;
+  }
+
   /** Sets a step, and forgets the one of an hour ago. */
   void set(long step, Counters got) {
     int at = (int) (step % STEPS);

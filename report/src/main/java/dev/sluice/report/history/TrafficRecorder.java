@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -131,6 +132,12 @@ public final class TrafficRecorder {
       }
     }
     return null;
+  }
+
+  /** That of the services of one configured name together. */
+  public TrafficHistory sum(String name, List<VirtualServer.Key> services) {
+    List<Series> parts = services.stream().map(busiest::get).filter(Objects::nonNull).toList();
+    return parts.isEmpty() ? none(name) : history(name, Series.sum(parts));
   }
 
   /** That of a service that is none of the busiest. */

@@ -59,7 +59,9 @@ public final class EventRecord {
         text(about.service),
         text(about.before),
         text(about.after),
-        about.cause);
+        about.cause,
+        event.names().service(),
+        event.names().real());
   }
 
   private static @Nullable String text(@Nullable Object value) {
@@ -74,7 +76,7 @@ public final class EventRecord {
       case JournalEvent.Sync(SyncEvent e) -> "sync_" + word(e.getClass());
       case JournalEvent.Announce(AnnounceEvent e) -> "announce_" + word(e.getClass());
       case JournalEvent.Discovery(DiscoveryEvent e) -> "discovery_" + word(e.getClass());
-      case JournalEvent.Pool(PoolEvent e) -> word(e.getClass());
+      case JournalEvent.Pool(PoolEvent e, var _) -> word(e.getClass());
       case JournalEvent.Passive e -> "passive_" + word(e.finding().getClass());
       default -> word(event.getClass());
     };
@@ -94,10 +96,10 @@ public final class EventRecord {
       case JournalEvent.SiteDrained e -> About.of(e.site());
       case JournalEvent.SiteUndrained e -> About.of(e.site());
       case JournalEvent.Discovery(DiscoveryEvent e) -> About.of(e.source());
-      case JournalEvent.Pool(PoolEvent e) -> about(e);
+      case JournalEvent.Pool(PoolEvent e, var _) -> about(e);
       case JournalEvent.CheckFailed e ->
           new About(e.real().toString(), e.service(), null, null, e.evidence());
-      case JournalEvent.Passive(var service, PassiveCheck.Finding finding) ->
+      case JournalEvent.Passive(var service, PassiveCheck.Finding finding, var _) ->
           new About(
               switch (finding) {
                 case PassiveCheck.Finding.Silent e -> e.real().toString();

@@ -1,9 +1,13 @@
 package dev.sluice.report.log;
 
 import dev.sluice.bfd.BfdEvent;
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.sync.SyncEvent;
@@ -72,15 +76,15 @@ public final class LogText {
           say(
               e.over() ? Level.INFO : Level.WARNING,
               e.over()
-                  ? "plane: the flood of SYNs to " + e.service() + " is over"
+                  ? "plane: the flood of SYNs to " + service(e.service(), e.names()) + " is over"
                   : "plane: a flood of SYNs to "
-                      + e.service()
+                      + service(e.service(), e.names())
                       + ": they are forwarded, and connections remembered when clients answer");
-      case JournalEvent.SynProxy(var service, boolean on, long halfOpen) ->
+      case JournalEvent.SynProxy(var service, boolean on, long halfOpen, var names) ->
           say(
               on ? Level.WARNING : Level.INFO,
               "plane: the SYN proxy of "
-                  + service
+                  + service(service, names)
                   + (on
                       ? " is on: " + halfOpen + " connections a second stay half open"
                       : " is off again: the flood of SYNs is over"));
@@ -124,15 +128,15 @@ public final class LogText {
       case JournalEvent.CheckFailed e ->
           say(
               Level.INFO,
-              e.service()
+              service(e.service(), e.names())
                   + ": check of "
-                  + e.real()
+                  + real(e.real(), e.names())
                   + " failed"
                   + (e.failures() > 0
                       ? " (" + e.failures() + " of " + (e.retry() + 1) + "): "
                       : ": ")
                   + e.evidence());
-      case JournalEvent.Pool(PoolEvent pool) -> pool(pool);
+      case JournalEvent.Pool(PoolEvent pool, var names) -> pool(pool, names);
       case JournalEvent.Passive e -> passive(e);
       case JournalEvent.SignSeen e -> say(Level.WARNING, e.sign().sentence());
       case JournalEvent.SignGone e ->
@@ -147,9 +151,9 @@ public final class LogText {
       case PassiveCheck.Finding.Silent e ->
           say(
               Level.WARNING,
-              event.service()
+              service(event.service(), event.names())
                   + ": real server "
-                  + e.real()
+                  + real(e.real(), event.names())
                   + " left "
                   + e.unanswered()
                   + " clients without an answer while others had one: no new connections for "
@@ -158,9 +162,9 @@ public final class LogText {
       case PassiveCheck.Finding.Trial e ->
           say(
               Level.INFO,
-              event.service()
+              service(event.service(), event.names())
                   + ": real server "
-                  + e.real()
+                  + real(e.real(), event.names())
                   + " gets new connections again, on trial");
     };
   }
@@ -298,20 +302,38 @@ public final class LogText {
     return instance.isEmpty() ? "" : instance + ": ";
   }
 
-  private static List<Sentence> pool(PoolEvent event) {
+  private static List<Sentence> pool(PoolEvent event, ServerNames names) {
     return switch (event) {
       case PoolEvent.RealUp e ->
-          say(Level.INFO, e.service() + ": real server " + e.real() + " is up: " + e.cause());
+          say(
+              Level.INFO,
+              service(e.service(), names)
+                  + ": real server "
+                  + real(e.real(), names)
+                  + " is up: "
+                  + e.cause());
       case PoolEvent.RealDown e ->
-          say(Level.WARNING, e.service() + ": real server " + e.real() + " is down: " + e.cause());
+          say(
+              Level.WARNING,
+              service(e.service(), names)
+                  + ": real server "
+                  + real(e.real(), names)
+                  + " is down: "
+                  + e.cause());
       case PoolEvent.WeightChanged e ->
           say(
               Level.INFO,
-              e.service() + ": weight of " + e.real() + " " + e.before() + " -> " + e.after());
+              service(e.service(), names)
+                  + ": weight of "
+                  + real(e.real(), names)
+                  + " "
+                  + e.before()
+                  + " -> "
+                  + e.after());
       case PoolEvent.QuorumGained e ->
           say(
               Level.INFO,
-              e.service()
+              service(e.service(), names)
                   + ": quorum "
                   + (e.initial() ? "holds" : "regained")
                   + ": alive weight "
@@ -321,7 +343,7 @@ public final class LogText {
       case PoolEvent.QuorumLost e ->
           say(
               Level.WARNING,
-              e.service()
+              service(e.service(), names)
                   + ": quorum lost ("
                   + e.cause()
                   + "): alive weight "
@@ -331,22 +353,28 @@ public final class LogText {
       case PoolEvent.SorryServerIn e ->
           say(
               Level.WARNING,
-              e.service() + ": the sorry server " + e.sorry() + " takes all traffic");
+              service(e.service(), names)
+                  + ": the sorry server "
+                  + e.sorry()
+                  + " takes all traffic");
       case PoolEvent.BorrowingBegan e ->
           say(
               Level.WARNING,
-              e.service()
+              service(e.service(), names)
                   + ": the site has "
                   + e.own().text()
                   + ": it borrows those of other sites, if any live");
       case PoolEvent.BorrowingEnded e ->
           say(
               Level.INFO,
-              e.service() + ": the site has " + e.own().text() + ": only they get new clients");
+              service(e.service(), names)
+                  + ": the site has "
+                  + e.own().text()
+                  + ": only they get new clients");
       case PoolEvent.FailOpenBegan e ->
           say(
               Level.WARNING,
-              e.service()
+              service(e.service(), names)
                   + ": only "
                   + e.alive()
                   + " of "
@@ -357,14 +385,16 @@ public final class LogText {
       case PoolEvent.FailOpenEnded e ->
           say(
               Level.INFO,
-              e.service()
+              service(e.service(), names)
                   + ": "
                   + e.alive()
                   + " of "
                   + e.servers()
                   + " real servers are alive: only they get traffic");
       case PoolEvent.SorryServerOut e ->
-          say(Level.INFO, e.service() + ": the sorry server " + e.sorry() + " is out again");
+          say(
+              Level.INFO,
+              service(e.service(), names) + ": the sorry server " + e.sorry() + " is out again");
     };
   }
 
@@ -378,5 +408,13 @@ public final class LogText {
 
   private static List<Sentence> say(Level level, String text) {
     return List.of(new Sentence(level, text));
+  }
+
+  private static String service(VirtualServer.Key service, ServerNames names) {
+    return ObjectNames.label(names.service(), service);
+  }
+
+  private static String real(RealKey real, ServerNames names) {
+    return ObjectNames.label(names.real(), real);
   }
 }

@@ -216,8 +216,10 @@ public final class Metrics {
       var ofDrops = new SampleTable(arena, 1);
       var ofReals = new SampleTable(arena, 6);
       var ofChecks = new SampleTable(arena, 5);
+      var names = new NameMetrics(arena);
       var labels = new Labels();
       for (ServiceSnapshot s : services) {
+        names.add(s);
         labels.back(0);
         labels.add("service", s.name());
         ofServices.add(
@@ -242,6 +244,7 @@ public final class Metrics {
           .add(ofDrops, 0);
       reals(ofReals);
       checks(ofChecks);
+      names.write(out);
     }
   }
 

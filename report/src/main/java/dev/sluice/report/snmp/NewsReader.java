@@ -50,7 +50,7 @@ final class NewsReader {
     if (event instanceof JournalEvent.Vrrp(VrrpEvent of)) {
       return of(of);
     }
-    return event instanceof JournalEvent.Pool(PoolEvent of) ? of(of) : null;
+    return event instanceof JournalEvent.Pool(PoolEvent of, var _) ? of(of) : null;
   }
 
   private @Nullable News of(VrrpEvent event) {

@@ -3,6 +3,7 @@ package dev.sluice.report.status;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -22,19 +23,28 @@ import org.jspecify.annotations.Nullable;
  * @param port -1: any
  * @param protocol null: any
  * @param mark 0: it names none
+ * @param name a configured name, in place of all the rest; null: an address was typed
  */
-record ObjectName(@Nullable InetAddress address, int port, @Nullable Protocol protocol, long mark) {
+record ObjectName(
+    @Nullable InetAddress address,
+    int port,
+    @Nullable Protocol protocol,
+    long mark,
+    @Nullable String name) {
   private static final int ANY = -1;
-  private static final ObjectName NOTHING = new ObjectName(null, ANY, null, 0);
+  private static final ObjectName NOTHING = new ObjectName(null, ANY, null, 0, null);
   private static final Pattern MARK = Pattern.compile("fwmark (\\d{1,10})( inet6|:0(/tcp)?)?");
   private static final Pattern ADDRESS =
       Pattern.compile("(?:\\[([^]]+)]|([^:/]+)|([^\\[/]+))(?::(\\d{1,5}))?(?:/(\\w+))?");
 
   /** Reads a name; one that makes no sense is nobody's. */
   static ObjectName of(String text) {
+    if (ObjectNames.isName(text)) {
+      return new ObjectName(null, ANY, null, 0, text);
+    }
     Matcher mark = MARK.matcher(text);
     if (mark.matches()) {
-      return new ObjectName(null, ANY, null, Long.parseLong(mark.group(1)));
+      return new ObjectName(null, ANY, null, Long.parseLong(mark.group(1)), null);
     }
     Matcher parts = ADDRESS.matcher(text);
     if (!parts.matches()) {
@@ -51,7 +61,8 @@ record ObjectName(@Nullable InetAddress address, int port, @Nullable Protocol pr
           InetAddress.ofLiteral(address),
           port == null ? ANY : Integer.parseInt(port),
           protocol == null ? null : Protocol.valueOf(protocol.toUpperCase(Locale.ROOT)),
-          0);
+          0,
+          null);
     } catch (IllegalArgumentException e) {
       return NOTHING;
     }
@@ -85,6 +96,11 @@ record ObjectName(@Nullable InetAddress address, int port, @Nullable Protocol pr
             || (port >= rule.destinationPorts().first() && port <= rule.destinationPorts().last()));
   }
 
+  /** Whether it is this configured name. */
+  boolean is(@Nullable String configured) {
+    return name != null && name.equals(configured);
+  }
+
   /** Whether it means this server. */
   boolean means(RealKey server) {
     return protocol == null
@@ -96,7 +112,7 @@ record ObjectName(@Nullable InetAddress address, int port, @Nullable Protocol pr
   String text() {
     InetAddress of = address;
     if (of == null) {
-      return "";
+      return name == null ? "" : name;
     }
     return port == ANY ? Addresses.text(of) : Addresses.endpoint(of, port);
   }

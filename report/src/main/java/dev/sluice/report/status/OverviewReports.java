@@ -175,6 +175,7 @@ public record OverviewReports(
         s.counted().inPackets(),
         s.counted().inBytes(),
         since == null ? null : times.iso(since),
-        s.drops().values().stream().mapToLong(Long::longValue).sum());
+        s.drops().values().stream().mapToLong(Long::longValue).sum(),
+        s.configuredName());
   }
 }

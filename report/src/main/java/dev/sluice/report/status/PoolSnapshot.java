@@ -65,7 +65,8 @@ record PoolSnapshot(
               sessions.isEmpty() ? null : sessions.get(real.key()),
               checked.of(real.key()),
               place.silent,
-              real.reserve()));
+              real.reserve(),
+              config.realServers().get(i).name()));
     }
     return new ServiceSnapshot(
         service,
@@ -85,7 +86,8 @@ record PoolSnapshot(
         false,
         serving,
         unforwarded,
-        pool.desired().persistence());
+        pool.desired().persistence(),
+        config.name());
   }
 
   /** Checks by server. They come server by server, in the order of the servers that have some. */

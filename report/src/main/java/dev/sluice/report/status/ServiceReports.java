@@ -50,7 +50,8 @@ final class ServiceReports {
         s.seen().isEmpty() ? null : s.seen(),
         s.synProxy(),
         s.failsOpen(),
-        s.unforwarded());
+        s.unforwarded(),
+        s.configuredName());
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {
@@ -69,7 +70,8 @@ final class ServiceReports {
         decisive(r),
         details(r.checks()),
         r.silent(),
-        r.reserve());
+        r.reserve(),
+        r.name());
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {

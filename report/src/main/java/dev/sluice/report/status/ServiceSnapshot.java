@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param synProxy whether its SYN proxy is on now
  * @param byHand made by ipvsadm, not by the configuration
  * @param unforwarded why this director cannot forward it; null: it can
+ * @param configuredName null: it has none
  */
 public record ServiceSnapshot(
     VirtualServer.Key key,
@@ -46,7 +47,8 @@ public record ServiceSnapshot(
     boolean byHand,
     Serving serving,
     @Nullable String unforwarded,
-    Persistence persistence) {
+    Persistence persistence,
+    @Nullable String configuredName) {
 
   /**
    * A real server, also a dead one.
@@ -57,6 +59,7 @@ public record ServiceSnapshot(
    * @param sinceNanos of its state, on the scale of {@link System#nanoTime}; null: not known
    * @param unusable why no packet can reach it, whatever its checks say; null: they can
    * @param session what its {@code BFD_CHECK} says as long as it passes; null: it has none
+   * @param name null: it has none
    */
   public record Real(
       RealKey place,
@@ -69,7 +72,8 @@ public record ServiceSnapshot(
       @Nullable String session,
       List<CheckSnapshot> checks,
       boolean silent,
-      boolean reserve) {}
+      boolean reserve,
+      @Nullable String name) {}
 
   /** The virtual address, or {@code fwmark 7}. */
   public String vip() {

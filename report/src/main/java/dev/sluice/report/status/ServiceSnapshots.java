@@ -186,17 +186,19 @@ public final class ServiceSnapshots {
   <T> List<T> named(String text, Function<ServiceSnapshot, T> form) {
     ObjectName name = ObjectName.of(text);
     return picked(
-        subject -> name.means(subject.service(), rules) || hasServer(subject, name),
+        subject -> isCalled(subject, name) || hasServer(subject, name),
         service ->
-            name.means(service.key(), rules)
-                || service.reals().stream().anyMatch(real -> name.means(real.place())),
+            name.is(service.configuredName())
+                || name.means(service.key(), rules)
+                || service.reals().stream()
+                    .anyMatch(real -> name.is(real.name()) || name.means(real.place())),
         form);
   }
 
   /** The services that have this name; the same holds. */
   <T> List<T> called(String text, Function<ServiceSnapshot, T> form) {
     ObjectName name = ObjectName.of(text);
-    return picked(subject -> name.means(subject.service(), rules), _ -> true, form);
+    return picked(subject -> isCalled(subject, name), _ -> true, form);
   }
 
   /** Whether there is a service of this very name. */
@@ -206,12 +208,17 @@ public final class ServiceSnapshots {
         .anyMatch(subject -> subject.service().toString().equals(name));
   }
 
+  private boolean isCalled(Subject subject, ObjectName name) {
+    return (subject instanceof Configured of && name.is(of.listed().config().name()))
+        || name.means(subject.service(), rules);
+  }
+
   /** In a group the port is that of the service, so only the snapshot has it. */
   private static boolean hasServer(Subject subject, ObjectName name) {
     switch (subject) {
       case Configured of -> {
         for (RealServer server : of.listed().config().realServers()) {
-          if (server.address().equals(name.address())) {
+          if (name.is(server.name()) || server.address().equals(name.address())) {
             return true;
           }
         }
@@ -359,7 +366,8 @@ public final class ServiceSnapshots {
               null,
               List.of(),
               false,
-              false));
+              false,
+              null));
     }
     return new ServiceSnapshot(
         s.key(),
@@ -379,6 +387,7 @@ public final class ServiceSnapshots {
         true,
         services.view().serving(s.key()),
         services.view().unforwarded(s.key()),
-        s.persistence());
+        s.persistence(),
+        null);
   }
 }

@@ -3,7 +3,10 @@ package dev.sluice.report.status;
 import dev.sluice.api.TraceAnswer;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.config.model.Protocol;
+import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -27,21 +30,29 @@ public final class Tracing {
    * @throws PlaneException when there is no plane
    * @throws IllegalArgumentException when the host is no address
    */
-  public static TraceAnswer answer(@Nullable Plane plane, TraceQuestion question) {
+  public static TraceAnswer answer(
+      @Nullable Plane plane, NameLookup names, TraceQuestion question) {
     if (plane == null) {
       throw new PlaneException("no packets are forwarded here: the daemon runs with --plane none");
     }
     String host = question.host();
     Trace trace =
         plane.trace(
-            new Trace.Filter(host == null ? null : prefix(host), question.port()),
+            new Trace.Filter(host == null ? null : prefix(host, names), question.port()),
             question.after());
     String now = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
     return new TraceAnswer(
-        trace.last(), trace.packets().stream().map(packet -> packet(packet, now)).toList());
+        trace.last(),
+        trace.packets().stream()
+            .map(packet -> packet(packet, names.of(packet.service(), packet.real()), now))
+            .toList());
   }
 
-  private static Prefix prefix(String text) {
+  private static Prefix prefix(String text, NameLookup names) {
+    if (ObjectNames.isName(text)) {
+      InetAddress named = names.address(text);
+      return new Prefix(named, Addresses.width(named));
+    }
     int slash = text.indexOf('/');
     InetAddress address = InetAddress.ofLiteral(slash < 0 ? text : text.substring(0, slash));
     int most = address.getAddress().length * 8;
@@ -58,7 +69,7 @@ public final class Tracing {
     return text.matches("\\d{1,3}") ? Integer.parseInt(text) : -1;
   }
 
-  private static TraceAnswer.Packet packet(Trace.Packet p, String now) {
+  private static TraceAnswer.Packet packet(Trace.Packet p, ServerNames names, String now) {
     return new TraceAnswer.Packet(
         Addresses.endpoint(p.source(), p.sourcePort()),
         Addresses.endpoint(p.destination(), p.destinationPort()),
@@ -68,7 +79,9 @@ public final class Tracing {
         p.verdict(),
         p.service() == null ? null : p.service().toString(),
         p.real() == null ? null : Addresses.endpoint(p.real().address(), p.real().port()),
-        now);
+        now,
+        names.service(),
+        names.real());
   }
 
   private static String protocol(int number) {

@@ -66,7 +66,20 @@ public final class WhichAnswers {
         method == null ? null : method.keyword(),
         here || serving == null ? reason() : serving,
         choice.reason() == null ? null : expires(choice.reason()),
-        here ? explanation() : elsewhere(real));
+        here ? explanation() : elsewhere(real),
+        state == null ? null : state.name(),
+        real == null ? null : name(real));
+  }
+
+  private @Nullable String name(RealKey real) {
+    String address = Addresses.text(real.address());
+    return state == null
+        ? null
+        : state.reals().stream()
+            .filter(r -> r.port() == real.port() && r.address().equals(address))
+            .findFirst()
+            .map(StatusReport.Real::name)
+            .orElse(null);
   }
 
   private String destination() {

@@ -173,9 +173,9 @@ final class World implements Observer, Reach, Clients.Network {
   public void effect(Machine machine, Effect effect) {
     switch (effect) {
       case Effect.ApplyTable _ -> change();
-      case Effect.Event(JournalEvent.Pool(PoolEvent.RealUp up)) ->
+      case Effect.Event(JournalEvent.Pool(PoolEvent.RealUp up, var _)) ->
           tell(machine.name() + " finds " + up.real() + " up");
-      case Effect.Event(JournalEvent.Pool(PoolEvent.RealDown down)) ->
+      case Effect.Event(JournalEvent.Pool(PoolEvent.RealDown down, var _)) ->
           tell(machine.name() + " finds " + down.real() + " down");
       case Effect.Event(JournalEvent.Announce(AnnounceEvent.Changed to)) -> {
         String reason = to.cause().split("; remedy: ", -1)[0];

@@ -1,0 +1,123 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** An operator who knows services and servers only by their names. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class NamesTest {
+  private static final String VIP = "10.149.1.100";
+  private static final String CLIENT = "10.149.1.9";
+  private static final String SERVICE = "shop/web (10.149.1.100:80/tcp)";
+  private static final String WEB1 = "web1 (10.149.2.11:80)";
+  private static final String CONFIGURATION =
+      """
+      api {
+        listen 127.0.0.1:9180
+      }
+      virtual_server 10.149.1.100 80 {
+        name shop/web
+        lb_algo rr
+        lb_kind NAT
+        protocol TCP
+        delay_loop 1
+        real_server 10.149.2.11 80 {
+          name web1
+          TCP_CHECK {
+          }
+        }
+        real_server 10.149.2.12 80 {
+          name web2
+          TCP_CHECK {
+          }
+        }
+      }
+      """;
+
+  private static String get(Director director, String token, String path) {
+    return director
+        .host()
+        .run("curl", "-fsS", "-H", "Authorization: Bearer " + token, "http://127.0.0.1:9180" + path)
+        .orThrow();
+  }
+
+  @Test
+  void namesAreShownAndAcceptedAndARenamingResetsNothing(Lab lab) {
+    Requirements.tool("curl", "curl");
+    var net = new NatNetwork(lab, "10.149.1", "10.149.2");
+    net.director.address("eth0", VIP + "/32");
+    for (int i = 1; i <= 2; i++) {
+      var _ = WebServer.start(net.web(i), 80, 0);
+    }
+    Director lb = Director.sluice(net.director, Requirements.launcher(), CONFIGURATION).start();
+    lb.awaitReal("10.149.2.11", "up");
+    lb.awaitReal("10.149.2.12", "up");
+    String token = lb.verb("token", "make", "test").orThrow().strip();
+
+    assertThat(lb.verb("drain", "real", "web2", "--wait").orThrow())
+        .contains("web2 (10.149.2.12:80) of " + SERVICE);
+    assertThat(Probe.sequence(net.client, VIP, 80, 4).perServer()).hasSize(1);
+    assertThat(lb.verb("status").orThrow())
+        .contains(SERVICE, WEB1, "web2 (10.149.2.12:80) of " + SERVICE);
+    assertThat(lb.verb("why", "real", "web1").orThrow()).startsWith(WEB1 + " of shop/web (");
+    assertThat(lb.verb("which", CLIENT, "shop/web").orThrow())
+        .startsWith(CLIENT + " to " + SERVICE + ": " + WEB1);
+    assertThat(lb.verb("help", "--names", "real").orThrow().lines()).contains("web1", "web2");
+    Probe load = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 20, 5_000, 0));
+    load.awaitAnswers(1, Lab.PATIENCE);
+    for (String path :
+        List.of(
+            "/api/v1/services/shop/web",
+            "/api/v1/services?name=web1",
+            "/api/v1/why/real/web1",
+            "/api/v1/which?client=" + CLIENT + "&service=shop/web",
+            "/api/v1/connections?server=web1&virtual=shop/web")) {
+      assertThat(get(lb, token, path)).as(path).contains("name\":\"shop/web\"", "name\":\"web1\"");
+    }
+    assertThat(get(lb, token, "/healthz?service=shop/web")).contains("true");
+    assertThat(get(lb, token, "/api/v1/history?service=shop/web")).contains("shop/web");
+    String trace = "/api/v1/trace?host=web1&seconds=1&count=1";
+    String traced = trace.replace("web1", "shop/web");
+    lab.await("a traced packet", () -> get(lb, token, traced).contains("name\":\"web1\""));
+    assertThat(get(lb, token, trace)).contains("packets");
+
+    Json before = Json.parse(get(lb, token, "/api/v1/why/real/web1"));
+    lb.configure(CONFIGURATION.replace("web1", "blue").replace("web2", "green"));
+    lb.reload();
+    String labels = "{service=\"10.149.1.100:80/tcp\",real=\"10.149.2.11:80\"";
+    lab.await(
+        "the new name",
+        () -> get(lb, token, "/metrics").contains("real_info" + labels + ",name=\"blue\"} 1"));
+    Json old = server(before);
+    Json now = server(Json.parse(get(lb, token, "/api/v1/why/real/blue")));
+    assertThat(now.get("connections").number())
+        .isGreaterThanOrEqualTo(old.get("connections").number());
+    assertThat(check(now).get("runs").number())
+        .isGreaterThanOrEqualTo(check(old).get("runs").number());
+    assertThat(get(lb, token, "/metrics")).contains("sluice_real_up" + labels + "} 1");
+    assertThat(lb.verb("undrain", "real", "green").orThrow()).contains("new connections again");
+
+    var _ =
+        lb.verb("add", "real", "10.149.2.13", "--service", "shop/web", "--name", "red").orThrow();
+    lab.await(
+        "the event of a server that does not answer",
+        () -> get(lb, token, "/api/v1/events?since=0").contains("\"real_name\":\"red\""));
+    lab.await(
+        "its line in the log",
+        () -> lb.process().log().contains(SERVICE + ": real server red (10.149.2.13:80) is down"));
+  }
+
+  private static Json server(Json why) {
+    return why.get("places").items().getFirst().get("real");
+  }
+
+  private static Json check(Json server) {
+    return server.get("checks").items().getFirst();
+  }
+}
