@@ -24,4 +24,9 @@ public record DirectorOrder(
   public DirectorOrder withAuthor(String author) {
     return new DirectorOrder(back, force, waits, dryRun, author);
   }
+
+  /** The same as a dry run. */
+  public DirectorOrder asDryRun() {
+    return new DirectorOrder(back, force, waits, true, by);
+  }
 }

@@ -142,14 +142,17 @@ public sealed interface Request {
   /** What happened, and what will; the answer is an {@link EventList}. */
   record Events(EventQuestion question) implements Look {}
 
+  /** Waits for real servers; the answer is a {@link ServerWaitAnswer}. */
+  record Wait(ServerWait question) implements Look {}
+
   /** Gives addresses to another director; the answer is a {@link SwitchoverAnswer}. */
   record Switchover(SwitchoverOrder order) implements Guardable {}
 
   /** The same for all instances at once; the answer is a {@link DirectorAnswer}. */
-  record Director(DirectorOrder order) implements Request {}
+  record Director(DirectorOrder order) implements Guardable {}
 
   /** Sends the clients of a site to other sites; the answer is a {@link DirectorAnswer}. */
-  record Site(String name, DirectorOrder order) implements Request {}
+  record Site(String name, DirectorOrder order) implements Guardable {}
 
   /**
    * Read the configuration again; the answer is a {@link ReloadAnswer}.
@@ -202,6 +205,7 @@ public sealed interface Request {
       case Which _ -> "which";
       case ShowConfiguration _ -> "configuration";
       case Events _ -> "events";
+      case Wait _ -> "wait";
       case Switchover _ -> "switchover";
       case Director _ -> "director";
       case Site _ -> "site";

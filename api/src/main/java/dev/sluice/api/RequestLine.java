@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param which of {@code which}; else null
  * @param director of {@code director}; else null
  * @param since of {@code overview}; null: all services
+ * @param servers of {@code wait}; else null
  * @param dryRun of a {@link Request.Guardable} command; else null. Releases up to b0b6032a ignore
  *     it, and run the command
  * @param generation that such a command expects; null: any. Those releases ignore it, too
@@ -53,6 +54,7 @@ public record RequestLine(
     @Nullable WhichQuestion which,
     @Nullable DirectorOrder director,
     @Nullable Long since,
+    @Nullable ServerWait servers,
     @Nullable Boolean dryRun,
     @Nullable Long generation) {
 
@@ -78,6 +80,7 @@ public record RequestLine(
         line.which,
         line.director,
         line.since,
+        line.servers,
         line.dryRun,
         line.generation);
   }
@@ -98,6 +101,7 @@ public record RequestLine(
       case Request.Trace(TraceQuestion question) -> line.trace = question;
       case Request.Which(WhichQuestion question) -> line.which = question;
       case Request.Events(EventQuestion question) -> line.events = question;
+      case Request.Wait(ServerWait question) -> line.servers = question;
       case Request.Switchover(SwitchoverOrder order) -> line.switchover = order;
       case Request.Director(DirectorOrder order) -> line.director = order;
       case Request.Site(String name, DirectorOrder order) -> {
@@ -142,6 +146,7 @@ public record RequestLine(
     private @Nullable WhichQuestion which;
     private @Nullable DirectorOrder director;
     private @Nullable Long since;
+    private @Nullable ServerWait servers;
     private @Nullable Boolean dryRun;
     private @Nullable Long generation;
   }

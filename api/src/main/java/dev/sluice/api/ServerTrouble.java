@@ -70,7 +70,9 @@ public final class ServerTrouble {
   }
 
   private static boolean isDrained(StatusReport.Real real) {
-    return real.state().equals("draining") || real.state().equals("maintenance");
+    return real.drain() != null
+        || real.state().equals("draining")
+        || real.state().equals("maintenance");
   }
 
   /** {@code 2 of 3 servers are down (10.0.0.11, 10.0.0.12: connection refused)}. */

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param block of {@code add} without a server: a {@code virtual_server} block in the
  *     configuration's language
  * @param name of {@code add} with a server: its name; null: none
+ * @param keep of {@code drain} and {@code maintenance}: refused if fewer servers would get the new
+ *     clients of a service; null: never
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceChange(
@@ -29,7 +31,27 @@ public record ServiceChange(
     @Nullable Long deadlineSeconds,
     @Nullable Then then,
     @Nullable String block,
-    @Nullable String name) {
+    @Nullable String name,
+    @Nullable Integer keep) {
+
+  /** Whatever is left. */
+  public ServiceChange(
+      Operation operation,
+      @Nullable String service,
+      @Nullable String real,
+      @Nullable Integer weight,
+      @Nullable Long deadlineSeconds,
+      @Nullable Then then,
+      @Nullable String block,
+      @Nullable String name) {
+    this(operation, service, real, weight, deadlineSeconds, then, block, name, null);
+  }
+
+  /** The same, if it leaves so many servers; null: whatever it leaves. */
+  public ServiceChange keeping(@Nullable Integer servers) {
+    return new ServiceChange(
+        operation, service, real, weight, deadlineSeconds, then, block, name, servers);
+  }
 
   /** Without a name. */
   public ServiceChange(

@@ -484,6 +484,7 @@ public record StatusReport(
    * @param silent {@code passive_check} keeps new clients from it
    * @param reserve it is another site's, and gets no new clients while this one has enough servers
    * @param name from the configuration; null: it has none
+   * @param drain null: no operator has taken it out
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -501,7 +502,13 @@ public record StatusReport(
       List<CheckDetail> checks,
       boolean silent,
       boolean reserve,
-      @Nullable String name) {
+      @Nullable String name,
+      @Nullable ServerDrain drain) {
+
+    /** Its state in one word, in which an operator's drain counts before its checks. */
+    public String shownState() {
+      return drain == null ? state : drain.state();
+    }
 
     /** Without a name. */
     public Real(
@@ -534,6 +541,7 @@ public record StatusReport(
           checks,
           silent,
           reserve,
+          null,
           null);
     }
 
@@ -580,6 +588,7 @@ public record StatusReport(
           checks,
           silent,
           false,
+          null,
           null);
     }
 

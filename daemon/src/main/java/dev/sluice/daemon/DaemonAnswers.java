@@ -9,6 +9,7 @@ import dev.sluice.api.Failure;
 import dev.sluice.api.IpvsKey;
 import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServiceChanges;
 import dev.sluice.api.StopAnswer;
 import dev.sluice.api.SwitchoverOrder;
@@ -126,6 +127,7 @@ final class DaemonAnswers implements DaemonApi {
           asked(network, e -> e.move(new Order.DrainDirector(order)));
       case Request.Site(String name, DirectorOrder order) ->
           asked(network, e -> e.move(new Order.DrainSite(name, order)));
+      case Request.Wait(ServerWait wait) -> asked(network, e -> e.await(wait));
       case Request.Trace(TraceQuestion question) -> asked(network, e -> e.trace(question));
       case Request.Which(WhichQuestion question) -> asked(network, e -> e.which(question));
       case Request.Events(EventQuestion question) ->
@@ -149,6 +151,10 @@ final class DaemonAnswers implements DaemonApi {
                   .run());
       case Request.Switchover(SwitchoverOrder order) ->
           asked(null, e -> e.move(new Order.Switchover(order, true)));
+      case Request.Director(DirectorOrder order) ->
+          answer(new Request.Director(order.asDryRun()), null);
+      case Request.Site(String name, DirectorOrder order) ->
+          answer(new Request.Site(name, order.asDryRun()), null);
     };
   }
 

@@ -63,6 +63,8 @@ final class Effects {
       case Effect.ReadHandshakes e ->
           new Input.Handshakes(to.plane.opened().handshakes(e.services()));
       case Effect.ReadCounters e -> new Input.Counters(to.plane.opened().counters(e.services()));
+      case Effect.ReadServerCounters e ->
+          new Input.ServerCounters(to.plane.opened().counters(e.services()));
       case Effect.FindUnusable e -> to.plane.unusable(e.servers());
       case Effect.ReadAddresses e -> addresses(e);
       case Effect.ConfigureSync e -> to.sync.apply(e.settings());

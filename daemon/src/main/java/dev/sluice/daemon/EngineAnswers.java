@@ -10,6 +10,7 @@ import dev.sluice.api.IpvsChange;
 import dev.sluice.api.IpvsKey;
 import dev.sluice.api.IpvsTable;
 import dev.sluice.api.Overview;
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServiceChanges;
 import dev.sluice.api.ServiceChangesAnswer;
 import dev.sluice.api.StatusReport;
@@ -21,6 +22,7 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
+import dev.sluice.daemon.override.ServerWaits;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.FileFaults;
 import dev.sluice.director.DirectorView;
@@ -31,6 +33,7 @@ import dev.sluice.linux.state.LostState;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
+import dev.sluice.report.metrics.DrainMetrics;
 import dev.sluice.report.metrics.ExporterMetrics;
 import dev.sluice.report.metrics.Metrics;
 import dev.sluice.report.source.Version;
@@ -52,6 +55,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -147,6 +151,11 @@ final class EngineAnswers implements CommandTexts.Subject {
     } catch (PlaneException | IllegalArgumentException e) {
       return Answer.of(new Failure(String.valueOf(e.getMessage())));
     }
+  }
+
+  /** Waits for real servers, on the caller's thread. */
+  Answer await(ServerWait wait) {
+    return ServerWaits.await(wait, core, parts.director);
   }
 
   /** What happened since; waits for something, on the caller's thread. */
@@ -303,6 +312,11 @@ final class EngineAnswers implements CommandTexts.Subject {
         core.ask(CoreThread.ANSWER_MILLIS, () -> new ServiceSnapshots(parts.services, core));
     Metrics.write(
         status(""), services.all(s -> s), parts.checks.durations(), parts.checks.load(), out);
+    DrainMetrics.write(
+        core.ask(CoreThread.ANSWER_MILLIS, () -> Optional.ofNullable(view.drainedSince()))
+            .orElse(null),
+        core.ask(CoreThread.ANSWER_MILLIS, view::drainedSites),
+        out);
     if (exporterNames) {
       // One after the other: neither needs memory while the other is written.
       exporterMetrics.write(

@@ -13,6 +13,7 @@ import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.KeyFiles;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.drain.LastServers;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.plan.ServicePlan;
@@ -168,6 +169,11 @@ final class RunningConfiguration {
       return OverrideKeeper.refused(
           generation, false, "this daemon runs VRRP only (--vrrp): it has no services");
     }
+    DirectorView view = parts.director.view();
+    LastServers left = LastServers.of(wanted.changes(), view.plan(), view::pool);
+    if (left.refusal() != null) {
+      return OverrideKeeper.refused(generation, false, left.refusal());
+    }
     ServicePlan file = parts.director.view().planWithoutOverrides();
     ServiceChangesAnswer made = parts.overrides.change(wanted, blocks, file, generation);
     if (made.generation() != generation) {
@@ -175,7 +181,7 @@ final class RunningConfiguration {
       servicesChanged(
           Objects.requireNonNullElse(wanted.by(), "the control socket"), made.changes());
     }
-    return made;
+    return made.refused() == null ? made.with(left.warning()) : made;
   }
 
   /** A source of servers has news. */

@@ -70,6 +70,7 @@ public final class Director {
             _ -> parts.site().reconcile(),
             _ -> parts.survey().reconcile(parts.handover().isBusy()),
             this::handOver,
+            parts.servers()::reconcile,
             _ -> tellPeers());
   }
 
@@ -98,6 +99,8 @@ public final class Director {
       case Input.Placement placement -> parts.plane().on(placement.status());
       case Input.Handshakes counted -> parts.services().on(counted, now);
       case Input.Counters counted -> parts.survey().on(counted);
+      case Input.ServerCounters counted -> parts.servers().on(counted);
+      case Input.Watched wait -> parts.servers().on(wait, now);
       case Input.Unusable found -> parts.services().on(found, now);
       case Input.LocalAddresses local -> parts.addresses().on(local.addresses());
       case Input.NetworkChanged _ -> parts.addresses().reread();
@@ -105,6 +108,7 @@ public final class Director {
       case Input.Checked checked -> parts.services().on(checked.result());
       case Input.Rechecked done -> {
         parts.waits().on(done);
+        parts.servers().on(done);
         parts.services().hurry();
       }
       case Input.BfdSession session -> parts.services().on(session);
@@ -113,6 +117,7 @@ public final class Director {
         parts.peers().on(peers, now);
         parts.drains().hear(parts.peers().all());
         parts.waits().peersChanged();
+        parts.servers().peersChanged();
       }
       case Input.RoutesAnnounced result -> parts.announcements().on(result);
       case Input.RoutingDaemon router -> parts.announcements().on(router.view());
@@ -270,7 +275,8 @@ public final class Director {
                     parts.handover().question(),
                     questions,
                     questions.isEmpty() ? List.of() : parts.survey().all()),
-                parts.handover().notice())));
+                parts.handover().notice(),
+                parts.servers().use())));
   }
 
   /** When {@link #reconcile} is due, if no input comes before. */
@@ -281,6 +287,7 @@ public final class Director {
     long deadline = Math.min(tickAt, parts.loader().nextDeadline());
     deadline = Math.min(deadline, parts.services().nextDeadline());
     deadline = Math.min(deadline, parts.waits().nextDeadline());
+    deadline = Math.min(deadline, parts.servers().nextDeadline());
     deadline = Math.min(deadline, parts.contest().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
     return isStopping() ? deadline : Math.min(deadline, parts.handover().nextDeadline());

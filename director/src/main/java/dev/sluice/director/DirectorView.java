@@ -1,5 +1,8 @@
 package dev.sluice.director;
 
+import dev.sluice.api.ServerDrain;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.SiteReport;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
@@ -13,11 +16,15 @@ import dev.sluice.director.readiness.Purpose;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -117,6 +124,36 @@ public final class DirectorView {
   /** Whether one of the two is true of some server of a service. */
   public boolean keepsClients(VirtualServer.Key service) {
     return parts.catalog().keepsClients(service);
+  }
+
+  /** How far the drain of a pool's server is; null: no operator has taken it out. */
+  public @Nullable ServerDrain drain(VirtualServer.Key pool, RealKey server) {
+    return parts.servers().drain(pool, server);
+  }
+
+  /** How far servers are that an operator waits for, after {@link Input.Watched}. */
+  public ServerWaitAnswer awaited(ServerWait.Until until, List<ServerUse.ServerId> servers) {
+    return parts.servers().answer(until, servers);
+  }
+
+  /** Since when an operator drains this director; null: nobody does. */
+  public @Nullable Instant drainedSince() {
+    return parts.drains().directorSince();
+  }
+
+  /** The sites that are drained, and since when. */
+  public Map<String, Instant> drainedSites() {
+    Map<String, Instant> sites = new TreeMap<>();
+    parts
+        .drains()
+        .orders()
+        .bySite()
+        .forEach((name, order) -> {
+          if (order.drained()) {
+            sites.put(name, Instant.ofEpochMilli(order.millis()));
+          }
+        });
+    return sites;
   }
 
   /** The rules that say which packets have a firewall mark. */

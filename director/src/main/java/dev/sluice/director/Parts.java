@@ -11,6 +11,7 @@ import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.cluster.SharingRules;
+import dev.sluice.director.drain.ServerDrains;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.ReturningPeers;
 import dev.sluice.director.handover.Handover;
@@ -38,6 +39,7 @@ record Parts(
     MaglevTables tables,
     SharingRules sharing,
     ServiceSurvey survey,
+    ServerDrains servers,
     Waits waits,
     Drains drains,
     Readiness readiness,
@@ -82,6 +84,7 @@ record Parts(
         tables,
         sharing,
         survey,
+        new ServerDrains(sources, catalog, addresses, loader, peers, out),
         waits,
         drains,
         readiness,

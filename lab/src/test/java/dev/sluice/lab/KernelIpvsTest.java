@@ -1,6 +1,7 @@
 package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Map;
 import org.junit.jupiter.api.Order;
@@ -82,6 +83,13 @@ class KernelIpvsTest {
       director.verb("drain", "real", "10.98.2.11").orThrow();
       assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web2", 4));
       assertThat(call.ask()).as("while it is drained").isEqualTo("web1");
+      Command.Result late =
+          director.verb(
+              "drain", "real", "10.98.2.11", "--wait", "--deadline", "3s", "--then", "reset");
+      assertThat(late.status()).as(late.err()).isEqualTo(3);
+      assertThatThrownBy(() -> call.in().readLine())
+          .as("an idle client")
+          .hasMessageContaining("reset");
     }
 
     assertThat(director.process().terminate(Lab.PATIENCE)).isNotNull();

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param orders what it knows of drained sites
  * @param health what it can serve; null: it is of a version that cannot tell
  * @param handover why it moves VRRP instances; null: it moves none, or does not say
+ * @param use of drained servers; null: it is of a version that cannot tell
  */
 public record DirectorSummary(
     String name,
@@ -32,7 +33,8 @@ public record DirectorSummary(
     @Nullable String site,
     SiteOrders orders,
     @Nullable ServiceHealth health,
-    @Nullable HandoverNotice handover) {
+    @Nullable HandoverNotice handover,
+    @Nullable ServerUse use) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
 
@@ -43,6 +45,12 @@ public record DirectorSummary(
     routers = List.copyOf(routers);
     announced = Collections.unmodifiableSet(new LinkedHashSet<>(announced));
     tables = tables == null ? null : List.copyOf(tables);
+  }
+
+  /** The same with this use of servers. */
+  public DirectorSummary with(ServerUse next) {
+    return new DirectorSummary(
+        name, handsOver, follows, routers, announced, tables, site, orders, health, handover, next);
   }
 
   /** Of a director that moves no instances. */
@@ -56,7 +64,7 @@ public record DirectorSummary(
       @Nullable String site,
       SiteOrders orders,
       @Nullable ServiceHealth health) {
-    this(name, handsOver, follows, routers, announced, tables, site, orders, health, null);
+    this(name, handsOver, follows, routers, announced, tables, site, orders, health, null, null);
   }
 
   /** Of a director that does not report its health. */

@@ -83,8 +83,12 @@ public final class ChangeReader {
             then,
             null,
             operation == Operation.ADD ? in.optionalText("name") : null);
+    Long keep =
+        operation == Operation.DRAIN || operation == Operation.MAINTENANCE
+            ? in.optionalNumber("keep", 1, Integer.MAX_VALUE)
+            : null;
     in.refuseUnread("'" + operation.word() + "'");
-    return change;
+    return change.keeping(keep == null ? null : keep.intValue());
   }
 
   /** A switchover. */

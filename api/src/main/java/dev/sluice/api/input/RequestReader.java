@@ -7,6 +7,7 @@ import dev.sluice.api.Failure;
 import dev.sluice.api.IpvsKey;
 import dev.sluice.api.Request;
 import dev.sluice.api.RequestLine;
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.api.WhichQuestion;
 import dev.sluice.api.WhyAnswer;
@@ -128,6 +129,7 @@ public final class RequestReader {
       case "events" ->
           new Request.Events(
               in.has("events") ? events(in.object("events")) : new EventQuestion(null, 0));
+      case "wait" -> new Request.Wait(servers(in.object("servers")));
       case "diff" ->
           new Request.Diff(in.has("candidate") ? candidate(in.object("candidate")) : null);
       default ->
@@ -172,5 +174,14 @@ public final class RequestReader {
 
   private static EventQuestion events(Fields in) {
     return new EventQuestion(since(in), in.integer("wait_seconds"));
+  }
+
+  private static ServerWait servers(Fields in) {
+    Long seconds = in.optionalNumber("wait_seconds", 0, ServerWait.MOST_SECONDS);
+    return new ServerWait(
+        in.choice("until", ServerWait.Until.values(), ServerWait.Until::word),
+        in.optionalText("service"),
+        in.optionalText("real"),
+        seconds == null ? 0 : seconds.intValue());
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChange.Then;
 import dev.sluice.api.StatusReport;
@@ -51,11 +52,12 @@ public final class DrainVerb implements Verb {
         "FATE",
         "keep, reset or drop: what becomes of connections at the deadline (default: keep)",
         "--then");
+    ServiceChangeCall.declareKeep(spec);
     spec.addOption(
         OptionSpec.builder("--wait")
             .type(boolean.class)
             .description(
-                "end when no connection is left, or at the deadline; director: when the others have"
+                "end when no director has a connection left, or at the deadline; director: when the others have"
                     + " all addresses, and no client of an announced one comes any more")
             .build());
   }
@@ -65,7 +67,7 @@ public final class DrainVerb implements Verb {
     String deadline = line.matchedOptionValue("--deadline", (String) null);
     Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
     boolean waits = line.hasMatchedOption("--wait");
-    if (DirectorCall.isMeant("drain", line, "--then", "--service")) {
+    if (DirectorCall.isMeant("drain", line, "--then", "--service", "--keep")) {
       return DirectorCall.send(line, context, false, waits, nanos);
     }
     var call = new ServiceChangeCall("drain", line);
@@ -78,14 +80,19 @@ public final class DrainVerb implements Verb {
         call.send(
             context,
             new ServiceChange(
-                ServiceChange.Operation.DRAIN,
-                call.service(),
-                call.real(),
-                null,
-                nanos == null ? null : Math.max(1, Duration.ofNanos(nanos).toSeconds()),
-                then,
-                null));
-    return code != ExitCode.OK || call.dryRun() || !waits ? code : await(call, context, nanos);
+                    ServiceChange.Operation.DRAIN,
+                    call.service(),
+                    call.real(),
+                    null,
+                    nanos == null ? null : Math.max(1, Duration.ofNanos(nanos).toSeconds()),
+                    then,
+                    null)
+                .keeping(call.keep()));
+    if (code != ExitCode.OK || call.dryRun() || !waits) {
+      return code;
+    }
+    return ServerWaitCall.await(ServerWait.Until.DRAINED, call, context, nanos)
+        .orElseGet(() -> await(call, context, nanos));
   }
 
   private static @Nullable Then then(@Nullable String word) {
@@ -100,6 +107,7 @@ public final class DrainVerb implements Verb {
     throw CommandException.usage("drain: --then '" + word + "': expected keep, reset or drop");
   }
 
+  /** With an older daemon, which knows only its own connections. */
   private static int await(ServiceChangeCall call, Context context, @Nullable Long nanos) {
     long begun = System.nanoTime();
     long before = -1;

@@ -12,6 +12,7 @@ public final class MaintenanceVerb implements Verb {
     ServiceChangeCall.declare(
         spec,
         "Gives a real server no new connections, and leaves its checks out until 'sluice undrain': whatever happens to it, nobody is told. Present connections go on as long as it serves them.");
+    ServiceChangeCall.declareKeep(spec);
   }
 
   @Override
@@ -19,6 +20,7 @@ public final class MaintenanceVerb implements Verb {
     var call = new ServiceChangeCall("maintenance", line);
     return call.send(
         context,
-        ServiceChange.of(ServiceChange.Operation.MAINTENANCE, call.service(), call.real()));
+        ServiceChange.of(ServiceChange.Operation.MAINTENANCE, call.service(), call.real())
+            .keeping(call.keep()));
   }
 }

@@ -148,6 +148,21 @@ public final class ServiceChangeCall {
     return kind().equals("real") ? line.matchedOptionValue("--service", (String) null) : name();
   }
 
+  /** Declares {@code --keep}. */
+  static void declareKeep(CommandSpec spec) {
+    option(spec, "N", "refuse if a service would have fewer than N healthy servers left", "--keep");
+  }
+
+  /** The value of {@code --keep}; null: it is not given. */
+  @Nullable Integer keep() {
+    String text = line.matchedOptionValue("--keep", (String) null);
+    if (text != null && !text.matches("[1-9][0-9]{0,8}")) {
+      throw CommandException.usage(
+          verb + ": --keep '" + text + "': expected a number of servers, 1 or more");
+    }
+    return text == null ? null : Integer.valueOf(text);
+  }
+
   /** Whether the line only asks. */
   boolean dryRun() {
     return line.hasMatchedOption("--dry-run");

@@ -1,13 +1,21 @@
 package dev.sluice.cli.change;
 
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServiceChange;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
+import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice undrain real|service|director [NAME]}. */
+/** {@code sluice undrain real|service|director|site [NAME] [--wait]}. */
 public final class UndrainVerb implements Verb {
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
   @Override
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declareWithDirector(
@@ -16,16 +24,42 @@ public final class UndrainVerb implements Verb {
         "'undrain director' takes the addresses again for which this director has the highest"
             + " priority. Exit status 3: it does not stand back, or connections would break.",
         "'undrain site NAME' lets all directors of that site take clients again.");
+    spec.addOption(
+        OptionSpec.builder("--wait")
+            .type(boolean.class)
+            .description(
+                "end when the server has passed its checks and gets clients; exit status 3 if it does not by the deadline")
+            .build());
+    ServiceChangeCall.option(
+        spec, "TIME", "of a server or service: how long --wait waits (default: 2m)", "--deadline");
   }
 
   @Override
   public int run(ParseResult line, Context context) {
-    if (DirectorCall.isMeant("undrain", line, "--service")) {
+    if (DirectorCall.isMeant("undrain", line, "--service", "--deadline")) {
       return DirectorCall.send(line, context, true, true, null);
     }
     var call = new ServiceChangeCall("undrain", line);
     call.demandName();
-    return call.send(
-        context, ServiceChange.of(ServiceChange.Operation.UNDRAIN, call.service(), call.real()));
+    String deadline = line.matchedOptionValue("--deadline", (String) null);
+    boolean waits = line.hasMatchedOption("--wait");
+    if (deadline != null && !waits) {
+      throw CommandException.usage("undrain: --deadline needs --wait");
+    }
+    long nanos =
+        deadline == null
+            ? PATIENCE.toNanos()
+            : DurationParser.nanos("undrain: --deadline", deadline);
+    int code =
+        call.send(
+            context,
+            ServiceChange.of(ServiceChange.Operation.UNDRAIN, call.service(), call.real()));
+    if (code != ExitCode.OK || call.dryRun() || !waits) {
+      return code;
+    }
+    return ServerWaitCall.await(ServerWait.Until.UP, call, context, nanos)
+        .orElseThrow(() ->
+            CommandException.failed(
+                "the daemon is older than this command and cannot wait: restart it"));
   }
 }

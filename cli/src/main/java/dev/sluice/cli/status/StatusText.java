@@ -495,6 +495,9 @@ public final class StatusText {
 
   /** How long a server has been in its state; empty: that is not known. */
   private String age(Service s, Real r) {
+    if (r.drain() != null) {
+      return HumanUnits.since(r.drain().since(), now);
+    }
     if (r.state().equals("draining") || r.state().equals("maintenance")) {
       // The report does not have the family of a firewall mark, but overrides are named with it.
       String service =
@@ -519,7 +522,7 @@ public final class StatusText {
     String since = age(s, r);
     table.row(
         r.label(),
-        r.state().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since),
+        r.shownState().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since),
         weight,
         "active " + HumanUnits.amount(r.active()),
         "inactive " + HumanUnits.amount(r.inactive()),
@@ -559,7 +562,7 @@ public final class StatusText {
         table.row(
             r.label(),
             "of " + s.label(),
-            r.state().toUpperCase(Locale.ROOT),
+            r.shownState().toUpperCase(Locale.ROOT),
             "weight " + r.weight(),
             "active " + HumanUnits.amount(r.active()),
             "inactive " + HumanUnits.amount(r.inactive()),

@@ -100,7 +100,8 @@ final class Columns {
         spans.add(Span.of(PlainText.left(PlainText.cut(text, name), name) + " "));
         spans.add(
             new Span(
-                cell(r.state().toUpperCase(Locale.ROOT), howLong(service, r)), style(r.state())));
+                cell(r.shownState().toUpperCase(Locale.ROOT), howLong(service, r)),
+                style(r.state())));
       }
     }
     Counts rate = top.traffic().of(row.place());
@@ -149,7 +150,10 @@ final class Columns {
     Instant now = top.reading().at();
     ServiceOverride drained = drained(service, server);
     // It may be down as well.
-    boolean waits = server.state().equals("draining") || server.state().equals("maintenance");
+    boolean waits =
+        server.drain() != null
+            || server.state().equals("draining")
+            || server.state().equals("maintenance");
     if (drained != null && waits) {
       String deadline = drained.deadline();
       return deadline == null

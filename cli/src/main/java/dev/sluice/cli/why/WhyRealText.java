@@ -64,7 +64,7 @@ final class WhyRealText {
     if (r.silent()) {
       text.append("    passive_check keeps new clients from it: it left them without an answer\n");
     }
-    if (r.state().equals("draining") || r.state().equals("maintenance")) {
+    if (r.drain() != null || r.state().equals("draining") || r.state().equals("maintenance")) {
       text.append(
           "    an operator keeps new clients from it; %d active and %d inactive connections are left;"
                   .formatted(r.active(), r.inactive())

@@ -93,6 +93,11 @@ public final class ServiceSources {
     return resolved;
   }
 
+  /** The runtime overrides. */
+  public Overrides overrides() {
+    return overrides;
+  }
+
   /** All services of ipvsadm. */
   public List<ServiceTable.Service> manual() {
     return manual;

@@ -53,6 +53,9 @@ public sealed interface Effect {
   /** Asks for the counters of these services. */
   record ReadCounters(Set<VirtualServer.Key> services) implements Immediate {}
 
+  /** The same for the services of servers that are drained or waited for. */
+  record ReadServerCounters(Set<VirtualServer.Key> services) implements Immediate {}
+
   /** Asks for {@link Plane#unusable} of these servers. */
   record FindUnusable(Map<VirtualServer.Key, List<ServiceTable.Real>> servers)
       implements Immediate {}
@@ -77,7 +80,7 @@ public sealed interface Effect {
   /**
    * The same, because their verdicts are in doubt; {@link Input.Rechecked} follows.
    *
-   * @param number 0: no hold waits for it
+   * @param number 0 or less: no hold waits for it
    * @param resumed checks that are tried whatever their state: they were suspended, or have no
    *     verdict yet
    */

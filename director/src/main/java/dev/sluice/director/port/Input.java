@@ -10,6 +10,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
@@ -98,6 +99,9 @@ public sealed interface Input {
   /** The result of {@link Effect.ReadCounters}. */
   record Counters(List<Plane.ServiceCounters> services) implements Input {}
 
+  /** The result of {@link Effect.ReadServerCounters}. */
+  record ServerCounters(List<Plane.ServiceCounters> services) implements Input {}
+
   /**
    * The result of {@link Effect.FindUnusable}: servers with the reason; services with none lack.
    */
@@ -149,6 +153,9 @@ public sealed interface Input {
 
   /** An order; {@link Effect.Answer} has the same number. */
   record Ordered(long number, Order order) implements Input {}
+
+  /** An operator waits for these servers; repeated every few seconds as long as that lasts. */
+  record Watched(List<ServerUse.ServerId> servers) implements Input {}
 
   /** The daemon begins to stop: VRRP and the announcements end without the director's word. */
   record Stopping() implements Input {}

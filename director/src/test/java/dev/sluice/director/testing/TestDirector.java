@@ -56,6 +56,9 @@ public final class TestDirector {
   /** The servers with established connections. */
   public Set<RealKey> busy = Set.of();
 
+  /** The inactive connections of each server. */
+  public int closing;
+
   /** Whether clients send packets. */
   public boolean traffic;
 
@@ -155,6 +158,8 @@ public final class TestDirector {
       case Effect.ReadHandshakes _ -> new Input.Handshakes(Map.of());
       case Effect.ReadCounters e ->
           new Input.Counters(e.services().stream().map(this::counters).toList());
+      case Effect.ReadServerCounters e ->
+          new Input.ServerCounters(e.services().stream().map(this::serverCounters).toList());
       case Effect.FindUnusable _ -> new Input.Unusable(Map.of());
       case Effect.ReadAddresses _ -> new Input.LocalAddresses(addresses);
       case Effect.ConfigureSync _ -> new Input.Peers(peers, List.of());
@@ -169,6 +174,21 @@ public final class TestDirector {
         new Plane.Counters(0, packets, 0, 0, 0),
         busy.stream()
             .map(real -> new Plane.RealCounters(real, 1, 0, Plane.Counters.NONE))
+            .toList());
+  }
+
+  /** Each server of the table, with a connection if it is busy. */
+  private Plane.ServiceCounters serverCounters(VirtualServer.Key service) {
+    packets += traffic ? 1 : 0;
+    var counted = new Plane.Counters(0, packets, 0, 0, 0);
+    return new Plane.ServiceCounters(
+        service,
+        counted,
+        view().inForce().services().stream()
+            .filter(s -> s.key().equals(service))
+            .flatMap(s -> s.reals().stream())
+            .map(r ->
+                new Plane.RealCounters(r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
             .toList());
   }
 

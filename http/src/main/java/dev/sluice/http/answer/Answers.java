@@ -3,6 +3,7 @@ package dev.sluice.http.answer;
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
 import dev.sluice.api.DaemonApi;
+import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.EventQuestion;
 import dev.sluice.api.Failure;
@@ -10,6 +11,8 @@ import dev.sluice.api.IpvsTable;
 import dev.sluice.api.LongText;
 import dev.sluice.api.ReloadAnswer;
 import dev.sluice.api.Request;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.ServiceChangesAnswer;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.SwitchoverAnswer;
@@ -65,6 +68,7 @@ record Answers(DaemonApi daemon) {
       case Resource.Overview(@Nullable Long since) ->
           packed(ask(new Request.Overview(since)), reply);
       case Resource.History(@Nullable String service) -> history(service, reply);
+      case Resource.Wait(ServerWait question) -> await(question, reply);
       case Resource.Trace trace -> trace(trace, reply);
       case Resource.Diff _ -> json(ask(new Request.Diff(null)), reply);
       case Resource.Configuration(@Nullable String search) ->
@@ -86,11 +90,46 @@ record Answers(DaemonApi daemon) {
           result.result().equals("refused") || result.result().equals("nobody")
               ? new Refusal(CONFLICT, String.valueOf(result.reason()))
               : record(result, reply);
+      case DirectorAnswer result ->
+          result.result().equals("refused") || result.result().equals("nobody")
+              ? new Refusal(CONFLICT, obstacles(result))
+              : record(result, reply);
       case ServiceChangesAnswer result -> changed(result, reply);
       case Failure stale when stale.isConflict() -> new Refusal(PRECONDITION_FAILED, stale.error());
       case Failure typo when typo.noInstance() -> new Refusal(CONFLICT, typo.error());
       case null, default -> failure(answer);
     };
+  }
+
+  private static String obstacles(DirectorAnswer refused) {
+    var reasons = new ArrayList<String>();
+    refused.moves().stream()
+        .filter(move -> move.reason() != null)
+        .forEach(move -> reasons.add(String.join(", ", move.instances()) + ": " + move.reason()));
+    refused.announced().stream()
+        .filter(one -> one.obstacle() != null)
+        .forEach(one -> reasons.add(one.address() + ": " + one.obstacle()));
+    if (refused.reason() != null) {
+      reasons.add(refused.reason());
+    }
+    return String.join("; ", reasons);
+  }
+
+  private @Nullable Refusal await(ServerWait question, Reply reply) throws IOException {
+    if (question.service() == null && question.real() == null) {
+      return new Refusal(400, "which server? ?until=drained&real=192.0.2.21 waits for that one");
+    }
+    Answer answer = ask(new Request.Wait(question));
+    if (!(answer.value() instanceof ServerWaitAnswer state)) {
+      return failure(answer);
+    }
+    if (state.done()) {
+      return record(state, reply);
+    }
+    return new Refusal(
+        CONFLICT,
+        String.join("; ", state.waitingFor()),
+        state.futile() ? Map.of() : Map.of("Retry-After", "0"));
   }
 
   private static @Nullable Refusal changed(ServiceChangesAnswer result, Reply reply)

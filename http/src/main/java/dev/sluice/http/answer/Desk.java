@@ -176,6 +176,7 @@ public final class Desk {
       case Resource.Healthz _ -> answers.give(resource, reply);
       case Resource.Events events ->
           patiently(exchange, at, guarded -> events(guarded, events, exchange, reply));
+      case Resource.Wait wait -> patiently(exchange, at, guarded -> guarded.give(wait, reply));
       case Resource.Trace trace -> patiently(exchange, at, guarded -> guarded.give(trace, reply));
       default -> answered(resource, reply);
     };

@@ -1,7 +1,9 @@
 package dev.sluice.http.answer;
 
+import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.Request;
 import dev.sluice.api.ServiceChanges;
+import dev.sluice.api.SiteOrder;
 import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.api.input.ChangeReader;
 import dev.sluice.api.input.Fields;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 enum Order {
   CHANGES("/api/v1/changes", Fields.namesOf(ServiceChanges.class)),
   SWITCHOVER("/api/v1/switchover", Fields.namesOf(SwitchoverOrder.class)),
+  DIRECTOR("/api/v1/director", Fields.namesOf(DirectorOrder.class)),
+  SITE("/api/v1/site", Fields.namesOf(SiteOrder.class)),
   RELOAD("/api/v1/reload", List.of("force")),
   ROLLBACK("/api/v1/rollback", List.of());
 
@@ -80,10 +84,21 @@ enum Order {
               new Request.Switchover(ChangeReader.switchover(in).withAuthor("token " + token)),
               dryRun,
               generation);
+      case DIRECTOR ->
+          Request.Guarded.of(new Request.Director(drain(in, token)), dryRun, generation);
+      case SITE ->
+          Request.Guarded.of(
+              new Request.Site(in.text("name"), drain(in, token)), dryRun, generation);
       case RELOAD ->
           Request.Guarded.of(
               new Request.Reload(in.flag("force") || query.flag("force")), dryRun, generation);
       case ROLLBACK -> Request.Guarded.of(new Request.Restore(), dryRun, generation);
     };
+  }
+
+  private static DirectorOrder drain(Fields in, String token) {
+    boolean back = in.flag("back");
+    return new DirectorOrder(
+        back, in.flag("force"), in.flag("waits") || back, false, "token " + token);
   }
 }

@@ -1,10 +1,12 @@
 package dev.sluice.http.answer;
 
+import dev.sluice.api.ServerWait;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.api.WhyAnswer;
 import dev.sluice.http.access.Right;
 import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What can be asked for by GET and HEAD. */
@@ -80,6 +82,9 @@ sealed interface Resource {
    */
   record Trace(TraceQuestion question, int count, int seconds) implements Resource {}
 
+  /** {@code /api/v1/wait}: until servers are drained, or up. */
+  record Wait(ServerWait question) implements Resource {}
+
   /** {@code /api/v1/diff}: the daemon's own file and what runs. */
   record Diff() implements Resource {}
 
@@ -95,7 +100,7 @@ sealed interface Resource {
       case Healthz _ -> Right.HEALTH;
       case Metrics _ -> Right.METRICS;
       case Overview _, History _, Status _, Services _, Service _, Why _, OpenApi _ -> Right.STATUS;
-      case Connections _, Which _, Events _, Trace _, Configuration _, Diff _ -> Right.READ;
+      case Connections _, Which _, Events _, Wait _, Trace _, Configuration _, Diff _ -> Right.READ;
     };
   }
 
@@ -153,6 +158,7 @@ sealed interface Resource {
               (int) query.number("count", 1000, 1, 10_000),
               (int) query.number("seconds", 5, 0, 60));
       case "/api/v1/configuration" -> new Configuration(query.text("search"));
+      case "/api/v1/wait" -> new Wait(servers(query));
       case "/api/v1/diff" -> new Diff();
       case "/api/v1/openapi.json" -> new OpenApi();
       default -> null;
@@ -171,5 +177,22 @@ sealed interface Resource {
       }
     }
     return text;
+  }
+
+  /** A misspelt parameter is refused: the wait would end for other servers than were meant. */
+  private static ServerWait servers(Query query) {
+    query.refuseUnknown(List.of("until", "service", "real", "wait_seconds"));
+    ServerWait.Until until =
+        switch (query.text("until")) {
+          case "drained" -> ServerWait.Until.DRAINED;
+          case "up" -> ServerWait.Until.UP;
+          case null -> ServerWait.Until.DRAINED;
+          default -> throw new IllegalArgumentException("'until' must be drained or up");
+        };
+    return new ServerWait(
+        until,
+        query.text("service"),
+        query.text("real"),
+        (int) query.number("wait_seconds", ServerWait.MOST_SECONDS, 0, ServerWait.MOST_SECONDS));
   }
 }

@@ -2,13 +2,17 @@ package dev.sluice.http.answer;
 
 import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.DiffAnswer;
+import dev.sluice.api.DirectorAnswer;
+import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.EventList;
 import dev.sluice.api.Failure;
 import dev.sluice.api.IpvsTable;
 import dev.sluice.api.Overview;
 import dev.sluice.api.ReloadAnswer;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.ServiceChanges;
 import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.SiteOrder;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.SwitchoverAnswer;
 import dev.sluice.api.SwitchoverOrder;
@@ -244,6 +248,29 @@ final class OpenApiDocument {
             "Give the addresses of a VRRP instance to another director",
             SwitchoverAnswer.class)
         .body(schema(SwitchoverOrder.class));
+    command(
+            "/api/v1/director",
+            "drainDirector",
+            "Give all addresses of this director to the others, or take them back",
+            DirectorAnswer.class)
+        .body(schema(DirectorOrder.class));
+    command(
+            "/api/v1/site",
+            "drainSite",
+            "Send the clients of a site to other sites, or let them return",
+            DirectorAnswer.class)
+        .body(schema(SiteOrder.class));
+    get(
+            "/api/v1/wait",
+            "waitForServers",
+            "Wait until servers are drained, or up; 409: they are not, and with Retry-After they may be later",
+            schema(ServerWaitAnswer.class))
+        .parameters(
+            query("until", "drained (without it) or up", "string"),
+            query("real", "a server's name or address; without it all of the service", "string"),
+            query("service", "only there; without it every service that has the server", "string"),
+            query("wait_seconds", "up to 60, as without it", "integer"))
+        .errors("400", "404", "409");
     command(
         "/api/v1/reload",
         "reload",

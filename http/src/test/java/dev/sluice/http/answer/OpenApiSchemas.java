@@ -3,8 +3,10 @@ package dev.sluice.http.answer;
 import static dev.sluice.http.answer.OpenApiDocument.map;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChanges;
+import dev.sluice.api.SiteOrder;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.api.token.SignIn;
@@ -27,7 +29,13 @@ import org.jspecify.annotations.Nullable;
 final class OpenApiSchemas {
   /** Requests leave out what they do not need, and may have no other fields. */
   private static final Set<Class<?>> REQUESTS =
-      Set.of(ServiceChanges.class, ServiceChange.class, SwitchoverOrder.class, SignIn.class);
+      Set.of(
+          ServiceChanges.class,
+          ServiceChange.class,
+          SwitchoverOrder.class,
+          DirectorOrder.class,
+          SiteOrder.class,
+          SignIn.class);
 
   private final RecordDocs docs;
   private final Map<String, Object> schemas = new TreeMap<>();

@@ -71,6 +71,8 @@ class OrderTest {
 
   private static String validBody(Order order) {
     return switch (order) {
+      case DIRECTOR -> "{}";
+      case SITE -> "{\"name\":\"north\"}";
       case CHANGES -> "{\"changes\":[{\"operation\":\"reset\"}],\"by\":\"ann\"}";
       case SWITCHOVER -> "{\"instance\":\"web\"}";
       case RELOAD, ROLLBACK -> "{}";

@@ -46,6 +46,7 @@ final class IpvsPlane implements Plane {
   private final OwnEntries own;
   private final KernelTable table;
   private final KernelSettings settings;
+  private final EndedServers ended = new EndedServers();
   private final ConnectionPages pages = new ConnectionPages(KernelIpvs::connections);
   private final KernelVersion version = KernelVersion.current();
   private final long tableSize;
@@ -113,6 +114,7 @@ final class IpvsPlane implements Plane {
       Unsupported u = beyond.getFirst();
       throw new PlaneException(u.service() + ": " + u.reason() + "; " + u.remedy());
     }
+    run(() -> ended.before(desired));
     KernelTable.Outcome outcome = ask(() -> table.apply(desired));
     touched.addAll(outcome.done().keySet());
     settings.follow(desired, !outcome.done().isEmpty());
@@ -250,6 +252,7 @@ final class IpvsPlane implements Plane {
   /** Compares the kernel's table with ours; says what had to be repaired. */
   private synchronized Optional<String> look() {
     own.write();
+    ended.tick();
     Map<VirtualServer.Key, KernelService.Listed> listed = new HashMap<>();
     ask(kernel::services).forEach(s -> listed.put(s.service().key(), s));
     Set<VirtualServer.Key> doubted = survey(listed.values());

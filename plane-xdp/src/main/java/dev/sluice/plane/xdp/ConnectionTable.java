@@ -455,6 +455,14 @@ final class ConnectionTable {
     return true;
   }
 
+  /** Deletes an entry, unless its way belongs to another server by now. */
+  boolean delete(Entry entry) {
+    long at = entry.way() * Layout.CONN_BYTES;
+    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+    int real = SharedMemory.getInt(table, at + Layout.CONN_META) & Layout.REAL_MASK;
+    return key > 0 && real == entry.real() && delete(at, key);
+  }
+
   private boolean delete(long at, long key) {
     if (!SharedMemory.swapLong(table, at + Layout.CONN_KEY, key, key | Layout.KEY_LOCK)) {
       return false;

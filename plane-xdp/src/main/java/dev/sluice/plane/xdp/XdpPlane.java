@@ -11,6 +11,7 @@ import dev.sluice.linux.bpf.Tcx;
 import dev.sluice.linux.netlink.RouteMonitor;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.netlink.XfrmPolicies;
+import dev.sluice.linux.socket.TcpProbe;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
@@ -64,6 +65,7 @@ public final class XdpPlane implements Plane {
   private final ConnectionTable embryonic;
   private final TableReader readings;
   private final ConnectionFilter filter;
+  private final EndedServers ended;
   private final TableResizer resizer;
   private final EvictionWatch full;
   private final KeyCollisions keyCollisions;
@@ -109,6 +111,7 @@ public final class XdpPlane implements Plane {
     embryonic = new ConnectionTable(maps.embryos, maps.embryos6, maps);
     readings = new TableReader(maps, counting, main, embryonic);
     filter = new ConnectionFilter(maps);
+    ended = new EndedServers(main, counting);
     resizer = new TableResizer(maps);
     full = new EvictionWatch(maps);
     keyCollisions = new KeyCollisions(maps.config, main);
@@ -315,6 +318,7 @@ public final class XdpPlane implements Plane {
       }
       readings.publish(tables.services());
       shared.servicesChanged();
+      ended.follow(tables.services());
       return result;
     } catch (BpfException e) {
       throw new PlaneException("the kernel refused a change of the plane: " + e.getMessage(), e);
@@ -464,6 +468,10 @@ public final class XdpPlane implements Plane {
       LOG.log(System.Logger.Level.TRACE, "{0} connections expired", expired);
     }
     defend(now);
+    List<TcpProbe> probes = ended.end();
+    if (devices != null) {
+      TcpProbe.send(probes);
+    }
     tracer.tick();
     int handshake = timeouts[ConnectionState.SYN_RECV.number()];
     floods.tick(tables.services(), now, CALM_SECONDS * clock.perSecond(), handshake);

@@ -218,6 +218,7 @@ public final class Metrics {
       var ofChecks = new SampleTable(arena, 5);
       var names = new NameMetrics(arena);
       var labels = new Labels();
+      var drains = new DrainMetrics();
       for (ServiceSnapshot s : services) {
         names.add(s);
         labels.back(0);
@@ -237,12 +238,14 @@ public final class Metrics {
         for (ServiceSnapshot.Real r : s.reals()) {
           labels.back(service);
           real(labels, r, ofReals, ofChecks);
+          drains.add(s, r);
         }
       }
       services(ofServices);
       counter("service_dropped_packets", "Packets to the service that were dropped, by why.")
           .add(ofDrops, 0);
       reals(ofReals);
+      drains.write(out);
       checks(ofChecks);
       names.write(out);
     }

@@ -1,5 +1,6 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.ServerDrain;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.VirtualServer;
@@ -40,7 +41,7 @@ record PoolSnapshot(
    * The address where the service's packets reach a server, and whether new clients are kept from
    * it.
    */
-  record Place(RealKey key, boolean silent, boolean returning) {}
+  record Place(RealKey key, boolean silent, boolean returning, @Nullable ServerDrain drain) {}
 
   /** With the pool's checks, as they were written. */
   ServiceSnapshot of(List<CheckSnapshot> checks) {
@@ -66,7 +67,8 @@ record PoolSnapshot(
               checked.of(real.key()),
               place.silent,
               real.reserve(),
-              config.realServers().get(i).name()));
+              config.realServers().get(i).name(),
+              place.drain));
     }
     return new ServiceSnapshot(
         service,

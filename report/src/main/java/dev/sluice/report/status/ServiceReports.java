@@ -71,7 +71,8 @@ final class ServiceReports {
         details(r.checks()),
         r.silent(),
         r.reserve(),
-        r.name());
+        r.name(),
+        r.drain());
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {

@@ -1,5 +1,6 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.ServerDrain;
 import dev.sluice.api.WhyReal;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.VirtualServer;
@@ -73,7 +74,8 @@ public record ServiceSnapshot(
       List<CheckSnapshot> checks,
       boolean silent,
       boolean reserve,
-      @Nullable String name) {}
+      @Nullable String name,
+      @Nullable ServerDrain drain) {}
 
   /** The virtual address, or {@code fwmark 7}. */
   public String vip() {

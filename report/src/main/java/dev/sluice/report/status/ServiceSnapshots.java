@@ -328,7 +328,8 @@ public final class ServiceSnapshots {
           new PoolSnapshot.Place(
               place,
               services.view().silent(service, place),
-              services.view().returning(service, place)));
+              services.view().returning(service, place),
+              services.view().drain(pool.key(), server)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;
     Plane plane = services.plane();
@@ -367,6 +368,7 @@ public final class ServiceSnapshots {
               List.of(),
               false,
               false,
+              null,
               null));
     }
     return new ServiceSnapshot(

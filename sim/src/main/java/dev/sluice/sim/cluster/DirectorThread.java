@@ -166,6 +166,8 @@ final class DirectorThread {
       case Effect.ReadHandshakes e ->
           answer(new Input.Handshakes(plane.get().handshakes(e.services())));
       case Effect.ReadCounters e -> answer(new Input.Counters(plane.get().counters(e.services())));
+      case Effect.ReadServerCounters e ->
+          answer(new Input.ServerCounters(plane.get().counters(e.services())));
       case Effect.FindUnusable _ -> answer(new Input.Unusable(Map.of()));
       case Effect.ReadAddresses _ -> answer(new Input.LocalAddresses(machine.kernel.addresses()));
       case Effect.RunChecks e -> daemon.checks.apply(e.targets());

@@ -16,6 +16,7 @@ final class Repetitions {
       case Effect.ReadPlacement _,
           Effect.ReadHandshakes _,
           Effect.ReadCounters _,
+          Effect.ReadServerCounters _,
           Effect.ReadAddresses _,
           Effect.FindUnusable _ ->
           true;

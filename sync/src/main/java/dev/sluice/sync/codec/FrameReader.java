@@ -152,6 +152,10 @@ public final class FrameReader {
         nextSummary().health(type, body);
         yield null;
       }
+      case ServerUseFrames.BEGIN, ServerUseFrames.ROW -> {
+        nextSummary().use.read(type, body);
+        yield null;
+      }
       case FrameFormat.ROUTER -> {
         if (!summary.hasBegun()) {
           throw new ProtocolException("it told of a VRRP instance out of turn");

@@ -96,6 +96,7 @@ public final class FrameWriter {
     if (director.handover() != null) {
       HandoverFrame.write(director.handover(), this);
     }
+    ServerUseFrames.write(director.use(), this);
     if (director.health() != null) {
       HealthWriter.write(director.health(), this);
     }

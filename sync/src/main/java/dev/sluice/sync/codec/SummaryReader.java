@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts a {@link Message.Summary} together, whose frames come one by one. */
 final class SummaryReader {
+  final ServerUseFrames use = new ServerUseFrames();
   private final Set<InetAddress> announced = new HashSet<>();
   private final List<DirectorSummary.Table> tables = new ArrayList<>();
   private final Map<String, SiteOrders.Order> orders = new HashMap<>();
@@ -157,6 +158,7 @@ final class SummaryReader {
                 site,
                 new SiteOrders(orders),
                 health == null ? null : health.complete(),
-                handover));
+                handover,
+                use.complete()));
   }
 }

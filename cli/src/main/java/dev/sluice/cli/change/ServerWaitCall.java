@@ -1,0 +1,87 @@
+package dev.sluice.cli.change;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.Request;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.Verb;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+
+/** {@code --wait} of {@code drain} and {@code undrain}: asks the daemon until it is over. */
+final class ServerWaitCall {
+  private static final long SECOND = 1_000_000_000L;
+
+  private ServerWaitCall() {}
+
+  /**
+   * Waits, and says on standard error what for.
+   *
+   * @param nanos null: for ever
+   * @return the exit status; empty: the daemon is older, and cannot wait
+   */
+  static OptionalInt await(
+      ServerWait.Until until, ServiceChangeCall call, Verb.Context context, @Nullable Long nanos) {
+    var request = new Request.Wait(new ServerWait(until, call.service(), call.real(), 1));
+    long begun = System.nanoTime();
+    List<String> before = List.of();
+    while (true) {
+      ServerWaitAnswer answer = ask(context, request).orElse(null);
+      if (answer == null) {
+        return OptionalInt.empty();
+      }
+      boolean late = nanos != null && System.nanoTime() - begun >= nanos - SECOND / 2;
+      if (answer.done() || answer.futile() || late) {
+        answer.notes().forEach(context.terminal()::complain);
+        return OptionalInt.of(end(until, answer, context));
+      }
+      if (!answer.waitingFor().equals(before)) {
+        before = answer.waitingFor();
+        before.forEach(context.terminal().err()::println);
+      }
+    }
+  }
+
+  private static int end(ServerWait.Until until, ServerWaitAnswer answer, Verb.Context context) {
+    if (answer.done()) {
+      context
+          .terminal()
+          .err()
+          .println(
+              until == ServerWait.Until.UP
+                  ? "it is up and gets clients"
+                  : answer.idle() > 0 ? "no connection is in use" : "no connection is left");
+      return ExitCode.OK;
+    }
+    for (String reason : answer.waitingFor()) {
+      context
+          .terminal()
+          .complain(
+              answer.futile()
+                  ? reason
+                  : reason.endsWith(" left")
+                      ? reason + " at the deadline"
+                      : "at the deadline: " + reason);
+    }
+    return ExitCode.NO;
+  }
+
+  private static Optional<ServerWaitAnswer> ask(Verb.Context context, Request request) {
+    return DaemonQuestion.ask(
+        context.runtime(),
+        daemon -> {
+          try {
+            return Optional.of(daemon.ask(request, ServerWaitAnswer.class));
+          } catch (RefusedException e) {
+            if (!e.unknown()) {
+              throw e;
+            }
+            return Optional.empty();
+          }
+        });
+  }
+}

@@ -1,0 +1,55 @@
+package dev.sluice.daemon.override;
+
+import dev.sluice.api.Answer;
+import dev.sluice.api.Failure;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.daemon.loop.CoreThread;
+import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.director.override.ServerSelection;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.Input;
+import dev.sluice.sync.ServerUse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+
+/** Waits for real servers on the caller's thread, while the director does the counting. */
+public final class ServerWaits {
+  private static final long PERIOD_NANOS = 100_000_000;
+
+  private ServerWaits() {}
+
+  /** Answers when the wait is over or its time is up. */
+  public static Answer await(ServerWait wait, CoreThread core, DirectorLoop director) {
+    long end = System.nanoTime() + Duration.ofSeconds(wait.waitSeconds()).toNanos();
+    ServicePlan plan = core.ask(CoreThread.ANSWER_MILLIS, () -> director.view().plan());
+    List<ServerUse.ServerId> servers =
+        ServerSelection.of(plan.pools(), wait.service(), wait.real());
+    if (servers.isEmpty()) {
+      String real = wait.real() == null ? "" : " '" + wait.real() + "'";
+      return Answer.of(
+          new Failure(
+              Failure.ABSENT
+                  + "real server"
+                  + real
+                  + (wait.service() == null ? "" : " in " + wait.service())));
+    }
+    while (true) {
+      ServerWaitAnswer answer =
+          core.ask(
+              CoreThread.CHANGE_MILLIS,
+              () -> {
+                director.run(new Input.Watched(servers));
+                return director.view().awaited(wait.until(), servers);
+              });
+      if (answer.done()
+          || answer.futile()
+          || end - System.nanoTime() <= 0
+          || Thread.currentThread().isInterrupted()) {
+        return Answer.of(answer);
+      }
+      LockSupport.parkNanos(PERIOD_NANOS);
+    }
+  }
+}

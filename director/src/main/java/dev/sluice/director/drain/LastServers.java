@@ -1,0 +1,117 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.api.ServiceChange;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.override.ServerSelection;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.RealState;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.ServerUse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Judges changes by the servers that they leave for new clients.
+ *
+ * @param refusal a change would leave fewer than its {@code keep}; null: none would
+ * @param warning a service loses its last server or its quorum; null: none does
+ */
+public record LastServers(@Nullable String refusal, @Nullable String warning) {
+  /** So many services are named in a warning. */
+  private static final int NAMED = 5;
+
+  /**
+   * Judges changes that are made together. A server that they bring back does not count, as it may
+   * be down.
+   *
+   * @param pools gives the pool of each service of the plan
+   */
+  public static LastServers of(
+      List<ServiceChange> changes,
+      ServicePlan plan,
+      Function<VirtualServer.Key, @Nullable ServicePool> pools) {
+    Map<VirtualServer.Key, Set<RealKey>> leaving = new LinkedHashMap<>();
+    Map<VirtualServer.Key, Integer> keep = new HashMap<>();
+    for (ServiceChange change : changes) {
+      if (takesOut(change)) {
+        for (ServerUse.ServerId id :
+            ServerSelection.of(plan.pools(), change.service(), change.real())) {
+          leaving.computeIfAbsent(id.service(), _ -> new HashSet<>()).add(id.server());
+          keep.merge(id.service(), Objects.requireNonNullElse(change.keep(), 0), Math::max);
+        }
+      }
+    }
+    var warnings = new ArrayList<String>();
+    for (var entry : leaving.entrySet()) {
+      ServicePool pool = pools.apply(entry.getKey());
+      if (pool == null) {
+        continue;
+      }
+      PoolStatus status = pool.status();
+      List<PoolStatus.Real> before =
+          status.reals().stream().filter(r -> r.alive() && r.effectiveWeight() > 0).toList();
+      List<PoolStatus.Real> after =
+          before.stream().filter(r -> !entry.getValue().contains(r.key())).toList();
+      // One whose check has begun to fail is nothing to rely on.
+      long healthy = after.stream().filter(r -> r.state() != RealState.GOING_DOWN).count();
+      int wanted = keep.getOrDefault(entry.getKey(), 0);
+      if (healthy < wanted) {
+        return new LastServers(
+            "%s would have %d healthy server%s left, and %d must stay: nothing was changed; 'sluice why service %s' shows the others"
+                .formatted(pool.key(), healthy, healthy == 1 ? "" : "s", wanted, pool.key()),
+            null);
+      }
+      if (after.size() < before.size()) {
+        warning(status, after).ifPresent(warnings::add);
+      }
+    }
+    int more = warnings.size() - NAMED;
+    return new LastServers(
+        null,
+        warnings.isEmpty()
+            ? null
+            : String.join("\n", warnings.subList(0, Math.min(NAMED, warnings.size())))
+                + (more > 0 ? "\nwarning: the same is true of " + more + " more services" : ""));
+  }
+
+  private static boolean takesOut(ServiceChange change) {
+    return switch (change.operation()) {
+      case DRAIN, MAINTENANCE -> true;
+      case REMOVE -> change.real() != null;
+      case SET -> Objects.equals(change.weight(), 0);
+      case UNDRAIN, ADD, RESET -> false;
+      case null -> false;
+    };
+  }
+
+  private static Optional<String> warning(PoolStatus service, List<PoolStatus.Real> left) {
+    String sorry = "the sorry server gets its new clients";
+    if (left.isEmpty()) {
+      return Optional.of(
+          "warning: this takes out the last living server of "
+              + service.key()
+              + ": "
+              + (service.sorry() == null ? "new clients are not served" : sorry));
+    }
+    long weight = left.stream().mapToLong(PoolStatus.Real::effectiveWeight).sum();
+    return service.quorumUp() && weight < service.quorum() - service.hysteresis()
+        ? Optional.of(
+            "warning: this takes "
+                + service.key()
+                + " below its quorum of "
+                + service.quorum()
+                + (service.sorry() == null ? "" : ": " + sorry))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,376 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.api.ServerDrain;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.ServiceOverride;
+import dev.sluice.check.CheckId;
+import dev.sluice.config.model.AdminState;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.catalog.ServiceCatalog;
+import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.plane.PlaneLoader;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Outbox;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.ServerUse.Row;
+import dev.sluice.sync.ServerUse.ServerId;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Knows whether a drained server is empty in the whole cluster, and whether one that came back is
+ * up. Each director reports on the servers that it drains and on those that a peer asks for; there
+ * is no work while there are none.
+ */
+public final class ServerDrains {
+  /** A wait keeps its servers watched for so long after it has asked. */
+  private static final long LEASE_NANOS = 10 * Moment.SECOND;
+
+  private static final long PERIOD_NANOS = Moment.SECOND / 4;
+
+  /** The period where many services are read, for each of them. */
+  private static final long NANOS_PER_SERVICE = 500_000;
+
+  /** The checks of a server that leaves maintenance begin after the turn of the change. */
+  private static final long RECHECK_DELAY_NANOS = Moment.SECOND / 10;
+
+  private final ServiceSources sources;
+  private final ServiceCatalog catalog;
+  private final AddressTable addresses;
+  private final PlaneLoader loader;
+  private final Peers peers;
+  private final Outbox out;
+
+  private final Map<ServerId, Long> leases = new LinkedHashMap<>();
+  private Map<ServerId, WatchedServer> watched = Map.of();
+  private Set<ServerId> drained = Set.of();
+  private Map<String, String> since = Map.of();
+  private @Nullable ServicePlan plan;
+  private PeerUse peerUse = PeerUse.NONE;
+  private ServerUse use = ServerUse.NONE;
+  private @Nullable List<Plane.ServiceCounters> counters;
+  private boolean peersChanged;
+  private boolean membersChanged;
+  private boolean stale;
+  private long addressChanges;
+  private long countAt;
+  private long recheckAt = Moment.NEVER;
+
+  /** Counts down, as the rechecks of {@code Waits} count up. */
+  private long rechecks;
+
+  /** Connects the parts. */
+  public ServerDrains(
+      ServiceSources sources,
+      ServiceCatalog catalog,
+      AddressTable addresses,
+      PlaneLoader loader,
+      Peers peers,
+      Outbox out) {
+    this.sources = sources;
+    this.catalog = catalog;
+    this.addresses = addresses;
+    this.loader = loader;
+    this.peers = peers;
+    this.out = out;
+  }
+
+  /** An operator waits for servers. */
+  public void on(Input.Watched wait, Moment now) {
+    for (ServerId id : wait.servers()) {
+      membersChanged |= leases.put(id, now.nanos() + LEASE_NANOS) == null;
+    }
+  }
+
+  /** Takes the plane's counters. */
+  public void on(Input.ServerCounters read) {
+    counters = read.services();
+  }
+
+  /** Checks have been tried again. */
+  public void on(Input.Rechecked done) {
+    if (done.number() < 0) {
+      watched.values().forEach(server -> server.confirmed |= server.recheck == done.number());
+      stale = true;
+    }
+  }
+
+  /** The state of the peers has changed. */
+  public void peersChanged() {
+    peersChanged = true;
+  }
+
+  /** To be called after the plane has its table: a count from before that proves nothing. */
+  public void reconcile(Moment now) {
+    followPlan();
+    followPeers();
+    boolean due = now.nanos() >= countAt;
+    if (due) {
+      membersChanged |= leases.values().removeIf(end -> end <= now.nanos());
+    }
+    if (membersChanged) {
+      membersChanged = false;
+      chooseServers(now);
+    }
+    if (watched.isEmpty()) {
+      use = ServerUse.NONE;
+      counters = null;
+      return;
+    }
+    long changes = addresses.roleChanges() + addresses.hostChanges();
+    if (stale || due || counters != null || changes != addressChanges) {
+      stale = false;
+      addressChanges = changes;
+      refresh(now);
+    }
+    if (now.nanos() >= recheckAt) {
+      recheck();
+    }
+    if (now.nanos() >= countAt) {
+      count(now);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a service without an override is the same object
+  private void followPlan() {
+    if (plan == catalog.plan()) {
+      return;
+    }
+    plan = catalog.plan();
+    Map<VirtualServer.Key, VirtualServer> written = sources.withoutOverrides().pools();
+    drained = new LinkedHashSet<>();
+    since = new HashMap<>();
+    for (ServiceOverride o : sources.overrides().all()) {
+      if (o.admin() != null) {
+        since.put(o.real() == null ? o.service() : o.real() + " of " + o.service(), o.since());
+      }
+    }
+    for (VirtualServer pool : since.isEmpty() ? List.<VirtualServer>of() : plan.pools().values()) {
+      if (pool != written.get(pool.key())) {
+        pool.realServers().stream()
+            .filter(server -> server.admin() != null)
+            .forEach(server -> drained.add(new ServerId(pool.key(), key(server))));
+      }
+    }
+    peerUse = new PeerUse(peerUse.heard(), catalog::isConfigured);
+    membersChanged = true;
+  }
+
+  private static RealKey key(RealServer server) {
+    return new RealKey(server.address(), server.port());
+  }
+
+  private void followPeers() {
+    if (!peersChanged) {
+      return;
+    }
+    peersChanged = false;
+    PeerUse.Heard heard = PeerUse.Heard.from(peers);
+    if (!heard.equals(peerUse.heard())) {
+      Set<ServerId> before = peerUse.asked();
+      peerUse = new PeerUse(heard, catalog::isConfigured);
+      membersChanged |= !before.equals(peerUse.asked());
+      stale = true;
+    }
+  }
+
+  private void chooseServers(Moment now) {
+    Map<ServerId, WatchedServer> next = new LinkedHashMap<>();
+    Map<VirtualServer.Key, Map<RealKey, RealServer>> configs = new HashMap<>();
+    for (Set<ServerId> ids : List.of(drained, leases.keySet(), peerUse.asked())) {
+      for (ServerId id : ids) {
+        WatchedServer server =
+            next.computeIfAbsent(
+                id, _ -> watched.containsKey(id) ? watched.get(id) : new WatchedServer(id));
+        server.configure(configs.computeIfAbsent(id.service(), this::servers).get(id.server()));
+      }
+    }
+    watched = next;
+    counters = null;
+    stale = true;
+    countAt = now.nanos();
+    recheckAt = next.isEmpty() ? Moment.NEVER : now.nanos() + RECHECK_DELAY_NANOS;
+  }
+
+  private Map<RealKey, RealServer> servers(VirtualServer.Key service) {
+    Map<RealKey, RealServer> servers = new HashMap<>();
+    ServicePool pool = catalog.pool(service);
+    if (pool != null) {
+      pool.config().realServers().forEach(server -> servers.put(key(server), server));
+    }
+    return servers;
+  }
+
+  /** A verdict from before a deployment says nothing about the new version. */
+  private void recheck() {
+    recheckAt = Moment.NEVER;
+    Set<CheckId> checks = new HashSet<>();
+    for (WatchedServer server : watched.values()) {
+      RealServer config = server.config;
+      if (config != null
+          && config.admin() == null
+          && server.recheck == 0
+          && !config.checkers().isEmpty()) {
+        server.recheck = rechecks - 1;
+        for (int i = 0; i < config.checkers().size(); i++) {
+          checks.add(new CheckId(server.id.service(), config.address(), config.port(), i));
+        }
+      }
+    }
+    if (!checks.isEmpty()) {
+      out.add(new Effect.Recheck(--rechecks, checks));
+    }
+  }
+
+  private void count(Moment now) {
+    Set<VirtualServer.Key> services = new HashSet<>();
+    watched.values().stream()
+        .filter(WatchedServer::needsCounting)
+        .forEach(server -> services.addAll(catalog.plan().members(server.id.service())));
+    boolean atRest = services.isEmpty() && leases.isEmpty();
+    countAt =
+        now.nanos()
+            + Math.max(atRest ? Moment.SECOND : PERIOD_NANOS, watched.size() * NANOS_PER_SERVICE);
+    if (!services.isEmpty() && loader.isOpen()) {
+      out.add(new Effect.ReadServerCounters(services));
+    } else if (!loader.isWanted()) {
+      counters = List.of(); // without a plane there is no connection
+    }
+  }
+
+  private void refresh(Moment now) {
+    Map<ServerId, Plane.RealCounters> read = new HashMap<>();
+    for (Plane.ServiceCounters service :
+        counters == null ? List.<Plane.ServiceCounters>of() : counters) {
+      service.reals().forEach(real -> read.put(new ServerId(service.key(), real.key()), real));
+    }
+    Map<VirtualServer.Key, Map<RealKey, PoolStatus.Real>> states = new HashMap<>();
+    var rows = new ArrayList<Row>(watched.size());
+    for (WatchedServer server : watched.values()) {
+      ServerId id = server.id;
+      ServicePool pool = catalog.pool(id.service());
+      // Before a restart of the watch, which the counters that were asked for may not cover.
+      if (counters != null && pool != null && server.needsCounting()) {
+        long idle = pool.config().limits().drain().idleSeconds() * Moment.SECOND;
+        server.traffic.on(
+            sample(pool, id, read), server.serves, server.admin() != null, idle, now.nanos());
+      }
+      server.servedBy(pool != null && serves(id.service()), peerUse.serving(id).keySet());
+      server.judge(
+          states.computeIfAbsent(id.service(), this::states).get(id.server()),
+          isSuspended(id),
+          catalog.isSilent(id.service(), id.server())
+              || catalog.isLooping(id.service(), id.server()));
+      Row row = server.row(drained.contains(id) || leases.containsKey(id));
+      server.counted(ClusterCount.of(row, peerUse, server.stranded));
+      rows.add(row);
+    }
+    counters = null;
+    if (!rows.equals(use.rows())) {
+      use = new ServerUse(rows);
+    }
+  }
+
+  private boolean serves(VirtualServer.Key pool) {
+    return catalog.plan().members(pool).stream()
+        .anyMatch(service -> !addresses.isElsewhere(service));
+  }
+
+  private boolean isSuspended(ServerId id) {
+    ServicePool pool = catalog.pool(id.service());
+    return pool != null && addresses.suspendsChecks(pool.config());
+  }
+
+  private Map<RealKey, PoolStatus.Real> states(VirtualServer.Key service) {
+    Map<RealKey, PoolStatus.Real> states = new HashMap<>();
+    ServicePool pool = catalog.pool(service);
+    if (pool != null) {
+      pool.status().reals().forEach(real -> states.put(real.key(), real));
+    }
+    return states;
+  }
+
+  /** Null: the plane does not have the server. */
+  private TrafficWatch.@Nullable Sample sample(
+      ServicePool pool, ServerId id, Map<ServerId, Plane.RealCounters> read) {
+    TrafficWatch.Sample sum = null;
+    for (VirtualServer.Key service : catalog.plan().members(pool.key())) {
+      Plane.RealCounters c =
+          read.get(
+              new ServerId(
+                  service, catalog.plan().groups().place(pool.key(), service, id.server())));
+      if (c != null) {
+        int entries = c.active() + c.inactive();
+        boolean leave = service.mark() == 0 && service.protocol() == Protocol.UDP;
+        int connections = pool.config().keepsFlowsInDrain() ? entries : leave ? 0 : c.active();
+        var one =
+            new TrafficWatch.Sample(
+                connections, entries, c.counters().inPackets() + c.counters().outPackets());
+        sum = sum == null ? one : sum.plus(one);
+      }
+    }
+    return sum;
+  }
+
+  /** When there is something to do. */
+  public long nextDeadline() {
+    if (watched.isEmpty()) {
+      return Moment.NEVER;
+    }
+    return counters != null ? 0 : Math.min(countAt, recheckAt);
+  }
+
+  /** What the peers hear. */
+  public ServerUse use() {
+    return use;
+  }
+
+  /** How far the drain of a server is; null: no operator has taken it out. */
+  public @Nullable ServerDrain drain(VirtualServer.Key pool, RealKey key) {
+    WatchedServer server = drained.isEmpty() ? null : watched.get(new ServerId(pool, key));
+    if (server == null || server.admin() == null) {
+      return null;
+    }
+    String state =
+        server.admin() == AdminState.MAINTENANCE
+            ? "maintenance"
+            : server.count.empty() ? "drained" : "draining";
+    return new ServerDrain(
+        state,
+        since.getOrDefault(
+            server.id.toString(), since.getOrDefault(pool.toString(), Instant.EPOCH.toString())),
+        server.count.connections());
+  }
+
+  /** How far servers are that were named in {@link Input.Watched}. */
+  public ServerWaitAnswer answer(ServerWait.Until until, List<ServerId> ids) {
+    List<WatchedServer> servers =
+        ids.stream()
+            .map(id -> watched.containsKey(id) ? watched.get(id) : new WatchedServer(id))
+            .toList();
+    return switch (until) {
+      case DRAINED -> new WaitAnswers(peerUse).drained(servers);
+      case UP -> new WaitAnswers(peerUse).up(servers, this::isSuspended);
+    };
+  }
+}

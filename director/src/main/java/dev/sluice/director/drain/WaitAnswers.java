@@ -1,0 +1,124 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.sync.ServerUse.Admission;
+import dev.sluice.sync.ServerUse.Row;
+import dev.sluice.sync.ServerUse.ServerId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Says in sentences how far the servers are that an operator waits for. */
+final class WaitAnswers {
+  /** The most sentences of a kind: a server may be in ten thousand services. */
+  private static final int MOST = 5;
+
+  private final PeerUse peers;
+  private final Set<String> waitingFor = new LinkedHashSet<>();
+  private final Set<String> notes = new LinkedHashSet<>();
+
+  WaitAnswers(PeerUse peers) {
+    this.peers = peers;
+  }
+
+  /** Whether no director has a connection to them. */
+  ServerWaitAnswer drained(List<WatchedServer> servers) {
+    for (WatchedServer server : servers) {
+      if (server.admin() == null) {
+        return new ServerWaitAnswer(
+            false, true, 0, 0, List.of(server.id + " is not drained on this director"), List.of());
+      }
+    }
+    long cutOff = servers.stream().mapToLong(s -> s.cutOff).sum();
+    long left = cutOff + servers.stream().mapToLong(s -> s.count.connections()).sum();
+    long idle = servers.stream().mapToLong(s -> s.count.idle()).sum();
+    if (left > 0) {
+      waitingFor.add(
+          (left == 1 ? "1 connection is" : left + " connections are")
+              + " left"
+              + (cutOff > 0 ? " at the deadline" : ""));
+    }
+    for (WatchedServer server : servers) {
+      if (server.count.unknown() != null) {
+        waitingFor.add(server.count.unknown());
+      } else if (!server.count.empty() && left == 0) {
+        waitingFor.add("the last connections are closing");
+      }
+      notePeers(server);
+    }
+    peers
+        .unreachable()
+        .forEach(peer ->
+            notes.add(peer + " cannot be reached: connections that only it knows are not counted"));
+    peers
+        .heard()
+        .older()
+        .forEach(peer ->
+            notes.add(
+                peer
+                    + " runs an older version: only the connections that it has sent here are counted"));
+    if (idle > 0) {
+      notes.add(
+          idle
+              + (idle == 1 ? " connection is" : " connections are")
+              + " not counted: idle for longer than drain_idle, or ended unseen");
+    }
+    return answer(cutOff > 0, left, idle);
+  }
+
+  private void notePeers(WatchedServer server) {
+    if (!server.serves && !peers.isShared()) {
+      notes.add(
+          "this director does not have the address of "
+              + server.id.service()
+              + ", and cannot count another one's connections without connection_sync");
+    }
+    for (PeerUse.Director peer : peers.reporting()) {
+      Row row = peer.row(server.id);
+      if (row != null
+          && (row.admission() == Admission.READY || row.admission() == Admission.NOT_READY)) {
+        notes.add(
+            server.id.server()
+                + " is not drained on "
+                + peer.name()
+                + (row.serves()
+                    ? ", which has the clients"
+                    : ": a failover sends clients to it again"));
+      }
+    }
+  }
+
+  /** Whether they get clients, here and from each director that has the clients. */
+  ServerWaitAnswer up(List<WatchedServer> servers, Predicate<ServerId> suspended) {
+    for (WatchedServer server : servers) {
+      boolean leftToPeers =
+          server.admin() == null && suspended.test(server.id) && !server.servingPeers.isEmpty();
+      if (server.admission != Admission.READY && !leftToPeers) {
+        waitingFor.add(server.id + " " + server.obstacle);
+      }
+      for (PeerUse.Director peer : peers.reporting()) {
+        Row row = peer.row(server.id);
+        if (row == null) {
+          waitingFor.add(peer.name() + " has not reported yet");
+        } else if (row.admission() == Admission.OUT) {
+          (row.serves() ? waitingFor : notes)
+              .add(server.id + " is still drained on " + peer.name());
+        } else if (row.admission() == Admission.NOT_READY && row.serves()) {
+          waitingFor.add(server.id + " is not up on " + peer.name());
+        }
+      }
+    }
+    return answer(false, 0, 0);
+  }
+
+  private ServerWaitAnswer answer(boolean futile, long left, long idle) {
+    return new ServerWaitAnswer(
+        waitingFor.isEmpty(),
+        futile,
+        left,
+        idle,
+        waitingFor.stream().limit(MOST).toList(),
+        notes.stream().limit(MOST).toList());
+  }
+}

@@ -1,0 +1,141 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.config.model.AdminState;
+import dev.sluice.config.model.RealServer;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.RealState;
+import dev.sluice.sync.ServerUse.Admission;
+import dev.sluice.sync.ServerUse.Row;
+import dev.sluice.sync.ServerUse.ServerId;
+import dev.sluice.sync.ServerUse.Traffic;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A server that is drained here, or that an operator waits for on some director. */
+final class WatchedServer {
+  final ServerId id;
+  final TrafficWatch traffic = new TrafficWatch();
+
+  /** Null: this director has no such server. */
+  @Nullable RealServer config;
+
+  /** Whether this director serves its service, and which peers do. */
+  boolean serves;
+
+  Set<String> servingPeers = Set.of();
+
+  /** The address left while it had connections. */
+  boolean stranded;
+
+  /** The recheck that is to confirm that it is up; 0: none has begun. */
+  long recheck;
+
+  boolean confirmed;
+
+  /** Why it is not {@link Admission#READY}, after its name. */
+  String obstacle = "";
+
+  Admission admission = Admission.ABSENT;
+  ClusterCount count = ClusterCount.UNCOUNTED;
+
+  /** The connections that the deadline of its drain has ended. */
+  long cutOff;
+
+  WatchedServer(ServerId id) {
+    this.id = id;
+  }
+
+  @Nullable AdminState admin() {
+    return config == null ? null : config.admin();
+  }
+
+  /** Whether the deadline of its drain has ended its connections. */
+  boolean isEnded() {
+    return admin() == AdminState.ENDED || admin() == AdminState.LEFT;
+  }
+
+  /** Takes its part of the plan. */
+  void configure(@Nullable RealServer next) {
+    AdminState before = admin();
+    config = next;
+    if (before != admin()) {
+      cutOff = isEnded() ? count.connections() : 0;
+      count = ClusterCount.UNCOUNTED;
+      traffic.restart();
+      recheck = 0;
+      confirmed = false;
+    }
+  }
+
+  /**
+   * Takes the directors that serve its service. Their silence so far says nothing after a change.
+   */
+  void servedBy(boolean here, Set<String> peers) {
+    if (here != serves || !peers.equals(servingPeers)) {
+      stranded = !here && (stranded || (serves && traffic.traffic() == Traffic.ACTIVE));
+      traffic.restart();
+    }
+    serves = here;
+    servingPeers = peers;
+  }
+
+  /** Whether its counters have to be read: an empty server that gets nobody stays empty. */
+  boolean needsCounting() {
+    return config != null && !isEnded() && (admin() == null || traffic.traffic() != Traffic.NONE);
+  }
+
+  /**
+   * Finds out whether it gets clients.
+   *
+   * @param state null: it has no pool here
+   * @param silent {@code passive_check} keeps new clients from it
+   */
+  void judge(PoolStatus.@Nullable Real state, boolean suspended, boolean silent) {
+    if (config == null || state == null) {
+      admission = Admission.ABSENT;
+      obstacle = "is no longer configured";
+    } else if (admin() != null) {
+      admission = Admission.OUT;
+      obstacle = admin() == AdminState.MAINTENANCE ? "is in maintenance" : "is drained";
+    } else {
+      obstacle = suspended ? "is not checked here: ha_suspend" : obstacle(state, silent);
+      admission = obstacle.isEmpty() ? Admission.READY : Admission.NOT_READY;
+    }
+  }
+
+  private String obstacle(PoolStatus.Real state, boolean silent) {
+    boolean checked = config != null && !config.checkers().isEmpty();
+    String evidence = state.evidence().isEmpty() ? "" : ": " + state.evidence();
+    if (state.state() == RealState.DOWN || state.state() == RealState.GOING_UP) {
+      return "is down" + evidence;
+    }
+    if (state.state() == RealState.GOING_DOWN) {
+      return "is failing its check" + evidence;
+    }
+    if (checked && (!confirmed || state.state() == RealState.UNCHECKED || !state.alive())) {
+      return "has not passed a check yet";
+    }
+    if (silent) {
+      return "is up, but left clients without an answer";
+    }
+    return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0";
+  }
+
+  Row row(boolean asks) {
+    boolean none = config == null || isEnded();
+    return new Row(
+        id,
+        asks,
+        serves,
+        admission,
+        none ? Traffic.NONE : traffic.traffic(),
+        none ? 0 : traffic.connections());
+  }
+
+  /** Takes the cluster's count. A drained server that was empty is so while nobody can tell. */
+  void counted(ClusterCount next) {
+    if (!(count.empty() && admin() != null && next.unknown() != null && next.connections() == 0)) {
+      count = next;
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** What a deployment script relies on: docs/how-to/rolling-deployment.md. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class ServerDrainTest {
+  private static final String VIP = "10.98.0.100";
+  private static final String FIRST = "10.98.0.11";
+  private static final String SECOND = "10.98.0.12";
+
+  private static String file(int priority, Path key) {
+    return "api {\n listen 127.0.0.1:9180\n}\n"
+        + ConfigBlocks.connectionSync(key, "10.98.0.1", "10.98.0.2")
+        + ConfigBlocks.instance(priority, "1", VIP + "/24")
+        + ConfigBlocks.service(
+                VIP, "DR", "TCP_CHECK {\nconnect_timeout 10\nretry 0\n}", FIRST, SECOND)
+            .replace("protocol TCP", "protocol TCP\ndrain_idle 600");
+  }
+
+  @Test
+  void aDrainHoldsThroughAFailedCheckAndAFailover(Lab lab) throws IOException {
+    Requirements.tool("curl", "curl");
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
+    Host web1 = lan.join(lab.host("web1"), FIRST + "/24").hideVip(VIP);
+    NamedServer listener = NamedServer.start(web1);
+    var _ = NamedServer.start(lan.join(lab.host("web2"), SECOND + "/24").hideVip(VIP));
+    Path key = lab.folder("key").resolve("sync.key");
+    Director a =
+        Director.of(lan.join(lab.host("a"), "10.98.0.1/24"), Requirements.sluice(), file(150, key));
+    Director b =
+        Director.of(lan.join(lab.host("b"), "10.98.0.2/24"), Requirements.sluice(), file(100, key));
+    SyncKey.writeTo(key);
+    a.start().awaitMaster("web", VIP);
+    b.start();
+    for (Director director : List.of(a, b)) {
+      director.awaitInStep();
+      director.awaitReal(FIRST, "up");
+      director.awaitReal(SECOND, "up");
+    }
+    String token = a.verb("token", "make", "deploy", "--admin").orThrow().strip();
+
+    try (var call = callTo(client, "web1")) {
+      assertThat(
+              http(
+                  a,
+                  token,
+                  "changes",
+                  "{'changes':[{'operation':'maintenance','real':'" + FIRST + "'}]}"))
+          .endsWith("200");
+      assertThat(
+              http(
+                  a,
+                  token,
+                  "changes",
+                  "{'changes':[{'operation':'undrain','real':'" + FIRST + "'}]}"))
+          .endsWith("200");
+      assertThat(call.ask()).as("after maintenance").isEqualTo("web1");
+
+      b.verb("drain", "real", FIRST).orThrow();
+      assertThat(
+              http(
+                  a,
+                  token,
+                  "changes",
+                  "{'changes':[{'operation':'drain','real':'" + FIRST + "','keep':1}]}"))
+          .endsWith("200");
+      listener.close();
+      a.awaitReal(FIRST, "down");
+      b.awaitReal(FIRST, "down");
+      assertThat(call.ask()).as("while its check fails").isEqualTo("web1");
+      Command.Result last = a.verb("drain", "real", SECOND, "--keep", "1");
+      assertThat(last.status()).isEqualTo(1);
+      assertThat(last.err()).contains("0 healthy servers left");
+      assertThat(a.verb("drain", "real", SECOND, "--dry-run").err())
+          .contains("the last living server");
+
+      lab.await(
+          "the addresses to leave a",
+          () -> http(a, token, "director", "{'waits':true}").endsWith("200"));
+      assertThat(b.holds(VIP)).isTrue();
+      assertThat(call.ask()).as("after the failover").isEqualTo("web1");
+      lab.await(
+          "a to count the connection at b",
+          () ->
+              http(a, token, "wait?real=" + FIRST + "&wait_seconds=1", null)
+                  .matches("(?s).*1 connection is left.*409"));
+      assertThat(drain(a)).isEqualTo("draining");
+
+      assertThat(
+              b.verb("drain", "real", FIRST, "--wait", "--deadline", "3s", "--then", "reset")
+                  .status())
+          .isEqualTo(3);
+      assertThatThrownBy(() -> call.in().readLine())
+          .as("an idle client")
+          .hasMessageContaining("reset");
+    }
+    assertThat(a.verb("drain", "real", FIRST, "--wait").err()).contains("no connection is left");
+    assertThat(a.verb("metrics").out())
+        .contains(
+            "real=\"10.98.0.11:80\",state=\"drained\"} 1",
+            "sluice_real_drained_since_seconds{",
+            "\nsluice_director_drained_since_seconds ");
+    assertThat(a.verb("status").out()).containsPattern(FIRST + ":80 +DRAINED");
+
+    Command.Result dead = b.verb("undrain", "real", FIRST, "--wait", "--deadline", "2s");
+    assertThat(dead.status()).isEqualTo(3);
+    assertThat(dead.err()).contains("is down");
+    var _ = NamedServer.start(web1);
+    assertThat(a.verb("undrain", "real", FIRST, "--wait").err()).contains("up and gets clients");
+    assertThat(NamedServer.answers(client, VIP, 4)).containsOnlyKeys("web1", "web2");
+  }
+
+  private static NamedServer.Call callTo(Host client, String server) {
+    for (int i = 0; i < 20; i++) {
+      var call = NamedServer.Call.open(client, VIP);
+      if (call.ask().equals(server)) {
+        return call;
+      }
+      call.close();
+    }
+    throw new AssertionError(server + " gets no client");
+  }
+
+  private static String drain(Director on) {
+    return on.ask("status")
+        .get("services")
+        .items()
+        .getFirst()
+        .get("reals")
+        .items()
+        .getFirst()
+        .get("drain")
+        .get("state")
+        .text();
+  }
+
+  /** The body of the answer, and its status. */
+  private static String http(Director on, String token, String path, @Nullable String body) {
+    var words =
+        new ArrayList<>(
+            List.of(
+                "curl",
+                "-s",
+                "--noproxy",
+                "*",
+                "-w",
+                "%{http_code}",
+                "-H",
+                "Authorization: Bearer " + token));
+    if (body != null) {
+      words.addAll(List.of("-H", "Content-Type: application/json", "-d", body.replace('\'', '"')));
+    }
+    words.add("http://127.0.0.1:9180/api/v1/" + path);
+    return on.host().exec(words.toArray(String[]::new));
+  }
+}

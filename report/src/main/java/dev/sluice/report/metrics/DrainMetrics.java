@@ -1,0 +1,76 @@
+package dev.sluice.report.metrics;
+
+import dev.sluice.api.ServerDrain;
+import dev.sluice.report.status.ServiceSnapshot;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** What operators have drained, and since when. Nothing else has these series. */
+public final class DrainMetrics {
+  private final List<Server> servers = new ArrayList<>();
+
+  private record Server(String service, String real, ServerDrain drain) {}
+
+  DrainMetrics() {}
+
+  /** Notes a server, if it is drained or in maintenance. */
+  void add(ServiceSnapshot service, ServiceSnapshot.Real real) {
+    if (real.drain() != null) {
+      servers.add(new Server(service.name(), real.place().toString(), real.drain()));
+    }
+  }
+
+  void write(PrometheusText out) throws IOException {
+    var states =
+        gauge(
+            out, "real_drain_state", "1 for the state of a server that an operator has taken out.");
+    for (Server s : servers) {
+      states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state());
+    }
+    var since = gauge(out, "real_drained_since_seconds", "When that was, in seconds since 1970.");
+    for (Server s : servers) {
+      since.add(
+          Instant.parse(s.drain().since()).getEpochSecond(),
+          "service",
+          s.service(),
+          "real",
+          s.real());
+    }
+  }
+
+  /**
+   * Writes the drains of the director and of sites.
+   *
+   * @param director null: it is not drained
+   */
+  public static void write(@Nullable Instant director, Map<String, Instant> sites, OutputStream to)
+      throws IOException {
+    var text = new TextWriter(to);
+    var out = new PrometheusText(text);
+    if (director != null) {
+      gauge(
+              out,
+              "director_drained_since_seconds",
+              "When an operator drained this director, in seconds since 1970.")
+          .add(director.getEpochSecond());
+    }
+    var since =
+        gauge(
+            out,
+            "site_drained_since_seconds",
+            "When an operator drained the site, in seconds since 1970.");
+    for (var site : sites.entrySet()) {
+      since.add(site.getValue().getEpochSecond(), "site", site.getKey());
+    }
+    text.flush();
+  }
+
+  private static PrometheusText.Family gauge(PrometheusText out, String name, String help) {
+    return out.family("sluice_" + name, PrometheusText.Type.GAUGE, help);
+  }
+}
