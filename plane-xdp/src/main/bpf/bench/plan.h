@@ -12,6 +12,7 @@
 
 #define FRAME4_WORDS 8
 #define FRAME6_WORDS 10
+#define FRAME_WORDS 12
 
 /*
  * Offsets in the frame: the last four bytes of the client's and of the virtual address, and the ports.
@@ -26,6 +27,9 @@
 /* Written by PacketSender.java, which knows the offsets. */
 /* In `tunnel`: the candidate puts an answer of another length in the packet's place. */
 #define PLAN_REPLACED 2
+/* In `answers`, for IPv4 with full NAT: requests whose ends are recorded as their server sees them; its replies. */
+#define PLAN_RECORDS 2
+#define PLAN_REPLIES 3
 
 struct plan {
 	__u32 mask; /* clients - 1 */
@@ -42,9 +46,30 @@ struct plan {
 	__u32 pause;
 	__u32 device; /* where r1_swap sends */
 	__u32 crowd; /* who the clients are: enum crowd */
-	__u64 frame[FRAME6_WORDS];
+	__u64 frame[FRAME_WORDS];
+	__u32 stopped; /* the rest of the run sends nothing */
+	__u32 unrecorded; /* the flow of the request that the frame still holds, plus 1 */
+	__u64 sent;
 };
 volatile struct plan plan SEC(".data.plan");
+
+/* Bytes 26 to 41 of a frame with IPv4 and TCP. */
+struct ends {
+	__u32 source;
+	__u32 destination;
+	__u16 source_port;
+	__u16 destination_port;
+	__u32 sequence;
+};
+
+/* flow -> its last recorded request. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(max_entries, 1);
+	__uint(map_flags, BPF_F_MMAPABLE);
+	__type(key, __u32);
+	__type(value, struct ends);
+} recorded SEC(".maps");
 
 /*
  * Clients that are not strewn, as they come from a gateway, a load test, or an office.
@@ -100,27 +125,58 @@ static __always_inline __u32 address_of_flow(__u32 flow)
 	return bpf_htonl(plan.client + flow);
 }
 
+/* Records the request that the candidate has left in the frame. */
+static __always_inline void record(struct ends *in_frame)
+{
+	__u32 flow = plan.unrecorded - 1;
+	struct ends *request = bpf_map_lookup_elem(&recorded, &flow);
+
+	if (request)
+		*request = *in_frame;
+	plan.unrecorded = 0;
+}
+
+/* The acknowledgement of the plan's frame counts from the request's sequence number. */
+static __always_inline void write_reply(struct ends *in_frame, __u32 flow)
+{
+	struct ends *request = bpf_map_lookup_elem(&recorded, &flow);
+	__u32 *acknowledged = (__u32 *)(in_frame + 1);
+
+	if (!request)
+		return;
+	in_frame->source = request->destination;
+	in_frame->destination = request->source;
+	in_frame->source_port = request->destination_port;
+	in_frame->destination_port = request->source_port;
+	*acknowledged = bpf_htonl(bpf_ntohl(*acknowledged) + bpf_ntohl(request->sequence));
+}
+
 /*
- * Writes the whole frame again; 0: there is no room. The atomic addition empties the processor's store
+ * Writes the whole frame again; 0: there is no room, or nothing to send. The atomic addition empties the processor's store
  * buffer: a driver's packet does not lie there either, and a program that reads a word of which half was just
  * written would have to wait for it.
  */
 static __always_inline int write_frame(void *data, void *end)
 {
-	__u32 flow = next_flow(), client = address_of_flow(flow);
-	__u32 service = bpf_htonl(plan.service + (flow & plan.services));
+	__u32 flow, client, service;
 	__u64 *to = data;
 
-	if ((void *)(to + FRAME4_WORDS) > end)
+	if (plan.stopped || (void *)(to + FRAME4_WORDS) > end)
 		return 0;
+	if (plan.unrecorded) {
+		record(data + SOURCE4_AT);
+		return 0;
+	}
+	flow = next_flow();
+	client = address_of_flow(flow);
+	service = bpf_htonl(plan.service + (flow & plan.services));
 #pragma unroll
-	for (int i = 0; i < FRAME4_WORDS; i++)
-		to[i] = plan.frame[i];
+	for (int i = 0; i < FRAME_WORDS; i++)
+		if (i < FRAME4_WORDS || (void *)(to + i + 1) <= end)
+			to[i] = plan.frame[i];
 	if (plan.ipv6) {
 		if ((void *)(to + FRAME6_WORDS) > end)
 			return 0;
-		to[8] = plan.frame[8];
-		to[9] = plan.frame[9];
 		if (plan.answers) {
 			*(__u32 *)(data + DESTINATION6_AT) = client;
 			*(__u16 *)(data + PORTS6_AT + 2) = port_of(flow);
@@ -129,14 +185,19 @@ static __always_inline int write_frame(void *data, void *end)
 			*(__u32 *)(data + DESTINATION6_AT) = service;
 			*(__u16 *)(data + PORTS6_AT) = port_of(flow);
 		}
-	} else if (plan.answers) {
+	} else if (plan.answers == PLAN_REPLIES) {
+		write_reply(data + SOURCE4_AT, flow);
+	} else if (plan.answers == 1) {
 		*(__u32 *)(data + DESTINATION4_AT) = client;
 		*(__u16 *)(data + PORTS4_AT + 2) = port_of(flow);
 	} else {
 		*(__u32 *)(data + SOURCE4_AT) = client;
 		*(__u32 *)(data + DESTINATION4_AT) = service;
 		*(__u16 *)(data + PORTS4_AT) = port_of(flow);
+		if (plan.answers == PLAN_RECORDS)
+			plan.unrecorded = flow + 1;
 	}
+	plan.sent++;
 	__sync_fetch_and_add(&plan.pause, 1);
 	return 1;
 }

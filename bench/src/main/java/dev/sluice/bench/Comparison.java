@@ -85,6 +85,9 @@ final class Comparison {
                 "--module",
                 "dev.sluice.bench/dev.sluice.bench.Main",
                 name));
+    if (!run.only().isEmpty()) {
+      command.addAll(List.of("--only", String.join(",", run.only())));
+    }
     if (run.quick()) {
       command.add("--quick");
     }

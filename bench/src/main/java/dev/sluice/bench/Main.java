@@ -7,8 +7,10 @@ import dev.sluice.bench.config.ConfigBench;
 import dev.sluice.bench.control.ControlBench;
 import dev.sluice.bench.ipvs.IpvsBench;
 import dev.sluice.bench.packet.ApplyBench;
+import dev.sluice.bench.packet.CoresBench;
 import dev.sluice.bench.packet.CrowdBench;
 import dev.sluice.bench.packet.FloodBench;
+import dev.sluice.bench.packet.FullNatBench;
 import dev.sluice.bench.packet.PacketBench;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
@@ -31,17 +33,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ./dev bench [--quick] [--against CHECKOUT] [NAME…]}: prints tables in Markdown, as
- * docs/reference/performance.md holds them. {@code scale} means all measurements whose names begin
- * with {@code scale-}; without a name a few short ones run. {@code --quick} runs fewer rounds,
- * {@code --against} measures another build in turn ({@link Comparison}).
+ * {@code ./dev bench [--quick] [--only ROW,…] [--against CHECKOUT] [NAME…]}: prints tables in
+ * Markdown, as docs/reference/performance.md holds them. {@code scale} means all measurements whose
+ * names begin with {@code scale-}; without a name a few short ones run. {@code --quick} runs fewer
+ * rounds, {@code --against} measures another build in turn ({@link Comparison}).
  */
 public final class Main {
   private static final int USAGE = 2;
   private static final List<String> USUAL = List.of("packet", "config", "start");
 
   /** What plane-packet prints, too. */
-  private static final List<String> PARTS_OF_PACKET = List.of("plane-methods", "plane-fullnat");
+  private static final List<String> PARTS_OF_PACKET = List.of("plane-methods");
 
   private static final Map<String, Consumer<Run>> ALL = new LinkedHashMap<>();
 
@@ -49,7 +51,8 @@ public final class Main {
     ALL.put("packet", PacketBench::brief);
     ALL.put("plane-packet", PacketBench::run);
     ALL.put("plane-methods", PacketBench::methods);
-    ALL.put("plane-fullnat", PacketBench::fullNat);
+    ALL.put("plane-fullnat", FullNatBench::run);
+    ALL.put("plane-cores", CoresBench::run);
     ALL.put("plane-traffic", TrafficBench::run);
     ALL.put("plane-connections", TrafficBench::connections);
     ALL.put("plane-cookies", SynCookieBench::run);
@@ -87,8 +90,10 @@ public final class Main {
     List<String> words = new ArrayList<>(List.of(args));
     boolean quick = words.remove("--quick");
     Path root = Path.of(System.getProperty("sluice.root", ".")).toAbsolutePath();
-    Path other = against(words);
-    Run run = new Run(root, quick, System.out);
+    String against = option(words, "--against", "another checkout of sluice");
+    Path other = against == null ? null : Path.of(against).toAbsolutePath().normalize();
+    String only = option(words, "--only", "names of rows, with commas between them");
+    Run run = new Run(root, quick, System.out, only == null ? List.of() : List.of(only.split(",")));
     for (String name : (words.isEmpty() ? USUAL : words).stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
       if (other == null) {
@@ -113,17 +118,17 @@ public final class Main {
     return names.stream();
   }
 
-  /** Takes {@code --against CHECKOUT} out of the words; null: it is not among them. */
-  private static @Nullable Path against(List<String> words) {
-    int at = words.indexOf("--against");
+  /** Takes an option and its value out of the words; null: it is not among them. */
+  private static @Nullable String option(List<String> words, String name, String needs) {
+    int at = words.indexOf(name);
     if (at < 0) {
       return null;
     }
     if (at + 1 == words.size()) {
-      fail("--against needs another checkout of sluice");
+      fail(name + " needs " + needs);
     }
     words.remove(at);
-    return Path.of(words.remove(at)).toAbsolutePath().normalize();
+    return words.remove(at);
   }
 
   private static void fail(String why) {

@@ -57,7 +57,7 @@ public final class CrowdBench {
         PacketSender sender = PacketSender.open(plane.plane(), Hook.XDP, 64, 64)) {
       plane.apply(Frames.table(ForwardingMethod.DR));
       plane.setClock(1000);
-      sender.requests(Frames.request(ForwardingMethod.DR, false));
+
       for (int draw = first; draw < first + DRAWS; draw++) {
         for (Crowd crowd : Crowd.values()) {
           plane.renew();
@@ -77,7 +77,8 @@ public final class CrowdBench {
   }
 
   private static void send(DetachedPlane plane, PacketSender sender, int flags) {
-    sender.flags(flags);
+    byte[] request = Frames.request(ForwardingMethod.DR, false);
+    sender.requests(flags == Frames.SYN ? Frames.syn(request) : request);
     sender.clients(CLIENTS, true);
     double _ = sender.send(plane.xdp(), CLIENTS);
   }

@@ -52,9 +52,8 @@ public final class FloodBench {
     byte[] request = Frames.request(ForwardingMethod.DR, ipv6);
     frame = arena.allocateFrom(JAVA_BYTE, request);
     sent = arena.allocate(512);
-    sender.requests(request);
+    sender.requests(Frames.syn(request));
     sender.clients(1 << 31, false);
-    sender.flags(Frames.SYN);
   }
 
   /** Prints the figures. */
@@ -115,7 +114,9 @@ public final class FloodBench {
       double own = sender.send(sender.reference("r0_nothing"), BLOCK);
       costs.add("R2", sender.send(sender.reference("r2_lru"), BLOCK) - own);
       own = sender.send(sender.reference("r0_nothing"), SYNS_PER_STEP);
+      Verdicts verdicts = new Verdicts(plane);
       costs.add("sluice", sender.send(plane.xdp(), SYNS_PER_STEP) - own);
+      verdicts.requireForwarded(scheduler, SYNS_PER_STEP);
       if (step % STEPS == STEPS - 1) {
         plane.plane().tick();
       }

@@ -17,6 +17,7 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -24,10 +25,17 @@ import java.util.stream.IntStream;
 public final class Frames {
   public static final int FIN = 0x01;
   public static final int SYN = 0x02;
+  public static final int RST = 0x04;
   public static final int ACK = 0x10;
 
   /** A plane that is attached to nothing. */
   public static final Options PLANE = Options.of(Path.of("/bench"), XdpMode.AUTO, List.of());
+
+  /** MSS, SACK permitted, timestamps, window scale. */
+  private static final byte[] SYN_OPTIONS =
+      HexFormat.of().parseHex("020405b40402080a000010000000000001030307");
+
+  private static final byte[] STAMPS = HexFormat.of().parseHex("0101080a0000100100002000");
 
   private static final int SERVERS_PORT = 8080;
   private static final int MIXED_PORT = 81;
@@ -96,6 +104,52 @@ public final class Frames {
     }
     var key = new VirtualServer.Key(virtual(method, ipv6), 80, Protocol.TCP);
     return new ServiceTable.Service(key, "wrr", reals);
+  }
+
+  /** A service of IPv4 with this scheduler, and servers of the weights 1 to 4. */
+  static ServiceTable.Service direct(String scheduler, int servers) {
+    return service(ForwardingMethod.DR, scheduler, servers, LOCAL.getFirst());
+  }
+
+  /** The same with full NAT, from so many local addresses. */
+  static ServiceTable.Service fullNat(int servers, int addresses, ClientAddress told) {
+    var local = IntStream.range(0, addresses).mapToObj(i -> address("10.200.1." + i)).toList();
+    return service(ForwardingMethod.FULLNAT, "wrr", servers, new FullNat(local, told));
+  }
+
+  private static ServiceTable.Service service(
+      ForwardingMethod method, String scheduler, int servers, FullNat local) {
+    List<Real> reals = new ArrayList<>();
+    for (int i = 0; i < servers; i++) {
+      RealKey key = new RealKey(address("10.200.0." + (1 + i)), 80);
+      reals.add(new Real(key, 1 + i % 4, method, 0, 0, Tunnel.ipip(), local, Lost.NO));
+    }
+    var key = new VirtualServer.Key(virtual(method, false), 80, Protocol.TCP);
+    return new ServiceTable.Service(key, scheduler, reals);
+  }
+
+  /** The SYN of this frame's connection, with the options of a Linux client. */
+  public static byte[] syn(byte[] frame) {
+    return withOptions(frame, SYN, SYN_OPTIONS);
+  }
+
+  /** This frame with timestamps, as Linux sends its segments. */
+  static byte[] stamped(byte[] frame) {
+    return withOptions(frame, ACK, STAMPS);
+  }
+
+  /** This frame of IPv4 with other numbers. */
+  static byte[] numbered(byte[] frame, int sequence, int acknowledged) {
+    return ByteBuffer.wrap(frame.clone()).putInt(38, sequence).putInt(42, acknowledged).array();
+  }
+
+  private static byte[] withOptions(byte[] frame, int flags, byte[] options) {
+    boolean ipv6 = frame[12] == (byte) 0x86;
+    int tcp = ipv6 ? 54 : 34;
+    int header = 20 + options.length;
+    ByteBuffer f = ByteBuffer.allocate(ipv6 ? 96 : 80).put(frame, 0, tcp + 20).put(options);
+    f.putShort(ipv6 ? 18 : 16, (short) (ipv6 ? header : 20 + header));
+    return f.put(tcp + 12, (byte) (header << 2)).put(tcp + 13, (byte) flags).array();
   }
 
   /**

@@ -35,12 +35,7 @@ public final class PacketBench {
   public static void brief(Run run) {
     TestRunNetwork.around(() ->
         new PacketBench(run)
-            .direct(
-                ForwardingMethod.DR,
-                Hook.XDP,
-                false,
-                CONNECTIONS,
-                List.of(1, 1 << 14, 1 << 17, 1 << 19)));
+            .direct(Hook.XDP, false, CONNECTIONS, List.of(1, 1 << 14, 1 << 17, 1 << 19)));
   }
 
   /** Prints every method, family and hook. */
@@ -51,11 +46,11 @@ public final class PacketBench {
         for (boolean ipv6 : new boolean[] {false, true}) {
           List<Integer> clients =
               hook == Hook.XDP ? List.of(1, 1 << 14, 1 << 17, 1 << 19) : List.of(1, 1 << 17);
-          bench.direct(ForwardingMethod.DR, hook, ipv6, CONNECTIONS, clients);
+          bench.direct(hook, ipv6, CONNECTIONS, clients);
         }
       }
-      bench.direct(ForwardingMethod.DR, Hook.XDP, false, 8 * CONNECTIONS, List.of(4 * CONNECTIONS));
-      bench.fullNat();
+      bench.direct(Hook.XDP, false, 8 * CONNECTIONS, List.of(4 * CONNECTIONS));
+
       bench.methods();
     });
   }
@@ -65,22 +60,7 @@ public final class PacketBench {
     TestRunNetwork.around(new PacketBench(run)::methods);
   }
 
-  /** Prints full NAT with many connections, a part of {@link #run}. */
-  public static void fullNat(Run run) {
-    TestRunNetwork.around(new PacketBench(run)::fullNat);
-  }
-
-  private void fullNat() {
-    direct(
-        ForwardingMethod.FULLNAT,
-        Hook.XDP,
-        false,
-        CONNECTIONS,
-        List.of(1, 1 << 14, 1 << 17, 1 << 19));
-    direct(ForwardingMethod.FULLNAT, Hook.XDP, false, 8 * CONNECTIONS, List.of(4 * CONNECTIONS));
-  }
-
-  private static DetachedPlane plane(int connections, ForwardingMethod... methods) {
+  static DetachedPlane plane(int connections, ForwardingMethod... methods) {
     boolean fullNat = List.of(methods).contains(ForwardingMethod.FULLNAT);
     DetachedPlane plane =
         DetachedPlane.open(
@@ -101,25 +81,24 @@ public final class PacketBench {
    * Direct routing and the references. The plane's table is as large as its connections need, so
    * each table of figures has a plane of its own.
    */
-  private void direct(
-      ForwardingMethod method, Hook hook, boolean ipv6, int room, List<Integer> clients) {
+  private void direct(Hook hook, boolean ipv6, int room, List<Integer> clients) {
     title(
-        method == ForwardingMethod.DR ? "Direct routing" : "Full NAT",
+        "Direct routing",
         hook,
         ipv6,
         String.format(Locale.ROOT, ", tables for %,d connections", room));
-    try (DetachedPlane plane = plane(room, method);
+    try (DetachedPlane plane = plane(room, ForwardingMethod.DR);
         Table table =
             run.table(
                 "connections", "hits", "R1, ns", "R2, ns", "sluice, ns", "/ R1", "/ R2", "goal")) {
       try (PacketSender sender = sender(plane, hook, ipv6, room)) {
-        List<Candidate> candidates = candidates(plane, sender, method, hook, ipv6);
+        List<Candidate> candidates = candidates(plane, sender, hook, ipv6);
         Rounds measured = new Rounds(plane, sender, rounds());
         row(table, "every packet a SYN", "0 %", measured.allNew(candidates, room), GOAL_NEW);
       }
       // The reference's table is empty again.
       try (PacketSender sender = sender(plane, hook, ipv6, room)) {
-        List<Candidate> candidates = candidates(plane, sender, method, hook, ipv6);
+        List<Candidate> candidates = candidates(plane, sender, hook, ipv6);
         Rounds measured = new Rounds(plane, sender, rounds());
         for (int count : clients) {
           measured.establish(candidates, count);
@@ -127,7 +106,8 @@ public final class PacketBench {
           row(table, count, hits, measured.atRandom(candidates, count), GOAL);
         }
         row(table, "the same, beside them", "0 %", measured.allNew(candidates, room), GOAL_NEW);
-        Candidate miss = new Candidate("miss", program(plane, hook), Frames.stranger(ipv6));
+        Candidate miss =
+            new Candidate("miss", program(plane, hook), Kind.FOREIGN, Frames.stranger(ipv6));
         Spread net = measured.atRandom(List.of(miss), 1).inner("miss");
         table.row("no service's packet", "", "", "", net, "", "", "");
       }
@@ -144,8 +124,8 @@ public final class PacketBench {
 
   /** The references, and the plane behind them. */
   private static List<Candidate> candidates(
-      DetachedPlane plane, PacketSender sender, ForwardingMethod method, Hook hook, boolean ipv6) {
-    byte[] request = Frames.request(method, ipv6);
+      DetachedPlane plane, PacketSender sender, Hook hook, boolean ipv6) {
+    byte[] request = Frames.request(ForwardingMethod.DR, ipv6);
     return List.of(
         new Candidate("R1", sender.reference("r1_swap"), request),
         new Candidate("R2", sender.reference("r2_lru"), request),

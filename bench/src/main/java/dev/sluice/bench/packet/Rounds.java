@@ -32,7 +32,7 @@ final class Rounds {
   private static final int WARM = 1 << 19;
 
   /** Connections that are opened at once: half open ones have a table of their own. */
-  private static final int AT_ONCE = 1 << 16;
+  static final int AT_ONCE = 1 << 16;
 
   private final DetachedPlane plane;
   private final PacketSender sender;
@@ -51,7 +51,11 @@ final class Rounds {
     REQUESTS,
     /** Requests to a program that puts a header in front. */
     WRAPPED,
-    ANSWERS
+    ANSWERS,
+    /** Replies to the requests that the sender has recorded. */
+    REPLIES,
+    /** Packets for no service, which are to pass. */
+    FOREIGN
   }
 
   /** A program and its packets. */
@@ -62,10 +66,12 @@ final class Rounds {
     }
 
     void prepare(PacketSender sender, int flags) {
+      byte[] bytes = flags == Frames.SYN ? Frames.syn(frame) : frame;
       switch (kind) {
-        case REQUESTS -> sender.requests(frame);
-        case WRAPPED -> sender.wrapped(frame);
-        case ANSWERS -> sender.answers(frame);
+        case REQUESTS, FOREIGN -> sender.requests(bytes);
+        case WRAPPED -> sender.wrapped(bytes);
+        case ANSWERS -> sender.answers(bytes);
+        case REPLIES -> sender.replies(bytes);
       }
       sender.flags(flags);
     }
@@ -99,10 +105,15 @@ final class Rounds {
 
   /** Packets of clients at random; each program first gets its own tables back into the caches. */
   Figures atRandom(List<Candidate> candidates, int clients) {
-    return measure(
-        candidates,
+    return net(
+        candidates, clients == 1 ? ROUNDS_OF_ONE * rounds : rounds, c -> blockAtRandom(c, clients));
+  }
+
+  /** One block of {@link #atRandom}. */
+  double blockAtRandom(Candidate c, int clients) {
+    return block(
+        c,
         Frames.ACK,
-        clients == 1 ? ROUNDS_OF_ONE * rounds : rounds,
         program -> {
           if (clients > 1 && clients <= WARM) {
             sender.clients(clients, true);
@@ -119,12 +130,22 @@ final class Rounds {
    * @param room the most entries that a candidate's table has
    */
   Figures allNew(List<Candidate> candidates, int room) {
+    fill(candidates, room);
+    return net(candidates, rounds, this::blockOfNew);
+  }
+
+  /** One block of {@link #allNew}, after {@link #fill}. */
+  double blockOfNew(Candidate c) {
+    return block(c, Frames.SYN, program -> {});
+  }
+
+  /** Sends each candidate so many SYNs. */
+  void fill(List<Candidate> candidates, int room) {
     sender.clients(1 << 30, true, 1 << 24);
     for (Candidate c : candidates) {
       c.prepare(sender, Frames.SYN);
       double _ = sender.send(c.program, room);
     }
-    return measure(candidates, Frames.SYN, rounds, program -> {});
   }
 
   /**
@@ -140,10 +161,13 @@ final class Rounds {
           c.prepare(sender, Frames.ACK);
           int[] own = new int[APART];
           int[] all = new int[APART];
+          Verdicts verdicts = new Verdicts(plane);
           for (int i = 0; i < APART; i++) {
             own[i] = sender.sendOne(nothing);
             all[i] = sender.sendOne(c.program);
           }
+          verdicts.requireForwarded(c.name, APART);
+          Verdicts.requireRedirected(c.name, sender);
           return middle(all) - middle(own);
         });
   }
@@ -155,18 +179,20 @@ final class Rounds {
     return Arrays.stream(figures, quarter, figures.length - quarter).average().orElseThrow();
   }
 
-  private Figures measure(
-      List<Candidate> candidates, int flags, int count, Consumer<BpfProgram> preparation) {
-    return net(
-        candidates,
-        count,
-        c -> {
-          c.prepare(sender, flags);
-          preparation.accept(nothing);
-          double own = sender.send(nothing, BLOCK);
-          preparation.accept(c.program);
-          return sender.send(c.program, BLOCK) - own;
-        });
+  private double block(Candidate c, int flags, Consumer<BpfProgram> preparation) {
+    c.prepare(sender, flags);
+    preparation.accept(nothing);
+    double own = sender.send(nothing, BLOCK);
+    Verdicts verdicts = new Verdicts(plane);
+    preparation.accept(c.program);
+    double all = sender.send(c.program, BLOCK);
+    if (c.kind == Kind.FOREIGN) {
+      verdicts.requirePassed(c.name, BLOCK);
+    } else {
+      verdicts.requireForwarded(c.name, BLOCK);
+      Verdicts.requireRedirected(c.name, sender);
+    }
+    return all - own;
   }
 
   /** Nanoseconds a packet, without the sender's own; the candidates' blocks in turn. */

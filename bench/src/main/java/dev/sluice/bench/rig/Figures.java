@@ -9,6 +9,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.DoubleSupplier;
+import java.util.stream.IntStream;
 
 /** Figures by the name of what was measured, in the order in which the names came. */
 public final class Figures {
@@ -79,6 +80,18 @@ public final class Figures {
   /** The median of that name's figures, with the tenth and the ninetieth percentile. */
   public Spread inner(String name) {
     return Spread.inner(of(name));
+  }
+
+  /** The ratios of two names' figures, round by round. */
+  public List<Double> ratios(String name, String base) {
+    return IntStream.range(0, of(name).size())
+        .mapToObj(i -> of(name).get(i) / of(base).get(i))
+        .toList();
+  }
+
+  /** Their median, with the tenth and the ninetieth percentile. */
+  public String ratio(String name, String base) {
+    return Spread.inner(ratios(name, base)).asRatio();
   }
 
   /** A row of a table for each name. */

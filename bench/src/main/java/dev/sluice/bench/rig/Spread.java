@@ -39,6 +39,11 @@ public record Spread(double low, double median, double high, String dots) {
     return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
   }
 
+  /** With two decimals. */
+  public String asRatio() {
+    return String.format(Locale.ROOT, "%.2f (%.2f%s%.2f)", median, low, dots, high);
+  }
+
   /** {@code 123 (100 .. 150)}; with a decimal below 100. */
   @Override
   public String toString() {

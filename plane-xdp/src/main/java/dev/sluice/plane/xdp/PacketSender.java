@@ -7,6 +7,7 @@ import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.BpfSpec;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;
@@ -32,7 +33,13 @@ public final class PacketSender implements AutoCloseable {
   private static final int DEVICE = 48;
   private static final int CROWD = 52;
   private static final int FRAME = 56;
-  private static final int FRAME_AT_MOST = 80;
+  private static final int FRAME_AT_MOST = 96;
+  private static final int STOPPED = 152;
+  private static final int SENT = 160;
+  private static final int RECORDS = 2;
+  private static final int REPLIES = 3;
+  private static final int ENDS_BYTES = 16;
+  private static final int ENDS_SEQUENCE = 12;
   private static final int ETHERNET_BYTES = 14;
   private static final int REPLACED = 2;
 
@@ -44,6 +51,7 @@ public final class PacketSender implements AutoCloseable {
   private final MemorySegment slot = arena.allocate(8, 8);
   private final MemorySegment room = arena.allocate(FRAME_AT_MOST, 8);
   private MemorySegment frame = MemorySegment.NULL;
+  private int returned;
 
   private PacketSender(BpfObject object) {
     this.object = object;
@@ -75,6 +83,16 @@ public final class PacketSender implements AutoCloseable {
   public static PacketSender open(XdpPlane plane, Hook hook, int connections, int connections6) {
     BpfSpec spec =
         spec(hook).withMaxEntries("lru", connections).withMaxEntries("lru6", connections6);
+    return new PacketSender(plane.maps().share(spec).load());
+  }
+
+  /** Opens a sender for XDP that can {@link #record} the requests of so many clients. */
+  public static PacketSender recording(XdpPlane plane, int clients) {
+    BpfSpec spec =
+        spec(Hook.XDP)
+            .withMaxEntries("lru", 1)
+            .withMaxEntries("lru6", 1)
+            .withMaxEntries("recorded", clients);
     return new PacketSender(plane.maps().share(spec).load());
   }
 
@@ -120,7 +138,7 @@ public final class PacketSender implements AutoCloseable {
    * From now on sends requests to the frame's virtual address, from the frame's client and those
    * after it.
    *
-   * @param bytes Ethernet, IP and TCP or UDP; 64 of IPv4, 80 of IPv6
+   * @param bytes Ethernet, IP and TCP or UDP; a multiple of 8, from 64 (IPv6: 80) to 96
    */
   public void requests(byte[] bytes) {
     write(bytes, false, false);
@@ -142,6 +160,43 @@ public final class PacketSender implements AutoCloseable {
   /** From now on sends a server's answers to the frame's destination and those after it. */
   public void answers(byte[] bytes) {
     write(bytes, true, false);
+  }
+
+  /** Sends requests of IPv4, and records how each client's leaves for its server. */
+  public void record(BpfProgram to, int packets) {
+    plan.set(JAVA_INT, ANSWERS, RECORDS);
+    double _ = send(to, 2 * packets); // every other turn records
+    plan.set(JAVA_INT, ANSWERS, 0);
+  }
+
+  /** The sequence number with which this client's recorded request left. */
+  public int recordedSequence(int client) {
+    return Integer.reverseBytes(
+        object.map("recorded").mmap().get(JAVA_INT, (long) client * ENDS_BYTES + ENDS_SEQUENCE));
+  }
+
+  /**
+   * From now on sends the servers' replies to the recorded requests. The frame's acknowledgement
+   * counts from their sequence numbers.
+   */
+  public void replies(byte[] bytes) {
+    write(bytes, true, false);
+    plan.set(JAVA_INT, ANSWERS, REPLIES);
+  }
+
+  /** While stopped, a run sends nothing, and so ends soon. Any thread may call it. */
+  public void stopped(boolean stopped) {
+    SharedMemory.putInt(plan, STOPPED, stopped ? 1 : 0);
+  }
+
+  /** The packets of all runs so far. Any thread may ask. */
+  public long sent() {
+    return SharedMemory.getLong(plan, SENT);
+  }
+
+  /** What the program returned for the last packet of {@link #send} or {@link #sendOne}. */
+  public int returned() {
+    return returned;
   }
 
   private void write(byte[] bytes, boolean answers, boolean tunnel) {
@@ -226,7 +281,9 @@ public final class PacketSender implements AutoCloseable {
   public double send(BpfProgram to, int packets) {
     slot.set(JAVA_INT, 0, to.fd());
     candidate.update(0, slot);
-    return sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets).nanos();
+    BpfProgram.TestRun run = sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets);
+    returned = run.returned();
+    return run.nanos();
   }
 
   /**
@@ -237,9 +294,7 @@ public final class PacketSender implements AutoCloseable {
    *     included
    */
   public int sendOne(BpfProgram to) {
-    slot.set(JAVA_INT, 0, to.fd());
-    candidate.update(0, slot);
-    return sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, 1).nanos();
+    return (int) send(to, 1);
   }
 
   @Override
