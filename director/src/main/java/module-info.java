@@ -18,6 +18,7 @@ module dev.sluice.director {
   exports dev.sluice.director.catalog;
   exports dev.sluice.director.cluster;
   exports dev.sluice.director.drain;
+  exports dev.sluice.director.drift;
   exports dev.sluice.director.election;
   exports dev.sluice.director.event;
   exports dev.sluice.director.handover;

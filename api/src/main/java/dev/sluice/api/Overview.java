@@ -47,6 +47,7 @@ public record Overview(
    * @param answers whether it says how it stands
    * @param reason why not; null: it does
    * @param awaySince since when it cannot be reached; null: it can
+   * @param state its version, sync state, drift and Trouble; null: it is this one
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(
@@ -56,7 +57,8 @@ public record Overview(
       boolean answers,
       @Nullable String reason,
       List<Instance> instances,
-      @Nullable String awaySince) {}
+      @Nullable String awaySince,
+      @Nullable PeerState state) {}
 
   /**
    * A VRRP instance.

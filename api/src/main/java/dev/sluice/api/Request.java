@@ -176,6 +176,9 @@ public sealed interface Request {
    */
   record Apply(Candidate candidate, int seconds, boolean force) implements Order, Guardable {}
 
+  /** Compare the services with those of the peers; the answer is a {@link DriftAnswer}. */
+  record DiffPeers() implements Request {}
+
   /** End a trial; the answer is a {@link ReloadAnswer}. */
   record Rollback() implements Order, Guardable {}
 
@@ -211,6 +214,7 @@ public sealed interface Request {
       case Site _ -> "site";
       case Reload _ -> "reload";
       case Diff _ -> "diff";
+      case DiffPeers _ -> "diff-peers";
       case Apply _ -> "apply";
       case Rollback _ -> "rollback";
       case Restore _ -> "restore";

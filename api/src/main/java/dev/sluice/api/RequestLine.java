@@ -123,6 +123,7 @@ public record RequestLine(
       }
       case Request.Metrics _,
           Request.Connections _,
+          Request.DiffPeers _,
           Request.Rollback _,
           Request.Restore _,
           Request.Stop _ -> {}

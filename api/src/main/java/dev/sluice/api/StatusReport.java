@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param announce the addresses that are announced to routers; null: there are none
  * @param sources the names in DNS and the files that real servers come from
  * @param site of this director; null: it has none
+ * @param editedFiles the configuration file and its includes, as far as they were edited and not
+ *     reloaded
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -50,7 +52,8 @@ public record StatusReport(
     List<ServiceOverride> overrides,
     @Nullable AnnounceReport announce,
     List<SourceReport> sources,
-    @Nullable SiteReport site) {
+    @Nullable SiteReport site,
+    List<String> editedFiles) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -59,6 +62,7 @@ public record StatusReport(
     fileFaults = fileFaults == null ? List.of() : fileFaults;
     overrides = overrides == null ? List.of() : overrides;
     sources = sources == null ? List.of() : sources;
+    editedFiles = editedFiles == null ? List.of() : editedFiles;
   }
 
   /** Everything is as the configuration file says. */
@@ -103,7 +107,8 @@ public record StatusReport(
         List.of(),
         null,
         List.of(),
-        null);
+        null,
+        List.of());
   }
 
   /**
@@ -114,10 +119,22 @@ public record StatusReport(
    * @param unknown connections that it sent and whose services are not here
    * @param homeless the same: those for which the table had no room
    * @param clashed the same: those of full NAT whose local address and port were in use here
+   * @param state its version, sync state, drift and Trouble; null: the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Peer(
-      String address, Way taking, Way giving, long unknown, long homeless, long clashed) {}
+      String address,
+      Way taking,
+      Way giving,
+      long unknown,
+      long homeless,
+      long clashed,
+      @Nullable PeerState state) {
+    /** As an older daemon reports it. */
+    public Peer(String address, Way taking, Way giving, long unknown, long homeless, long clashed) {
+      this(address, taking, giving, unknown, homeless, clashed, null);
+    }
+  }
 
   /**
    * One direction.

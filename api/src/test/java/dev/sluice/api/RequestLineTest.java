@@ -65,6 +65,7 @@ class RequestLineTest {
         new Request.History("192.0.2.10:80/tcp"),
         new Request.ShowConfiguration("web"),
         new Request.Diff(null),
+        new Request.DiffPeers(),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),
         new Request.Rollback(),
         new Request.Restore(),

@@ -23,6 +23,16 @@ public final class ConfigFile {
   private final Predicate<LineReader> open;
   private UnchangedServices services = UnchangedServices.none();
   private final Set<String> interfaces;
+  private volatile Reading last = List::of;
+
+  /** One reading of the file. */
+  public interface Reading {
+    /**
+     * The file and its includes, as far as they have other contents by now. Looks at the disk; for
+     * one thread at a time.
+     */
+    List<Path> edited();
+  }
 
   private ConfigFile(Predicate<LineReader> open, Set<String> interfaces) {
     this.open = open;
@@ -84,6 +94,11 @@ public final class ConfigFile {
     return result == null ? whole(environment) : result;
   }
 
+  /** The last reading, whether its result was used or not; from any thread. */
+  public Reading lastReading() {
+    return last;
+  }
+
   private LoadResult whole(ConfigEnvironment environment) {
     LoadResult result = read(environment, UnchangedServices.none());
     if (result == null) {
@@ -97,6 +112,7 @@ public final class ConfigFile {
     Diagnostics diagnostics = new Diagnostics();
     LineReader reader = new LineReader(environment, diagnostics);
     if (!open.test(reader)) {
+      last = reader.filesRead()::edited;
       return new LoadResult(
           Configuration.empty(), diagnostics.list(), diagnostics.verdict(), Positions.none());
     }
@@ -108,6 +124,7 @@ public final class ConfigFile {
       if (loaded == null) {
         return null;
       }
+      last = reader.filesRead()::edited;
       configuration = loaded.configuration();
       services = loaded.services();
       onIpvs = loaded.onIpvs();

@@ -117,6 +117,7 @@ final class DaemonAnswers implements DaemonApi {
           asked(network, e -> Answer.ofText(out -> e.metrics(exporterNames, out)));
       case Request.Services(@Nullable IpvsKey only, boolean templates) ->
           asked(network, e -> Answer.of(e.services(only, templates)));
+      case Request.DiffPeers _ -> asked(network, e -> Answer.of(e.drift()));
       case Request.Connections _ -> asked(network, e -> Answer.of(e.connections()));
       case Request.Change(var changes) -> asked(network, e -> Answer.of(e.ipvsChange(changes)));
       case Request.ChangeServices(ServiceChanges changes) ->

@@ -87,7 +87,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     this.daemonScripts = new DaemonScripts(parts.scripts, parts.journal::append, manager);
     this.reloader =
         new Reloader(options, home, new ReloadTarget(), parts.journal::append, StateFile.thread());
-    this.answers = new EngineAnswers(options, parts, reloader::refusal);
+    this.answers = new EngineAnswers(options, parts, reloader::refusal, home);
   }
 
   /**
@@ -134,6 +134,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.orders::tick,
             parts.healthFile::tick,
             reloader::tick,
+            answers::tick,
             () -> parts.traffic.tick(parts.plane.get(), Instant.now()),
             () -> parts.rows.tick(parts.plane.get()),
             this::lookAtFirewall,

@@ -2,6 +2,7 @@ package dev.sluice.daemon;
 
 import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.Answer;
+import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.EventQuestion;
 import dev.sluice.api.Failure;
@@ -24,12 +25,17 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerWaits;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.EditedFiles;
 import dev.sluice.daemon.reload.FileFaults;
+import dev.sluice.daemon.reload.HomeNamespace;
+import dev.sluice.daemon.sync.PeerComparison;
+import dev.sluice.daemon.sync.TroubleSharing;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
@@ -72,6 +78,9 @@ final class EngineAnswers implements CommandTexts.Subject {
   private final DirectorView view;
   private final RunningConfiguration running;
   private final Supplier<@Nullable String> refusal;
+  private final EditedFiles edited;
+  private final PeerComparison comparison;
+  private final TroubleSharing trouble;
   private final ExporterMetrics exporterMetrics = new ExporterMetrics();
   private final String startedAt = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
 
@@ -80,13 +89,33 @@ final class EngineAnswers implements CommandTexts.Subject {
    *
    * @param refusal of the newest file, in a sentence; null: that file is in force
    */
-  EngineAnswers(RunOptions options, Subsystems parts, Supplier<@Nullable String> refusal) {
+  EngineAnswers(
+      RunOptions options,
+      Subsystems parts,
+      Supplier<@Nullable String> refusal,
+      HomeNamespace home) {
     this.options = options;
     this.core = parts.core;
     this.parts = parts;
     this.view = parts.director.view();
     this.running = parts.configuration;
     this.refusal = refusal;
+    this.edited = new EditedFiles(home.source(), StateFile.thread());
+    this.comparison = new PeerComparison(parts.director, core);
+    this.trouble =
+        new TroubleSharing(
+            parts.sync, () -> status("").warnings(), parts.director::post, StateFile.thread());
+  }
+
+  /** Once a second. */
+  void tick() {
+    edited.tick();
+    trouble.tick();
+  }
+
+  /** How the services of the peers differ. */
+  DriftAnswer drift() {
+    return comparison.run();
   }
 
   /** Moves addresses to other directors, or back. */
@@ -277,7 +306,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.overrides.all(),
             view.announced(),
             parts.discovery.reports(),
-            view.site());
+            view.site(),
+            edited.paths());
   }
 
   private List<String> lostState() {

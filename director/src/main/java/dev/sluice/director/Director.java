@@ -10,6 +10,7 @@ import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
 import dev.sluice.vrrp.VrrpStatus;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class Director {
 
   private @Nullable Configuration configuration;
   private String hostName = "";
+  private Input.Warnings warnings = new Input.Warnings("", List.of(), -1);
   private boolean reloaded;
   private long tickAt;
   private long stoppingSince = Moment.NEVER;
@@ -65,12 +67,14 @@ public final class Director {
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
             this::protectConnections,
+            parts.quorums()::reconcile,
             _ -> tellVrrp(),
             parts.announcements()::reconcile,
             _ -> parts.site().reconcile(),
             _ -> parts.survey().reconcile(parts.handover().isBusy()),
             this::handOver,
             parts.servers()::reconcile,
+            parts.drift()::reconcile,
             _ -> tellPeers());
   }
 
@@ -121,6 +125,8 @@ public final class Director {
       }
       case Input.RoutesAnnounced result -> parts.announcements().on(result);
       case Input.RoutingDaemon router -> parts.announcements().on(router.view());
+      case Input.Warnings own -> warnings = own;
+      case Input.CompareServices asked -> parts.drift().on(asked);
       case Input.Ordered order -> {
         parts.handover().on(order);
         if (isStopping()) {
@@ -159,6 +165,8 @@ public final class Director {
     parts.tables().configure(next);
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
+    parts.drift().configure(next);
+    parts.quorums().configure(next);
     parts.instances().configure(next);
     parts
         .announcements()
@@ -208,6 +216,8 @@ public final class Director {
       tickAt = now.nanos() + Moment.SECOND;
       parts.services().tick(now);
       parts.tables().tick();
+      parts.drift().tick();
+      parts.quorums().tick();
     }
   }
 
@@ -276,7 +286,13 @@ public final class Director {
                     questions,
                     questions.isEmpty() ? List.of() : parts.survey().all()),
                 parts.handover().notice(),
-                parts.servers().use())));
+                parts.servers().use(),
+                new PeerReport(
+                    warnings.version(),
+                    warnings.first(),
+                    warnings.count(),
+                    parts.drift().told(),
+                    parts.quorums().told()))));
   }
 
   /** When {@link #reconcile} is due, if no input comes before. */

@@ -1,5 +1,6 @@
 package dev.sluice.director;
 
+import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.ServerDrain;
 import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServerWaitAnswer;
@@ -18,6 +19,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Collection;
@@ -261,9 +263,32 @@ public final class DirectorView {
     return parts.tables().areShared(SyncSnapshot.Peer::giving, stoppingSince.getAsLong());
   }
 
-  /** The peers that choose other servers or lack a peer line, a sentence each. */
+  /**
+   * The peers that have other services, choose other servers or lack a peer line, a sentence each.
+   */
   public List<String> peerDifferences() {
-    return parts.tables().warnings();
+    return Stream.concat(parts.drift().warnings().stream(), parts.tables().warnings().stream())
+        .toList();
+  }
+
+  /** The services that have differed from a peer's for a while; null: they cannot be compared. */
+  public @Nullable List<String> drifted(InetAddress peer) {
+    return parts.drift().drifted(peer);
+  }
+
+  /** Whether the peers have answered the {@link Input.CompareServices} with this number. */
+  public boolean haveAnswered(long question) {
+    return parts.drift().isAnswered(question);
+  }
+
+  /** The differences to the peers, by their answers to it. */
+  public DriftAnswer differences(long question) {
+    return parts.drift().differences(question);
+  }
+
+  /** The VRRP instances, as they were heard of last. */
+  public List<VrrpStatus.Instance> instances() {
+    return parts.instances().all();
   }
 
   /** What else needs a human, in sentences; {@link #announced} has its own. */

@@ -12,7 +12,9 @@ import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.cluster.SharingRules;
 import dev.sluice.director.drain.ServerDrains;
+import dev.sluice.director.drift.Drift;
 import dev.sluice.director.election.Instances;
+import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.election.ReturningPeers;
 import dev.sluice.director.handover.Handover;
 import dev.sluice.director.handover.Situation;
@@ -40,9 +42,11 @@ record Parts(
     SharingRules sharing,
     ServiceSurvey survey,
     ServerDrains servers,
+    Drift drift,
     Waits waits,
     Drains drains,
     Readiness readiness,
+    QuorumTracking quorums,
     Instances instances,
     ReturningPeers returning,
     Announcements announcements,
@@ -65,7 +69,8 @@ record Parts(
     var drains = new Drains(out);
     var readiness =
         new Readiness(addresses, catalog, services, loader, plane, peers, waits, drains);
-    var instances = new Instances(options, addresses, loader, plane, readiness, out);
+    var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
+    var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
     var site = new SiteHealth(addresses, catalog, loader, plane, readiness, drains, peers, out);
     var situation =
@@ -85,9 +90,11 @@ record Parts(
         sharing,
         survey,
         new ServerDrains(sources, catalog, addresses, loader, peers, out),
+        new Drift(options, sources, peers, out),
         waits,
         drains,
         readiness,
+        quorums,
         instances,
         new ReturningPeers(peers, instances, out),
         announcements,

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param health what it can serve; null: it is of a version that cannot tell
  * @param handover why it moves VRRP instances; null: it moves none, or does not say
  * @param use of drained servers; null: it is of a version that cannot tell
+ * @param report its version, Trouble and services; null: it is of a version that cannot tell
  */
 public record DirectorSummary(
     String name,
@@ -34,7 +35,8 @@ public record DirectorSummary(
     SiteOrders orders,
     @Nullable ServiceHealth health,
     @Nullable HandoverNotice handover,
-    @Nullable ServerUse use) {
+    @Nullable ServerUse use,
+    @Nullable PeerReport report) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
 
@@ -50,7 +52,8 @@ public record DirectorSummary(
   /** The same with this use of servers. */
   public DirectorSummary with(ServerUse next) {
     return new DirectorSummary(
-        name, handsOver, follows, routers, announced, tables, site, orders, health, handover, next);
+        name, handsOver, follows, routers, announced, tables, site, orders, health, handover, next,
+        report);
   }
 
   /** Of a director that moves no instances. */
@@ -64,7 +67,9 @@ public record DirectorSummary(
       @Nullable String site,
       SiteOrders orders,
       @Nullable ServiceHealth health) {
-    this(name, handsOver, follows, routers, announced, tables, site, orders, health, null, null);
+    this(
+        name, handsOver, follows, routers, announced, tables, site, orders, health, null, null,
+        null);
   }
 
   /** Of a director that does not report its health. */

@@ -32,6 +32,12 @@ public sealed interface SyncEvent {
   /** That is over. */
   record TablesAgree(InetAddress peer) implements SyncEvent {}
 
+  /** For some time services have had other settings at the peer; the text has the remedy. */
+  record ServicesDiffer(InetAddress peer, String text) implements SyncEvent {}
+
+  /** They are the same again. */
+  record ServicesAgree(InetAddress peer) implements SyncEvent {}
+
   /** Something else is wrong here; the text has the remedy. */
   record Warning(String text) implements SyncEvent {}
 }

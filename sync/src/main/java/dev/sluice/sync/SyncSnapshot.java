@@ -1,5 +1,6 @@
 package dev.sluice.sync;
 
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -84,6 +85,18 @@ public record SyncSnapshot(int port, String fault, List<Peer> peers) {
         @Nullable DirectorSummary summary) {
       this(address, tried, taking, giving, unknown, homeless, summary, null);
     }
+
+    /** The name by which it calls itself, or did last; null: it never did. */
+    public @Nullable String name() {
+      return summary != null ? summary.name() : absence == null ? null : absence.name();
+    }
+
+    /** For messages: {@code lb2 (192.0.2.2)}, or the address alone. */
+    public String label() {
+      return name() == null
+          ? Addresses.text(address)
+          : name() + " (" + Addresses.text(address) + ")";
+    }
   }
 
   /**
@@ -91,6 +104,12 @@ public record SyncSnapshot(int port, String fault, List<Peer> peers) {
    *
    * @param name by which it called itself last; null: it never did
    * @param since as far as this daemon knows
+   * @param refused the cause is a key or a version, so it may well be alive
    */
-  public record Absence(@Nullable String name, Instant since) {}
+  public record Absence(@Nullable String name, Instant since, boolean refused) {
+    /** Of one that does not answer. */
+    public Absence(@Nullable String name, Instant since) {
+      this(name, since, false);
+    }
+  }
 }

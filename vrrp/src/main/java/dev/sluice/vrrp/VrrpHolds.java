@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param evidence why the plane is not up
  * @param connectionsWait while the connections of other directors are on their way here: how long
  *     at most an instance that needs the plane leaves a living master in place; zero: no wait
- * @param unforwarded the addresses whose services this director cannot forward, each with the
- *     reason as a sentence part. An instance with such an address, and its sync group, never
- *     preempts, unless it is the address owner.
+ * @param unforwarded the addresses whose services this director cannot forward or, with {@code
+ *     track_quorum}, cannot serve, each with the reason as a sentence part. An instance with such
+ *     an address, and its sync group, never preempts, unless it is the address owner.
  * @param move null: no handover is under way
  */
 public record VrrpHolds(

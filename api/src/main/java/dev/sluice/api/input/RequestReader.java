@@ -123,6 +123,7 @@ public final class RequestReader {
       case "exporter-metrics" -> new Request.Metrics(true);
       case "ipvs-table" -> new Request.Services(service(in), false);
       case "ipvs-templates" -> new Request.Services(service(in), true);
+      case "diff-peers" -> new Request.DiffPeers();
       case "ipvs-connections" -> new Request.Connections();
       case "trace" -> new Request.Trace(trace(in.object("trace")));
       case "which" -> new Request.Which(which(in.object("which")));

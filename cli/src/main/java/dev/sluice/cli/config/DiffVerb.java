@@ -2,14 +2,17 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.DiffAnswer;
+import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
+import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import java.io.PrintStream;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -24,7 +27,13 @@ public final class DiffVerb implements Verb {
         .footer(
             "",
             "Exit status 0: nothing would change; 3: something would; 1: the daemon would refuse"
-                + " the file.");
+                + " the file.",
+            "With --peer, 0: all peers have the same services; 3: one differs; 1: one cannot be compared.");
+    spec.addOption(
+        OptionSpec.builder("--peer")
+            .type(boolean.class)
+            .description("compare the running services with those of the other directors instead")
+            .build());
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -41,6 +50,12 @@ public final class DiffVerb implements Verb {
   public int run(ParseResult line, Context context) {
     Output output = Output.of(line);
     String file = line.matchedPositionalValue(0, (String) null);
+    if (line.hasMatchedOption("--peer")) {
+      if (file != null) {
+        throw CommandException.usage("--peer compares what runs, and takes no FILE");
+      }
+      return comparePeers(output, context);
+    }
     DiffAnswer answer;
     if (file == null) {
       answer = DaemonQuestion.ask(context.runtime(), new Request.Diff(null), DiffAnswer.class);
@@ -65,6 +80,22 @@ public final class DiffVerb implements Verb {
     return answer.refused() != null
         ? ExitCode.FAILED
         : answer.changes().isEmpty() ? ExitCode.OK : ExitCode.NO;
+  }
+
+  private static int comparePeers(Output output, Context context) {
+    DriftAnswer answer =
+        DaemonQuestion.ask(context.runtime(), new Request.DiffPeers(), DriftAnswer.class);
+    if (output == Output.JSON) {
+      context.terminal().out().println(Api.toJson(answer));
+    } else if (answer.peers().isEmpty()) {
+      context
+          .terminal()
+          .complain(
+              "there is no peer to compare with: name the other directors in connection_sync");
+    } else {
+      DriftText.print(answer, context.terminal().out(), context.terminal()::complain);
+    }
+    return DriftText.exitStatus(answer);
   }
 
   /** A line for each change, then for each line of the file that would not count. */

@@ -90,7 +90,7 @@ public final class StatusText {
       section(out, "BFD", bfd());
     }
     if (!report.peers().isEmpty()) {
-      section(out, "Connections shared with", peers());
+      section(out, "Peers", peers());
     }
     to.print(out.append("\nServices\n"));
     services(to);
@@ -304,31 +304,6 @@ public final class StatusText {
       }
     }
     return table.text();
-  }
-
-  /** Directors that know our connections, a line each. */
-  String peers() {
-    var table = new TextTable("  ");
-    for (StatusReport.Peer p : report.peers()) {
-      table.row(
-          p.address(),
-          "its connections here: " + way(p.taking()),
-          "ours there: " + way(p.giving()),
-          wide ? some("taken", p.taking().connections()) : "",
-          wide ? some("sent", p.giving().connections()) : "",
-          p.unknown() == 0 ? "" : p.unknown() + " of services that are not here",
-          p.homeless() == 0 ? "" : p.homeless() + " found no room",
-          p.clashed() == 0 ? "" : p.clashed() + " lost to port clashes");
-    }
-    return table.text();
-  }
-
-  private static String way(StatusReport.Way way) {
-    return switch (way.state()) {
-      case "in_step" -> "in step";
-      case "snapshot" -> "on their way, " + way.connections() + " so far";
-      default -> "no: " + way.reason();
-    };
   }
 
   private static String amount(double millis) {
@@ -549,10 +524,6 @@ public final class StatusText {
         : "  packets " + HumanUnits.amount(packets) + "  bytes " + HumanUnits.amount(bytes);
   }
 
-  private static String some(String label, long amount) {
-    return amount == 0 ? "" : label + " " + amount;
-  }
-
   /** Every real server, a line each, with its service. */
   public String reals() {
     var table = new TextTable("  ");
@@ -673,5 +644,10 @@ public final class StatusText {
   /** The words by which {@code sluice status} asks the daemon for this text. */
   public static List<String> words(boolean wide) {
     return wide ? List.of("status", "wide") : List.of("status");
+  }
+
+  /** The other directors, a line each. */
+  String peers() {
+    return PeerText.of(report.peers(), wide);
   }
 }

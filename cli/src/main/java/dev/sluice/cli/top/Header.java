@@ -1,6 +1,7 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.PeerState;
 import dev.sluice.api.Remedy;
 import dev.sluice.api.SiteReport;
 import dev.sluice.api.StatusReport;
@@ -48,12 +49,18 @@ final class Header {
 
   private static List<Span> director(Reading reading) {
     StatusReport head = reading.head();
-    return List.of(
-        new Span("sluice " + head.version(), Style.TITLE),
-        new Span(reading.director(), Style.TITLE),
-        Span.of("generation " + head.generation()),
-        plane(head.plane()),
-        peers(head.peers()));
+    var parts =
+        new ArrayList<>(
+            List.of(
+                new Span("sluice " + head.version(), Style.TITLE),
+                new Span(reading.director(), Style.TITLE),
+                Span.of("generation " + head.generation()),
+                plane(head.plane())));
+    head.peers().stream()
+        .map(Header::peer)
+        .sorted(Comparator.comparing(span -> span.style() == Style.PLAIN))
+        .forEach(parts::add);
+    return parts;
   }
 
   private static Span plane(Plane plane) {
@@ -69,17 +76,32 @@ final class Header {
     return Span.of("plane " + plane.kind() + (hooks.isEmpty() ? "" : " (" + hooks + ")"));
   }
 
-  private static Span peers(List<Peer> peers) {
-    long inStep =
-        peers.stream()
-            .filter(
-                p -> p.taking().state().equals("in_step") && p.giving().state().equals("in_step"))
-            .count();
-    return peers.isEmpty()
-        ? Span.of("")
-        : new Span(
-            "peers in step " + inStep + " of " + peers.size(),
-            inStep == peers.size() ? Style.PLAIN : Style.WARNING);
+  /** The page of warnings has the rest. */
+  static Span peer(Peer peer) {
+    PeerState state = peer.state();
+    if (state == null) {
+      boolean inSync =
+          peer.taking().state().equals("in_step") && peer.giving().state().equals("in_step");
+      return new Span(
+          peer.address() + (inSync ? " in sync" : " not in sync"),
+          inSync ? Style.PLAIN : Style.WARNING);
+    }
+    String name =
+        Objects.requireNonNullElse(state.name(), peer.address())
+            .replaceFirst("^(\\D[^.]*)\\..*", "$1");
+    if (state.sync().equals("down")) {
+      return new Span(name + " is DOWN", Style.BAD);
+    }
+    int trouble = Objects.requireNonNullElse(state.troubleCount(), 0);
+    boolean calm = state.sync().equals("in_sync") && state.drifted() == 0 && trouble == 0;
+    return new Span(
+        name
+            + (state.version() == null ? "" : " " + state.version())
+            + (state.drifted() > 0
+                ? " differs"
+                : state.sync().equals("one_way") ? " not in sync" : " " + state.text())
+            + (trouble == 0 ? "" : ", trouble " + trouble),
+        calm ? Style.PLAIN : Style.WARNING);
   }
 
   private static Line warnings(StatusReport head, int columns) {

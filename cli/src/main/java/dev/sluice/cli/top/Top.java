@@ -2,6 +2,8 @@ package dev.sluice.cli.top;
 
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.StatusReport;
+import dev.sluice.cli.status.PeerText;
 import dev.sluice.cli.top.Listing.Row;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -187,8 +189,7 @@ final class Top {
         return row == null ? List.of() : List.of(Order.Explain.of(row.place()));
       }
       case HELP -> mode = new Mode.Reading("keys", help(), 0);
-      case WARNINGS ->
-          mode = new Mode.Reading("warnings", String.join("\n", reading.head().warnings()), 0);
+      case WARNINGS -> mode = new Mode.Reading("warnings", warnings(reading.head()), 0);
       case FILTER -> mode = new Mode.Filtering(listing.filter());
       case FAULTS -> listing.toggleFaults();
       case SORT -> listing.sort();
@@ -231,6 +232,13 @@ final class Top {
         new Mode.Reading(
             page.title(), page.text(), Math.clamp(first, 0, Math.max(0, lines - height)));
     return List.of();
+  }
+
+  private static String warnings(StatusReport head) {
+    String own = String.join("\n", head.warnings());
+    return head.peers().isEmpty()
+        ? own
+        : (own + "\n\nPeers\n" + PeerText.of(head.peers(), false)).strip();
   }
 
   private static String help() {

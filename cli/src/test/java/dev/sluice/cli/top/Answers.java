@@ -234,6 +234,7 @@ final class Answers {
                 null)),
         null,
         List.of(),
-        null);
+        null,
+        List.of());
   }
 }

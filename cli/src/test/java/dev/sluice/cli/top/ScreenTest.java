@@ -41,7 +41,7 @@ class ScreenTest {
     assertThat(picture(top(80, 24)))
         .isEqualTo(
             """
-            sluice 1.0  lb1  generation 42  plane xdp (native)  peers in step 1 of 1
+            sluice 1.0  lb1  generation 42  plane xdp (native)  192.0.2.2 in sync
             warnings 1 (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
             in  2.2M pkt/s  1.7G bit/s  connections  812k/4.2M  out  2.0M pkt/s 15.7G bit/s

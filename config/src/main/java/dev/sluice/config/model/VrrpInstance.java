@@ -134,6 +134,7 @@ public record VrrpInstance(
    * @param startAsMaster {@code state MASTER}: a hint for the first seconds
    * @param nopreemptStrict a sitting master outlasts a newcomer's bid
    * @param strict {@code strict_mode}: the letter of the RFC
+   * @param trackQuorum it leaves the addresses to a director that has a quorum which is lost here
    */
   public record Election(
       boolean startAsMaster,
@@ -142,7 +143,8 @@ public record VrrpInstance(
       boolean nopreemptStrict,
       boolean lowerPrioNoAdvert,
       boolean higherPrioSendAdvert,
-      boolean strict) {}
+      boolean strict,
+      boolean trackQuorum) {}
 
   /**
    * The addresses, routes and rules of the MASTER, and how it announces them.

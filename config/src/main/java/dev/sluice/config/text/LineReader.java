@@ -101,6 +101,11 @@ public final class LineReader {
     return transcript;
   }
 
+  /** The files that have been opened or looked for. */
+  public FilesRead filesRead() {
+    return files.read();
+  }
+
   /** {@code random_seed}. */
   public void seed(long seed) {
     definitions.seed(seed);

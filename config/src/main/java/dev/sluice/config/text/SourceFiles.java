@@ -18,12 +18,17 @@ final class SourceFiles {
   private final StringPool pool;
   private final Diagnostics diagnostics;
   private Includes.Strictness plainInclude = new Includes.Strictness(false, false, false, false);
+  private final FilesRead read = new FilesRead();
   private int files;
   private long totalBytes;
 
   SourceFiles(StringPool pool, Diagnostics diagnostics) {
     this.pool = pool;
     this.diagnostics = diagnostics;
+  }
+
+  FilesRead read() {
+    return read;
   }
 
   /** A text that is no file. */
@@ -43,6 +48,7 @@ final class SourceFiles {
    * @param place the file whose place it takes, for relative includes; most often itself
    */
   @Nullable SourceText first(Path file, String name, Path place) {
+    read.opening(file);
     return switch (Includes.read(file, true)) {
       case Includes.Content.Unreadable(String reason) -> {
         diagnostics.add(
@@ -128,6 +134,7 @@ final class SourceFiles {
     boolean matched = false;
     for (String alternative : Includes.alternatives(pattern.text())) {
       List<Path> matches = Includes.matches(includer.directory(), alternative);
+      read.matched(includer.directory(), alternative, matches);
       missed |= matches.isEmpty();
       matched |= !matches.isEmpty();
       for (Path match : matches) {
@@ -179,6 +186,7 @@ final class SourceFiles {
       refuse(pattern, message, file + " is not read", "put some of them together");
       return null;
     }
+    read.opening(file);
     return switch (Includes.read(file, false)) {
       case Includes.Content.Unreadable(String reason) -> {
         failed(

@@ -93,9 +93,9 @@ public final class ServiceSources {
     return resolved;
   }
 
-  /** The runtime overrides. */
-  public Overrides overrides() {
-    return overrides;
+  /** The services as the file has them. */
+  public ServicePlan written() {
+    return file;
   }
 
   /** All services of ipvsadm. */
@@ -116,5 +116,10 @@ public final class ServiceSources {
         .filter(key -> key.mark() == 0)
         .forEach(key -> all.add(key.address()));
     return all;
+  }
+
+  /** The runtime overrides. */
+  public Overrides overrides() {
+    return overrides;
   }
 }

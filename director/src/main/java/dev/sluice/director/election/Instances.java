@@ -22,9 +22,11 @@ import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,7 @@ public final class Instances {
   private final PlaneLoader loader;
   private final PlaneState plane;
   private final Readiness readiness;
+  private final QuorumTracking quorums;
   private final Outbox out;
   private Configuration configuration = Configuration.empty();
   private Map<String, PlaneNeed> needs = Map.of();
@@ -60,12 +63,14 @@ public final class Instances {
       PlaneLoader loader,
       PlaneState plane,
       Readiness readiness,
+      QuorumTracking quorums,
       Outbox out) {
     this.options = options;
     this.addresses = addresses;
     this.loader = loader;
     this.plane = plane;
     this.readiness = readiness;
+    this.quorums = quorums;
     this.out = out;
     out.assume(new Effect.StoreSwitchovers(Map.of()));
   }
@@ -116,7 +121,7 @@ public final class Instances {
       return;
     }
     holds = readiness.ofVrrp();
-    out.set(new Effect.HoldVrrp(holds.during(planned)));
+    out.set(new Effect.HoldVrrp(withQuorums(holds).during(planned)));
     if (reconfigured || servicesChanged) {
       Map<String, PlaneNeed> next =
           options.plane() == Options.PlanePolicy.NEVER
@@ -135,6 +140,20 @@ public final class Instances {
       rolesChanged = false;
       followRoles();
     }
+  }
+
+  private VrrpHolds withQuorums(VrrpHolds of) {
+    if (quorums.bars().isEmpty()) {
+      return of;
+    }
+    Map<InetAddress, String> barred = new HashMap<>(quorums.bars());
+    barred.putAll(of.unforwarded());
+    return new VrrpHolds(of.plane(), of.evidence(), of.connectionsWait(), barred);
+  }
+
+  /** The quorums that {@code track_quorum} follows. */
+  public QuorumTracking quorums() {
+    return quorums;
   }
 
   private void followRoles() {
@@ -218,6 +237,24 @@ public final class Instances {
                         : holds.unforwarded().get(address)));
       }
     }
+    if (quorums.isOutdone()) {
+      all().forEach(instance -> shortfall(instance).ifPresent(all::add));
+    }
     return all;
+  }
+
+  private Optional<String> shortfall(Instance instance) {
+    String state =
+        instance.state() == VrrpState.MASTER
+            ? " is still MASTER, as no backup can serve all that it serves ("
+            : " does not preempt (";
+    return Stream.concat(instance.addresses().stream(), instance.excluded().stream())
+        .flatMap(address -> Stream.ofNullable(quorums.shortfall(address)))
+        .findFirst()
+        .map(why ->
+            instance.name()
+                + state
+                + why
+                + ", and a peer has it); remedy: restore this director's way to the servers");
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.port.Moment;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
@@ -10,7 +11,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Says when a master that cannot forward tries to give its addresses to a backup that can. */
+/**
+ * Says when a master that cannot forward, or has lost a tracked quorum, tries to give its addresses
+ * to a backup that is better off.
+ */
 final class GiveWay {
   /** A refused table is applied again each second, which may mend it. */
   private static final long PATIENCE_NANOS = 2 * Moment.SECOND;
@@ -26,13 +30,13 @@ final class GiveWay {
 
   /** Whether an attempt begins now. */
   boolean isDue(Moment time) {
-    if (!now.instances().anyBarred()) {
+    boolean outdone = now.instances().quorums().isOutdone();
+    if (!outdone && !now.instances().anyBarred()) {
       dueAt = Moment.NEVER;
     } else if (dueAt == Moment.NEVER) {
-      dueAt = time.nanos() + PATIENCE_NANOS;
+      dueAt = time.nanos() + (outdone ? 0 : PATIENCE_NANOS);
     }
-    return time.nanos() >= dueAt
-        && barred().anyMatch(group -> SwitchoverRules.ableBackup(group, now.peers()) != null);
+    return time.nanos() >= dueAt && masters().anyMatch(group -> backup(group) != null);
   }
 
   /** An attempt has ended. */
@@ -44,11 +48,13 @@ final class GiveWay {
   @Nullable Plan judge(Inquiry inquiry) {
     List<Group> groups = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
-    barred()
+    masters()
         .forEach(group -> {
-          SyncSnapshot.Peer backup = SwitchoverRules.ableBackup(group, now.peers());
+          SyncSnapshot.Peer backup = backup(group);
           if (backup != null
-              && inquiry.compare(null, backup, group.addresses()).refusal() == null) {
+              && (isBarred(group)
+                  ? inquiry.compare(null, backup, group.addresses()).refusal() == null
+                  : inquiry.servesMore(group, backup))) {
             groups.add(group);
             successors.add(backup.address());
           }
@@ -66,10 +72,24 @@ final class GiveWay {
   }
 
   /** The address owner has to be MASTER (RFC 9568 6.4.1). */
-  private Stream<Group> barred() {
+  private Stream<Group> masters() {
     return now.groups().stream()
         .filter(Group::hasMaster)
-        .filter(group -> group.members().stream().noneMatch(i -> i.priority() == 255))
-        .filter(g -> g.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null));
+        .filter(group -> group.members().stream().noneMatch(i -> i.priority() == 255));
+  }
+
+  private boolean isBarred(Group group) {
+    return group.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null);
+  }
+
+  /** The backup that would take over, if by its last report it is better off; else null. */
+  private SyncSnapshot.@Nullable Peer backup(Group group) {
+    QuorumTracking quorums = now.instances().quorums();
+    boolean barred = isBarred(group);
+    SyncSnapshot.Peer next =
+        barred || quorums.isOutdone() ? SwitchoverRules.ableBackup(group, now.peers()) : null;
+    return next != null && (barred || quorums.isOutdone(next.address(), group.addresses()))
+        ? next
+        : null;
   }
 }

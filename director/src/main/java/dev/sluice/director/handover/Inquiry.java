@@ -116,6 +116,28 @@ final class Inquiry {
     return Findings.of(List.of(new Findings(losses, List.of()), services));
   }
 
+  /**
+   * Whether a backup has the quorum of each service of a group that has it here, and of one more.
+   * Single servers that it lacks weigh less than a whole service.
+   */
+  boolean servesMore(Group leaving, Peer taking) {
+    ServiceIndex here = services(null);
+    ServiceIndex there = services(taking);
+    if (here == null || there == null || !leaving.lackingAt(taking).isEmpty()) {
+      return false;
+    }
+    boolean more = false;
+    for (Service ours : here.of(leaving.addresses(), finder)) {
+      Service theirs = there.get(ours.key());
+      boolean served = theirs != null && theirs.forwarded() && theirs.quorum();
+      if (ours.quorum() && !served) {
+        return false;
+      }
+      more |= served && !ours.quorum();
+    }
+    return more;
+  }
+
   /** Whether clients of one of these addresses come to a service. */
   boolean isOf(VirtualServer.Key service, Set<InetAddress> addresses) {
     return finder.isFor(service, addresses);

@@ -28,7 +28,7 @@ record Plan(
   /** Where addresses go, and why. */
   enum Direction {
     LEAVE,
-    /** Without an order, because this director cannot forward. */
+    /** Without an order, because this director cannot serve. */
     GIVE_WAY,
     COME_BACK
   }

@@ -3,6 +3,7 @@ package dev.sluice.director.handover;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -61,10 +62,12 @@ sealed interface SuccessorChoice {
           peer, name, ready ? null : "does not know all connections yet", !ready, priority);
     }
 
-    /** One that cannot forward takes over as late as with the lowest priority. */
+    /** One that cannot serve takes over as late as with the lowest priority. */
     private static boolean isBarred(DirectorSummary director, Router router) {
       ServiceHealth health = director.health();
-      return health != null && !Collections.disjoint(health.unforwarded(), router.addresses());
+      PeerReport.Quorums quorums = director.report() == null ? null : director.report().quorums();
+      return (health != null && !Collections.disjoint(health.unforwarded(), router.addresses()))
+          || (quorums != null && !Collections.disjoint(quorums.barred(), router.addresses()));
     }
 
     private static String silence(Peer peer) {

@@ -151,6 +151,12 @@ public sealed interface Input {
   // --- the operator
   // -------------------------------------------------------------------------------
 
+  /** This daemon's version, and the first of its {@code count} warnings, for the peers. */
+  record Warnings(String version, List<String> first, int count) implements Input {}
+
+  /** Asks the peers for their settings, by a number that no other director uses; 0 ends that. */
+  record CompareServices(long question) implements Input {}
+
   /** An order; {@link Effect.Answer} has the same number. */
   record Ordered(long number, Order order) implements Input {}
 

@@ -70,6 +70,7 @@ record Answers(DaemonApi daemon) {
       case Resource.History(@Nullable String service) -> history(service, reply);
       case Resource.Wait(ServerWait question) -> await(question, reply);
       case Resource.Trace trace -> trace(trace, reply);
+      case Resource.Drift _ -> json(ask(new Request.DiffPeers()), reply);
       case Resource.Diff _ -> json(ask(new Request.Diff(null)), reply);
       case Resource.Configuration(@Nullable String search) ->
           packed(ask(new Request.ShowConfiguration(search)), reply);

@@ -88,6 +88,9 @@ sealed interface Resource {
   /** {@code /api/v1/diff}: the daemon's own file and what runs. */
   record Diff() implements Resource {}
 
+  /** {@code /api/v1/drift}: the services here and on the peers. */
+  record Drift() implements Resource {}
+
   /** {@code /api/v1/configuration}; only the blocks that contain a text, if there is one. */
   record Configuration(@Nullable String search) implements Resource {}
 
@@ -100,7 +103,8 @@ sealed interface Resource {
       case Healthz _ -> Right.HEALTH;
       case Metrics _ -> Right.METRICS;
       case Overview _, History _, Status _, Services _, Service _, Why _, OpenApi _ -> Right.STATUS;
-      case Connections _, Which _, Events _, Wait _, Trace _, Configuration _, Diff _ -> Right.READ;
+      case Connections _, Which _, Events _, Wait _, Trace _, Drift _, Configuration _, Diff _ ->
+          Right.READ;
     };
   }
 
@@ -160,6 +164,7 @@ sealed interface Resource {
       case "/api/v1/configuration" -> new Configuration(query.text("search"));
       case "/api/v1/wait" -> new Wait(servers(query));
       case "/api/v1/diff" -> new Diff();
+      case "/api/v1/drift" -> new Drift();
       case "/api/v1/openapi.json" -> new OpenApi();
       default -> null;
     };

@@ -4,6 +4,7 @@ import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.DiffAnswer;
 import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
+import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.Failure;
 import dev.sluice.api.IpvsTable;
@@ -233,6 +234,11 @@ final class OpenApiDocument {
             schema(ActiveConfiguration.class))
         .parameters(query("search", "only the top-level blocks that contain this text", "string"));
     get("/api/v1/diff", "getDiff", "What a reload would change now", schema(DiffAnswer.class));
+    get(
+        "/api/v1/drift",
+        "getDrift",
+        "How the services of the peers differ",
+        schema(DriftAnswer.class));
   }
 
   private void describeCommands() {

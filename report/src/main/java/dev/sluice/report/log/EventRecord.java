@@ -187,6 +187,8 @@ public final class EventRecord {
       case SyncEvent.PeerLost e -> About.of(Addresses.text(e.peer()), e.reason());
       case SyncEvent.PeerRefused e -> About.of(Addresses.text(e.peer()), e.reason());
       case SyncEvent.TablesDiffer e -> About.of(Addresses.text(e.peer()));
+      case SyncEvent.ServicesDiffer e -> About.of(Addresses.text(e.peer()));
+      case SyncEvent.ServicesAgree e -> About.of(Addresses.text(e.peer()));
       case SyncEvent.TablesAgree e -> About.of(Addresses.text(e.peer()));
       case SyncEvent.Warning _ -> About.DAEMON;
     };

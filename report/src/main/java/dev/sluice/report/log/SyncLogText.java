@@ -10,10 +10,11 @@ final class SyncLogText {
 
   static Level level(SyncEvent event) {
     return switch (event) {
-      case SyncEvent.InStep _, SyncEvent.TablesAgree _ -> Level.INFO;
+      case SyncEvent.InStep _, SyncEvent.TablesAgree _, SyncEvent.ServicesAgree _ -> Level.INFO;
       case SyncEvent.PeerLost _,
           SyncEvent.PeerRefused _,
           SyncEvent.TablesDiffer _,
+          SyncEvent.ServicesDiffer _,
           SyncEvent.Warning _ ->
           Level.WARNING;
     };
@@ -36,6 +37,9 @@ final class SyncLogText {
       case SyncEvent.PeerRefused e ->
           "connection_sync: " + Addresses.text(e.peer()) + ": " + e.reason();
       case SyncEvent.TablesDiffer e -> "connection_sync: " + e.text();
+      case SyncEvent.ServicesDiffer e -> "connection_sync: " + e.text();
+      case SyncEvent.ServicesAgree e ->
+          "connection_sync: " + Addresses.text(e.peer()) + " has the same services again";
       case SyncEvent.TablesAgree e ->
           "connection_sync: " + Addresses.text(e.peer()) + " chooses the same servers again";
       case SyncEvent.Warning(String text) -> "connection_sync: " + text;

@@ -57,6 +57,7 @@ public final class Metrics {
     metrics.scripts(report.scripts().stream().filter(s -> !s.result().equals("running")).toList());
     metrics.bfd(report);
     metrics.peers(report.peers());
+    PeerMetrics.write(report, metrics.out);
     if (report.announce() != null) {
       metrics.announce(report.announce());
     }

@@ -34,7 +34,8 @@ final class InstanceSettings {
             e.nopreemptStrict(),
             e.lowerPrioNoAdvert(),
             e.higherPrioSendAdvert(),
-            e.strict()),
+            e.strict(),
+            e.trackQuorum()),
         new Held(
             h.addresses(),
             h.excludedAddresses(),

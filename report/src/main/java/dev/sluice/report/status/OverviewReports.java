@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.Overview;
+import dev.sluice.api.PeerState;
 import dev.sluice.api.StatusReport;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
@@ -85,6 +86,7 @@ public record OverviewReports(
             true,
             null,
             status.vrrp().stream().map(OverviewReports::instance).toList(),
+            null,
             null));
     if (peers != null) {
       peers.peers().forEach(p -> directors.add(director(p)));
@@ -104,9 +106,15 @@ public record OverviewReports(
         v.master());
   }
 
-  private static Overview.Director director(SyncSnapshot.Peer peer) {
+  private Overview.Director director(SyncSnapshot.Peer peer) {
     DirectorSummary summary = peer.summary();
     String address = Addresses.text(peer.address());
+    PeerState state =
+        status.peers().stream()
+            .filter(p -> p.address().equals(address))
+            .findFirst()
+            .map(StatusReport.Peer::state)
+            .orElse(null);
     if (summary == null) {
       String reason = peer.taking().reason();
       SyncSnapshot.Absence absence = peer.absence();
@@ -117,7 +125,8 @@ public record OverviewReports(
           false,
           reason.isEmpty() ? "it does not say how it stands: its sluice is older" : reason,
           List.of(),
-          absence == null ? null : absence.since().truncatedTo(ChronoUnit.MILLIS).toString());
+          absence == null ? null : absence.since().truncatedTo(ChronoUnit.MILLIS).toString(),
+          state);
     }
     return new Overview.Director(
         summary.name(),
@@ -126,7 +135,8 @@ public record OverviewReports(
         true,
         null,
         summary.routers().stream().map(OverviewReports::instance).toList(),
-        null);
+        null,
+        state);
   }
 
   private static Overview.Instance instance(DirectorSummary.Router r) {

@@ -1,6 +1,8 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.PeerState;
 import dev.sluice.api.StatusReport;
+import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.SyncSnapshot;
@@ -19,18 +21,23 @@ final class PeerReports {
 
   private PeerReports() {}
 
-  static List<StatusReport.Peer> of(@Nullable SyncSnapshot snapshot) {
-    return snapshot == null ? List.of() : snapshot.peers().stream().map(PeerReports::peer).toList();
+  static List<StatusReport.Peer> of(@Nullable SyncSnapshot snapshot, DirectorView view) {
+    if (snapshot == null) {
+      return List.of();
+    }
+    var states = new PeerStates(snapshot.peers(), view);
+    return snapshot.peers().stream().map(p -> peer(p, states.of(p))).toList();
   }
 
-  private static StatusReport.Peer peer(SyncSnapshot.Peer p) {
+  private static StatusReport.Peer peer(SyncSnapshot.Peer p, PeerState state) {
     return new StatusReport.Peer(
         Addresses.text(p.address()),
         way(p.taking()),
         way(p.giving()),
         p.unknown(),
         p.homeless(),
-        p.clashed());
+        p.clashed(),
+        state);
   }
 
   private static StatusReport.Way way(SyncSnapshot.Way w) {
@@ -43,7 +50,7 @@ final class PeerReports {
   }
 
   static List<String> warnings(
-      @Nullable SyncSnapshot snapshot, List<Server> missing, List<String> differences) {
+      @Nullable SyncSnapshot snapshot, List<Server> missing, DirectorView view) {
     if (snapshot == null) {
       return List.of();
     }
@@ -56,9 +63,17 @@ final class PeerReports {
               + "no other director is named, so connections break if this one fails; remedy: write 'peer"
               + " ADDRESS' into the block, for each of the others");
     }
+    var states = new PeerStates(snapshot.peers(), view);
     for (SyncSnapshot.Peer p : snapshot.peers()) {
+      String unready = states.unreadiness(p);
+      if (unready != null) {
+        warnings.add(PREFIX + unready);
+      }
       String peer = Addresses.text(p.address());
-      if (p.tried() && p.taking().stage() == SyncSnapshot.Stage.APART) {
+      if (states.isDown(p)) {
+        warnings.add(
+            PREFIX + states.down(p) + "; remedy: check " + peer + ": " + p.taking().reason());
+      } else if (p.tried() && p.taking().stage() == SyncSnapshot.Stage.APART) {
         warnings.add(
             PREFIX
                 + "connections of "
@@ -73,7 +88,7 @@ final class PeerReports {
                 + ", and would break if this director failed; remedy: see why by 'sluice get peers' there");
       }
     }
-    differences.forEach(difference -> warnings.add(PREFIX + difference));
+    view.peerDifferences().forEach(difference -> warnings.add(PREFIX + difference));
     missing.stream()
         .limit(MOST)
         .map(server ->

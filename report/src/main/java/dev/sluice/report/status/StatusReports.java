@@ -78,6 +78,7 @@ public final class StatusReports {
    * @param announced null: nothing is announced to routers
    * @param sources of real servers
    * @param site null: the director has none
+   * @param editedFiles of the configuration, since the last reload
    */
   public StatusReport report(
       @Nullable String name,
@@ -94,7 +95,8 @@ public final class StatusReports {
       List<ServiceOverride> overrides,
       @Nullable AnnounceReports announced,
       List<SourceReport> sources,
-      @Nullable SiteReport site) {
+      @Nullable SiteReport site,
+      List<String> editedFiles) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
@@ -106,6 +108,9 @@ public final class StatusReports {
         .filter(source -> source.fault() != null)
         .forEach(source -> faults.add("real_server " + source.source() + ": " + source.fault()));
     faults.addAll(otherFaults);
+    if (!editedFiles.isEmpty()) {
+      faults.add(edited(editedFiles));
+    }
     return new StatusReport(
         version,
         ProcessHandle.current().pid(),
@@ -127,13 +132,20 @@ public final class StatusReports {
         VrrpReports.loop(snapshot),
         SymptomReports.of(troubles, signs, readings, words),
         BfdReports.counters(sessions.unmatched()),
-        PeerReports.of(sync.snapshot()),
+        PeerReports.of(sync.snapshot(), services.view()),
         refusal,
         fileFaults,
         overrides,
         announced == null ? null : announced.report(),
         sources,
-        site);
+        site,
+        editedFiles);
+  }
+
+  private static String edited(List<String> files) {
+    return files.getFirst()
+        + (files.size() == 1 ? " was" : " and " + (files.size() - 1) + " more were")
+        + " edited and not reloaded, so a restart would change what runs; remedy: 'sluice diff' shows the changes, 'sluice reload' applies them";
   }
 
   private List<String> warnings(
@@ -177,8 +189,7 @@ public final class StatusReports {
     }
     first.addAll(ScriptFaults.of(vrrp.scriptsNotRun()));
     first.addAll(BfdReports.warnings(sessions));
-    first.addAll(
-        PeerReports.warnings(sync.snapshot(), sync.missing(), services.view().peerDifferences()));
+    first.addAll(PeerReports.warnings(sync.snapshot(), sync.missing(), services.view()));
     first.addAll(otherFaults);
     Plane plane = services.plane();
     String full = TableWatch.warning(plane == null ? null : plane.tableUse());

@@ -165,7 +165,12 @@ public final class FrameReader {
       }
       case FrameFormat.END -> new Message.End();
       case FrameFormat.BYE -> new Message.Bye(oneLine(body, FrameFormat.MAX_REASON));
-      default -> null;
+      default -> {
+        if (ReportFormat.has(type)) {
+          nextSummary().report(type, body);
+        }
+        yield null;
+      }
     };
   }
 

@@ -100,6 +100,9 @@ public final class FrameWriter {
     if (director.health() != null) {
       HealthWriter.write(director.health(), this);
     }
+    if (director.report() != null) {
+      ReportWriter.write(director.report(), this);
+    }
     for (InetAddress address :
         director.announced().stream().limit(FrameFormat.MAX_ANNOUNCED).toList()) {
       byte[] bytes = address.getAddress();

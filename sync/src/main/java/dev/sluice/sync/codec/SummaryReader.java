@@ -25,6 +25,7 @@ final class SummaryReader {
   private @Nullable String site;
   private @Nullable HandoverNotice handover;
   private @Nullable HealthReader health;
+  private final ReportReader report = new ReportReader();
   private boolean begun;
   private int flags;
   private int count;
@@ -84,6 +85,11 @@ final class SummaryReader {
               (said & FrameFormat.CHECKED) != 0,
               (said & FrameFormat.SUFFICIENT) != 0));
     }
+  }
+
+  /** Reads a frame of the director's {@code PeerReport}. */
+  void report(int type, ByteBuffer body) throws ProtocolException {
+    report.read(type, body);
   }
 
   /** Reads a frame of the director's health report. */
@@ -159,6 +165,7 @@ final class SummaryReader {
                 new SiteOrders(orders),
                 health == null ? null : health.complete(),
                 handover,
-                use.complete()));
+                use.complete(),
+                report.complete()));
   }
 }

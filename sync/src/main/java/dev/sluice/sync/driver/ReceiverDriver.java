@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,9 @@ final class ReceiverDriver implements Runnable {
 
   /** Why we ended the last connection; empty: we did not. */
   private String left = "";
+
+  /** See {@link SyncSnapshot.Absence#refused}; of the last attempt. */
+  private boolean incompatible;
 
   /** See {@link SyncSnapshot.Peer}. It changes as a whole, and after the stage. */
   private record Contact(
@@ -126,6 +130,7 @@ final class ReceiverDriver implements Runnable {
   private boolean attempt() {
     String reason;
     left = "";
+    incompatible = false;
     try (Socket plain = new Socket()) {
       socket = plain;
       reason = closed ? "" : connect(plain);
@@ -142,7 +147,7 @@ final class ReceiverDriver implements Runnable {
     status.apart(reason);
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? Instant.now() : known.since();
-    publish(new Contact(true, null, new SyncSnapshot.Absence(name, since)));
+    publish(new Contact(true, null, new SyncSnapshot.Absence(name, since, incompatible)));
     if (!closed && before != Stage.APART) {
       shared.events.accept(new SyncEvent.PeerLost(peer, reason));
     }
@@ -153,6 +158,7 @@ final class ReceiverDriver implements Runnable {
   private String connect(Socket plain) throws IOException {
     PeerTls tls = shared.keys.tls();
     if (tls == null) {
+      incompatible = true;
       return "there is no key here: " + shared.keys.fault();
     }
     try {
@@ -176,11 +182,13 @@ final class ReceiverDriver implements Runnable {
       made.say(shared.ours);
       hello = made.read(Timing.SILENCE);
     } catch (IOException e) {
+      incompatible = e instanceof SSLException || e.getCause() instanceof SSLException;
       return refused(FailureReasons.of(e));
     }
     long began = System.nanoTime();
     Next next = follow(made, receiver.on(hello, shared.scanner.holding()));
     if (next instanceof Next.Leave(String reason)) {
+      incompatible = true;
       return reason.equals(Greeting.ITSELF) ? leave(reason) : refused(reason);
     }
     director = receiver.director();

@@ -38,7 +38,7 @@ public record InstanceHolds(
 
   /** The reason for the bar, as a sentence part. */
   String barWords() {
-    return "this director cannot forward "
+    return "this director cannot serve "
         + (unforwarded != null ? unforwarded : "an address of the sync group");
   }
 }

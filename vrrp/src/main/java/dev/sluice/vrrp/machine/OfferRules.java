@@ -55,7 +55,7 @@ final class OfferRules {
   }
 
   private static String cannotForward(InstanceState state) {
-    return state.barred() ? state.holds().barWords() : "this director cannot forward";
+    return state.barred() ? state.holds().barWords() : "this director cannot serve";
   }
 
   InstanceState tick(

@@ -275,7 +275,8 @@ final class TestRouter implements AutoCloseable {
           new VrrpInstance.Adverts(
               version, authentication, null, true, false, false, false, false, 0),
           new VrrpInstance.Timing(interval, 3, Duration.ZERO, null, false, 0),
-          new VrrpInstance.Election(startAsMaster, priority, preempt, false, false, false, false),
+          new VrrpInstance.Election(
+              startAsMaster, priority, preempt, false, false, false, false, false),
           new VrrpInstance.Held(
               vips.stream().map(Conf::vip).toList(),
               excluded.stream().map(Conf::vip).toList(),

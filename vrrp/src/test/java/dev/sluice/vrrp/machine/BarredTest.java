@@ -44,7 +44,7 @@ class BarredTest {
     neverPreempts(one, barred);
     assertThat(barred.why("A"))
         .isEqualTo(
-            "10.77.0.1 has the lower priority, and stays because this director cannot forward"
+            "10.77.0.1 has the lower priority, and stays because this director cannot serve"
                 + " 10.77.0.100 (table refused)");
     barred.holds(READY);
     assertThat(one.until(barred::isMaster)).isLessThan(3_500 * MILLI);
@@ -178,7 +178,7 @@ class BarredTest {
     barred.holds(BARRED);
     barred.cut = List.of("A");
     neverPreempts(group, barred);
-    assertThat(barred.why("B")).endsWith("cannot forward an address of the sync group");
+    assertThat(barred.why("B")).endsWith("cannot serve an address of the sync group");
     master.frozen = true;
     group.until(barred::isMaster);
   }
@@ -242,7 +242,7 @@ class BarredTest {
     assertThat(one.until(() -> !barred.status().getFirst().offering()))
         .isBetween(3 * SECOND, 5 * SECOND);
     assertThat(barred.isMaster()).isTrue();
-    assertThat(barred.why("A")).contains("cannot forward").doesNotContain("switchover");
+    assertThat(barred.why("A")).contains("cannot serve").doesNotContain("switchover");
   }
 
   @Test

@@ -77,6 +77,12 @@ final class ElectionRows {
             "BFD sessions with the other routers that have it, too: a BACKUP takes over after"
                 + " 0.2 s, whatever advert_int is. Not across a router.");
     table
+        .row("track_quorum", Types.optionalBool(), (b, v) -> b.trackQuorum = v)
+        .since("sluice")
+        .standard("off")
+        .meaning(
+            "As MASTER, give way to a backup that has the quorum which a service has lost here. Needs connection_sync.");
+    table
         .flag("nopreempt_strict", b -> b.nopreemptStrict = true)
         .since("sluice")
         .meaning("nopreempt, and as MASTER outlast a newcomer's higher bid for three adverts.");

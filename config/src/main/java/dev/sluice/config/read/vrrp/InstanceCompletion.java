@@ -192,7 +192,8 @@ final class InstanceCompletion {
             && (b.higherPrioSendAdvert != null
                 ? b.higherPrioSendAdvert
                 : global.higherPrioSendAdvert),
-        strict);
+        strict,
+        b.trackQuorum);
   }
 
   private VrrpInstance.Held held(

@@ -42,9 +42,24 @@ final class InstanceLint {
         strict(instance, builder);
         holders(instance, builder, holders);
         ownAddress(instance, builder);
+        trackQuorum(instance, builder);
       }
     }
     syncDaemon();
+  }
+
+  private void trackQuorum(VrrpInstance instance, InstanceBuilder builder) {
+    boolean owner = instance.election().priority() == 255;
+    if (instance.election().trackQuorum() && (owner || configuration.connectionSync() == null)) {
+      diagnostics.lint(
+          builder.at,
+          "track-quorum",
+          "track_quorum of " + instance.name() + " has no effect",
+          owner
+              ? "the address owner is always MASTER"
+              : "a master does not learn whether its backup has the quorum",
+          owner ? "use a priority below 255" : "add a connection_sync block on all directors");
+    }
   }
 
   private void syncDaemon() {

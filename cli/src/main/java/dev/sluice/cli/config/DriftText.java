@@ -1,0 +1,50 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.api.DriftAnswer;
+import dev.sluice.api.ExitCode;
+import dev.sluice.cli.text.TextTable;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/** What {@code sluice diff --peer} prints, and its exit status. */
+final class DriftText {
+  private DriftText() {}
+
+  /** Differences go to the standard output, and peers that cannot be compared to standard error. */
+  static void print(DriftAnswer answer, PrintStream out, Consumer<String> complain) {
+    for (DriftAnswer.Peer peer : answer.peers()) {
+      String name =
+          peer.name() == null ? peer.address() : peer.name() + " (" + peer.address() + ")";
+      String note = peer.reason() == null ? "" : " (" + peer.reason() + ")";
+      switch (peer.result()) {
+        case "same" -> out.println(name + " has the same services" + note);
+        case "different" -> out.print(name + " differs" + note + ":\n" + table(peer));
+        default -> complain.accept("cannot compare with " + name + ": " + peer.reason());
+      }
+    }
+  }
+
+  private static String table(DriftAnswer.Peer peer) {
+    var table = new TextTable("  ");
+    table.row("SERVICE", "SETTING", "HERE", "THERE");
+    for (DriftAnswer.Difference one : peer.differences()) {
+      table.row(
+          one.service(),
+          one.real() == null ? one.setting() : one.setting() + " " + one.real(),
+          Objects.requireNonNullElse(one.here(), "-"),
+          Objects.requireNonNullElse(one.there(), "-"));
+    }
+    return table.text() + (peer.more() ? "  and more\n" : "");
+  }
+
+  /** A difference is certain, whatever the other peers say. */
+  static int exitStatus(DriftAnswer answer) {
+    List<String> results = answer.peers().stream().map(DriftAnswer.Peer::result).toList();
+    if (results.contains("different")) {
+      return ExitCode.NO;
+    }
+    return results.isEmpty() || results.contains("unknown") ? ExitCode.FAILED : ExitCode.OK;
+  }
+}

@@ -1,0 +1,103 @@
+package dev.sluice.config.text;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files that one reading of a configuration has opened or looked for, so that a later edit can
+ * be noticed. Reading notes only their attributes; the first {@link #edited} that finds these
+ * unchanged adds a checksum, by which a file that was only touched is told from an edited one. Used
+ * by one thread at a time.
+ */
+public final class FilesRead {
+  private final Map<Path, File> files = new LinkedHashMap<>();
+  private final Map<Include, List<Path>> includes = new LinkedHashMap<>();
+
+  private record Include(@Nullable Path directory, String pattern) {}
+
+  private record Stamp(@Nullable Object inode, long size, FileTime modified) {}
+
+  private static final class File {
+    /** When it was seen last; null: it is no regular file. */
+    @Nullable Stamp stamp;
+
+    /** Of the text that was read; null: not known. */
+    @Nullable Long checksum;
+
+    boolean edited;
+  }
+
+  /** Nothing was read. */
+  public FilesRead() {}
+
+  /** To be called before the file is read, so that an edit meanwhile counts. */
+  void opening(Path path) {
+    var file = new File();
+    file.stamp = stamp(path);
+    files.putIfAbsent(path, file);
+  }
+
+  void matched(@Nullable Path directory, String pattern, List<Path> matches) {
+    includes.putIfAbsent(new Include(directory, pattern), matches);
+  }
+
+  /** The files that have other contents now, are gone, or would be included in addition. */
+  public List<Path> edited() {
+    Set<Path> edited = new LinkedHashSet<>();
+    files.forEach((path, file) -> {
+      if (isEdited(path, file)) {
+        edited.add(path);
+      }
+    });
+    includes.forEach((include, before) -> {
+      Set<Path> known = Set.copyOf(before);
+      Includes.matches(include.directory, include.pattern).stream()
+          .filter(path -> !known.contains(path))
+          .forEach(edited::add);
+    });
+    return List.copyOf(edited);
+  }
+
+  private static boolean isEdited(Path path, File file) {
+    Stamp now = stamp(path);
+    if (!Objects.equals(now, file.stamp)) {
+      file.stamp = now;
+      file.edited = now == null || file.checksum == null || !file.checksum.equals(checksum(path));
+    } else if (now != null && !file.edited && file.checksum == null) {
+      Long checksum = checksum(path);
+      file.checksum = now.equals(stamp(path)) ? checksum : null;
+    }
+    return file.edited;
+  }
+
+  private static @Nullable Stamp stamp(Path path) {
+    try {
+      BasicFileAttributes is = Files.readAttributes(path, BasicFileAttributes.class);
+      return is.isRegularFile() ? new Stamp(is.fileKey(), is.size(), is.lastModifiedTime()) : null;
+    } catch (IOException _) {
+      return null;
+    }
+  }
+
+  /** Null: the file cannot be read. */
+  private static @Nullable Long checksum(Path path) {
+    try (var in = new CheckedInputStream(Files.newInputStream(path), new CRC32C())) {
+      return in.transferTo(OutputStream.nullOutputStream()) << 32 | in.getChecksum().getValue();
+    } catch (IOException _) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Compares the services of this director with those of its peers. */
+@NullMarked
+package dev.sluice.director.drift;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,282 @@
+package dev.sluice.director.election;
+
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.catalog.ServiceCatalog;
+import dev.sluice.director.catalog.ServiceFlow;
+import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.readiness.AddressServices;
+import dev.sluice.director.readiness.Readiness;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.PeerReport.Quorums;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code track_quorum}: finds the services whose quorum is lost here while a peer has it.
+ *
+ * <pre>
+ * it lacks here, and a peer has it ....... the instance does not preempt
+ * the same, lost for a round of checks ... confirmed: a master gives way to that peer
+ * confirmed, and the peers lose it, too .. it still does not preempt, so nothing moves back
+ * confirmed, and back here for the hold .. it preempts again
+ * </pre>
+ *
+ * The round of checks gives the peers the time to see the same failure. A director that gives way
+ * is barred until it has recovered, and its successor lacks nothing that it has: so the address
+ * cannot go back and forth.
+ */
+public final class QuorumTracking {
+  /** How long a quorum has to be back before its director preempts. */
+  public static final long HOLD_NANOS = 20 * Moment.SECOND;
+
+  private final ServiceCatalog catalog;
+  private final ServiceFlow services;
+  private final AddressTable addresses;
+  private final Readiness readiness;
+  private final Peers peers;
+
+  private Set<InetAddress> tracked = Set.of();
+  private Set<InetAddress> shared = Set.of();
+  private long version = -1;
+  private boolean due;
+  private Map<VirtualServer.Key, QuorumGap> gaps = Map.of();
+  private Map<InetAddress, Quorums> heard = Map.of();
+  private final Map<VirtualServer.Key, Concern> concerns = new LinkedHashMap<>();
+
+  private Map<InetAddress, String> bars = Map.of();
+  private Map<InetAddress, Advantage> advantages = Map.of();
+  private @Nullable Quorums told;
+
+  /** A tracked service that lacks its quorum here, or has lately. */
+  private static final class Concern {
+    /** Since when each peer has had the quorum that is lost here. */
+    final Map<InetAddress, Long> peersSince = new HashMap<>();
+
+    /** Until a peer has reported, it may be better off. */
+    boolean barring = true;
+
+    boolean confirmed;
+    long backSince = Moment.NEVER;
+  }
+
+  /** The addresses that a peer would serve better, and worse. */
+  private record Advantage(Set<InetAddress> better, Set<InetAddress> worse) {}
+
+  /** Connects the parts. */
+  public QuorumTracking(
+      ServiceCatalog catalog,
+      ServiceFlow services,
+      AddressTable addresses,
+      Readiness readiness,
+      Peers peers) {
+    this.catalog = catalog;
+    this.services = services;
+    this.addresses = addresses;
+    this.readiness = readiness;
+    this.peers = peers;
+  }
+
+  /** Takes the running configuration. The address owner has to be MASTER (RFC 9568 6.4.1). */
+  public void configure(Configuration configuration) {
+    tracked = new LinkedHashSet<>();
+    shared = new LinkedHashSet<>();
+    for (VrrpInstance instance : configuration.vrrpInstances()) {
+      List<InetAddress> its =
+          Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
+              .flatMap(List::stream)
+              .map(VirtualAddress::address)
+              .toList();
+      shared.addAll(its);
+      if (instance.election().trackQuorum() && instance.election().priority() != 255) {
+        tracked.addAll(its);
+      }
+    }
+    due = true;
+  }
+
+  /** Once a second. */
+  public void tick() {
+    due = true;
+  }
+
+  /** Follows the pools and the peers. */
+  public void reconcile(Moment now) {
+    Map<InetAddress, Quorums> reports = reports();
+    if (!peers.runs()
+        || (tracked.isEmpty() && reports.values().stream().noneMatch(Quorums::tracks))) {
+      version = -1;
+      concerns.clear();
+      bars = Map.of();
+      advantages = Map.of();
+      told = null;
+      return;
+    }
+    if (version != services.version()) {
+      version = services.version();
+      Map<VirtualServer.Key, QuorumGap> found = QuorumGap.of(catalog, addresses);
+      due |= !found.equals(gaps);
+      gaps = found;
+    }
+    if (due || told == null || !reports.equals(heard)) {
+      due = false;
+      heard = reports;
+      update(now.nanos());
+    }
+  }
+
+  private Map<InetAddress, Quorums> reports() {
+    Map<InetAddress, Quorums> all = new LinkedHashMap<>();
+    for (Peer peer : peers.all()) {
+      PeerReport report = peer.summary() == null ? null : peer.summary().report();
+      if (report != null && report.quorums() != null) {
+        all.put(peer.address(), report.quorums());
+      }
+    }
+    return all;
+  }
+
+  private void update(long now) {
+    gaps.keySet().forEach(service -> concerns.computeIfAbsent(service, _ -> new Concern()));
+    Map<InetAddress, String> nextBars = new HashMap<>();
+    Map<InetAddress, Set<InetAddress>> better = new HashMap<>();
+    for (var all = concerns.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<VirtualServer.Key, Concern> entry = all.next();
+      VirtualServer.Key service = entry.getKey();
+      Concern concern = entry.getValue();
+      QuorumGap gap = gaps.get(service);
+      List<InetAddress> its = isTrackable(service) ? addressesOf(service, tracked) : List.of();
+      if (its.isEmpty() || (gap == null && !isHeld(concern, now))) {
+        all.remove();
+        continue;
+      }
+      if (gap != null) {
+        for (InetAddress peer : confirm(service, gap, concern, now)) {
+          better.computeIfAbsent(peer, _ -> new HashSet<>()).addAll(its);
+        }
+      }
+      if (concern.confirmed || concern.barring) {
+        its.forEach(address -> nextBars.putIfAbsent(address, reason(service, gap)));
+      }
+    }
+    bars = Map.copyOf(nextBars);
+    advantages = new HashMap<>();
+    better.forEach((peer, its) -> advantages.put(peer, new Advantage(its, worseAt(peer))));
+    Set<String> lacking = gaps.keySet().stream().map(Object::toString).collect(Collectors.toSet());
+    var next = new Quorums(!tracked.isEmpty(), lacking, bars.keySet());
+    told = next.equals(told) ? told : next;
+  }
+
+  /**
+   * With {@code ha_suspend} a backup checks nothing, so it could never see the quorum come back.
+   */
+  private boolean isTrackable(VirtualServer.Key service) {
+    ServicePool pool = catalog.poolOf(service);
+    return pool != null && !pool.config().pool().haSuspend();
+  }
+
+  private List<InetAddress> addressesOf(VirtualServer.Key service, Set<InetAddress> among) {
+    if (service.mark() == 0) {
+      return among.contains(service.address()) ? List.of(service.address()) : List.of();
+    }
+    AddressServices finder = readiness.finder();
+    return among.stream().filter(address -> finder.isFor(service, address)).toList();
+  }
+
+  private static boolean isHeld(Concern concern, long now) {
+    concern.peersSince.clear();
+    concern.backSince = Math.min(concern.backSince, now);
+    return concern.confirmed && now - concern.backSince < HOLD_NANOS;
+  }
+
+  /** Returns the peers that have had the quorum for a round of checks while it was lost here. */
+  private List<InetAddress> confirm(
+      VirtualServer.Key service, QuorumGap gap, Concern concern, long now) {
+    String name = service.toString();
+    List<InetAddress> having = new ArrayList<>();
+    heard.forEach((peer, its) -> {
+      if (!its.lacking().contains(name)) {
+        having.add(peer);
+      }
+    });
+    concern.backSince = Moment.NEVER;
+    // A master that dies must not slow the takeover of a backup that only shared its failure.
+    concern.barring = heard.isEmpty() ? concern.barring : !having.isEmpty();
+    if (!gap.lost()) {
+      having.clear();
+    }
+    concern.peersSince.keySet().retainAll(having);
+    having.removeIf(
+        peer -> now - concern.peersSince.computeIfAbsent(peer, _ -> now) < gap.roundNanos());
+    concern.confirmed |= !having.isEmpty();
+    return having;
+  }
+
+  /** The addresses with a service that has its quorum here, and not at a peer. */
+  private Set<InetAddress> worseAt(InetAddress peer) {
+    Set<String> lacking = Objects.requireNonNull(heard.get(peer)).lacking();
+    Set<InetAddress> worse = new HashSet<>();
+    if (!lacking.isEmpty()) {
+      catalog.poolsByService().keySet().stream()
+          .filter(service -> !gaps.containsKey(service) && lacking.contains(service.toString()))
+          .forEach(service -> worse.addAll(addressesOf(service, shared)));
+    }
+    return worse;
+  }
+
+  private static String reason(VirtualServer.Key service, @Nullable QuorumGap gap) {
+    String state =
+        gap == null
+            ? " has had its quorum back for less than " + HOLD_NANOS / Moment.SECOND + " s"
+            : gap.lost() ? " has lost its quorum here" : " has not proven its quorum here yet";
+    return "track_quorum: " + service + state;
+  }
+
+  /** The addresses for which this director must not preempt, each with the reason. */
+  Map<InetAddress, String> bars() {
+    return bars;
+  }
+
+  /** Whether a peer would serve some address better. */
+  public boolean isOutdone() {
+    return !advantages.isEmpty();
+  }
+
+  /** Whether a peer would serve one of these addresses better, and none worse. */
+  public boolean isOutdone(InetAddress peer, Set<InetAddress> some) {
+    Advantage its = advantages.get(peer);
+    return its != null
+        && !Collections.disjoint(its.better, some)
+        && Collections.disjoint(its.worse, some);
+  }
+
+  /** Why a peer would serve an address better; null: none would. */
+  @Nullable String shortfall(InetAddress address) {
+    return advantages.values().stream().anyMatch(its -> its.better.contains(address))
+        ? bars.get(address)
+        : null;
+  }
+
+  /** What the peers hear; null: nobody needs it. */
+  public @Nullable Quorums told() {
+    return told;
+  }
+}

@@ -1,0 +1,71 @@
+package dev.sluice.report.metrics;
+
+import dev.sluice.api.PeerState;
+import dev.sluice.api.StatusReport;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The metrics that say whether the directors of a pair are one load balancer. */
+final class PeerMetrics {
+  private PeerMetrics() {}
+
+  static void write(StatusReport report, PrometheusText out) throws IOException {
+    gauge(out, "config_edited", "1: the configuration file was edited and not reloaded.")
+        .add(report.editedFiles().isEmpty() ? 0 : 1);
+    Map<String, PeerState> peers = new LinkedHashMap<>();
+    for (StatusReport.Peer peer : report.peers()) {
+      if (peer.state() != null) {
+        peers.put(peer.address(), peer.state());
+      }
+    }
+    if (peers.isEmpty()) {
+      return;
+    }
+    each(
+        gauge(out, "peer_up", "0: the peer is down."), peers, p -> p.sync().equals("down") ? 0 : 1);
+    each(
+        gauge(
+            out,
+            "peer_drifted_services",
+            "Services that have differed from the peer's for a while."),
+        peers,
+        p -> p.services().equals("unknown") ? null : p.drifted());
+    each(gauge(out, "peer_warnings", "The peer's own warnings."), peers, PeerState::troubleCount);
+    var info = gauge(out, "peer_info", "Always 1; the peer's name and version are labels.");
+    for (Map.Entry<String, PeerState> peer : peers.entrySet()) {
+      String name = Objects.requireNonNullElse(peer.getValue().name(), "");
+      String version = Objects.requireNonNullElse(peer.getValue().version(), "");
+      info.add(1, "peer", peer.getKey(), "name", name, "version", version);
+    }
+    var backups = gauge(out, "vrrp_backups", "On the MASTER: the peers that could take over.");
+    for (StatusReport.Vrrp instance : report.vrrp()) {
+      if (instance.state().equals("MASTER")) {
+        long count =
+            peers.values().stream().filter(p -> p.backupOf().contains(instance.name())).count();
+        backups.add(count, "instance", instance.name());
+      }
+    }
+  }
+
+  private static PrometheusText.Family gauge(PrometheusText out, String name, String help) {
+    return out.family("sluice_" + name, PrometheusText.Type.GAUGE, help);
+  }
+
+  /** A peer of which the value is not known has no sample. */
+  private static void each(
+      PrometheusText.Family family,
+      Map<String, PeerState> peers,
+      Function<PeerState, @Nullable Integer> value)
+      throws IOException {
+    for (Map.Entry<String, PeerState> peer : peers.entrySet()) {
+      Integer known = value.apply(peer.getValue());
+      if (known != null) {
+        family.add(known, "peer", peer.getKey());
+      }
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package dev.sluice.report.status;
+
+import dev.sluice.api.PeerState;
+import dev.sluice.director.DirectorView;
+import dev.sluice.director.cluster.Routers;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.ServiceHealth;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Says how each peer stands, from what it reports and from what VRRP hears. */
+final class PeerStates {
+  private final List<Peer> peers;
+  private final DirectorView view;
+
+  PeerStates(List<Peer> peers, DirectorView view) {
+    this.peers = peers;
+    this.view = view;
+  }
+
+  PeerState of(Peer peer) {
+    DirectorSummary summary = peer.summary();
+    PeerReport report = summary == null ? null : summary.report();
+    List<String> drifted = summary == null ? null : view.drifted(peer.address());
+    String sync = sync(peer);
+    return new PeerState(
+        peer.name(),
+        report == null || report.version().isEmpty() ? null : report.version(),
+        summary == null ? null : summary.site(),
+        sync,
+        text(peer, sync),
+        drifted == null ? "unknown" : drifted.isEmpty() ? "same" : "different",
+        drifted == null ? 0 : drifted.size(),
+        report == null ? List.of() : report.trouble(),
+        report == null || report.troubleCount() < 0 ? null : report.troubleCount(),
+        view.instances().stream().filter(i -> isBackup(peer, i)).map(Instance::name).toList());
+  }
+
+  private String sync(Peer peer) {
+    Stage taking = peer.taking().stage();
+    Stage giving = peer.giving().stage();
+    if (!peer.tried()) {
+      return "connecting";
+    }
+    if (taking == Stage.APART || giving == Stage.APART) {
+      return isDown(peer) ? "down" : "one_way";
+    }
+    return taking == Stage.IN_STEP && giving == Stage.IN_STEP ? "in_sync" : "syncing";
+  }
+
+  private String text(Peer peer, String sync) {
+    return switch (sync) {
+      case "in_sync" -> "in sync";
+      case "down" -> down(peer);
+      case "one_way" ->
+          "not in sync: "
+              + (peer.taking().stage() == Stage.APART
+                  ? peer.taking().reason()
+                  : "it does not receive this director's connections");
+      default -> sync;
+    };
+  }
+
+  /** Whether there is no sign of life from a peer: it may also just be out of reach for sync. */
+  boolean isDown(Peer peer) {
+    return peer.tried()
+        && peer.taking().stage() == Stage.APART
+        && peer.giving().stage() == Stage.APART
+        && (peer.absence() == null || !peer.absence().refused())
+        && view.instances().stream().noneMatch(instance -> follows(instance, peer));
+  }
+
+  /** In a pair the master is the peer, also if adverts come from another of its addresses. */
+  private boolean follows(Instance instance, Peer peer) {
+    return instance.state() == VrrpState.BACKUP
+        && instance.masterPriority() > 0
+        && (peers.size() == 1 || peer.address().equals(instance.master()));
+  }
+
+  /** "lb2 is down: there is no backup". */
+  String down(Peer peer) {
+    String name = peer.name() == null ? Addresses.text(peer.address()) : peer.name();
+    boolean alone =
+        peers.stream().allMatch(this::isDown)
+            || view.instances().stream().anyMatch(this::lacksBackup);
+    return name + " is down" + (alone ? ": there is no backup" : "");
+  }
+
+  private boolean lacksBackup(Instance instance) {
+    return instance.state() == VrrpState.MASTER
+        && peers.stream()
+            .allMatch(
+                peer -> isDown(peer) || (peer.summary() != null && !isBackup(peer, instance)));
+  }
+
+  /** One of the first release does not tell of its instances, and is trusted. */
+  private static boolean isBackup(Peer peer, Instance instance) {
+    DirectorSummary summary = peer.summary();
+    if (summary == null) {
+      return peer.taking().stage() == Stage.IN_STEP;
+    }
+    DirectorSummary.Router ours = Routers.of(instance);
+    return unforwarded(summary, instance) == null
+        && summary.routers().stream()
+            .anyMatch(r -> r.state() == DirectorSummary.State.BACKUP && r.isSame(ours));
+  }
+
+  private static @Nullable InetAddress unforwarded(DirectorSummary peer, Instance instance) {
+    ServiceHealth health = peer.health();
+    return health == null || health.unforwarded().isEmpty()
+        ? null
+        : Stream.concat(instance.addresses().stream(), instance.excluded().stream())
+            .filter(health.unforwarded()::contains)
+            .findFirst()
+            .orElse(null);
+  }
+
+  /** That a peer could not serve an address that this director is MASTER of; null: it could. */
+  @Nullable String unreadiness(Peer peer) {
+    DirectorSummary summary = peer.summary();
+    for (Instance instance : view.instances()) {
+      InetAddress address = summary == null ? null : unforwarded(summary, instance);
+      if (address != null && instance.state() == VrrpState.MASTER) {
+        return peer.label()
+            + " cannot forward "
+            + Addresses.text(address)
+            + (lacksBackup(instance) ? ": there is no working backup" : "")
+            + "; remedy: 'sluice status' there says why";
+      }
+    }
+    return null;
+  }
+}

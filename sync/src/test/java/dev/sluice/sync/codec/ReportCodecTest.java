@@ -1,0 +1,128 @@
+package dev.sluice.sync.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.ServiceDigests;
+import dev.sluice.sync.SiteOrders;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ReportCodecTest {
+  private static final String DIRECTOR = "00000005 0b 00 0000 61";
+  private static final String REPORT = "00000006 1e 00000001 31";
+
+  private static Message summary(PeerReport report) {
+    return new Message.Summary(
+        new DirectorSummary(
+            "a",
+            false,
+            false,
+            List.of(),
+            Set.of(),
+            null,
+            null,
+            SiteOrders.NONE,
+            null,
+            null,
+            null,
+            report));
+  }
+
+  private static List<Message> read(byte[] bytes) throws IOException {
+    return CodecTest.read(new ByteArrayInputStream(bytes));
+  }
+
+  private static PeerReport report(Random random, int settings) {
+    List<ServiceDigests.Setting> all = new ArrayList<>();
+    for (int i = 0; i < settings; i++) {
+      all.add(
+          new ServiceDigests.Setting(
+              "s" + i / 10, "r" + i, "real_server", "weight " + random.nextInt(9)));
+    }
+    var digests =
+        new ServiceDigests(
+            random.longs(ServiceDigests.BUCKETS).boxed().toList(),
+            random.nextLong(),
+            Map.of("192.0.2.10:80/tcp", random.nextLong()),
+            all.stream().limit(2).toList(),
+            random.nextLong(),
+            new ServiceDigests.Answer(Set.of(random.nextLong()), random.nextLong(), all));
+    var quorums =
+        new PeerReport.Quorums(
+            random.nextBoolean(), Set.of("fwmark 7"), Set.of(Samples.ip("2001:db8::1")));
+    return new PeerReport("1.0", List.of("web is FAULT"), 3, digests, quorums);
+  }
+
+  /** Its frames come first, and have types that earlier releases skip. */
+  @Test
+  void theBytesStayAsTheyAre() throws IOException {
+    var quorums = new PeerReport.Quorums(true, Set.of("s"), Set.of(Samples.ip("192.0.2.100")));
+    CodecTest.same(
+        REPORT
+            + "00000002 1f 77"
+            + "00000002 25 01"
+            + "00000002 26 73"
+            + "00000005 27 c0000264"
+            + DIRECTOR,
+        summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
+  }
+
+  @Test
+  void digestsOfAnotherFormatAreNotCompared() throws IOException {
+    byte[] bytes = HexFormat.of().parseHex((REPORT + "00000002 20 02" + DIRECTOR).replace(" ", ""));
+    assertThat(read(bytes)).containsExactly(summary(new PeerReport("1", List.of(), 1, null, null)));
+  }
+
+  @Test
+  void aLargeAnswerArrivesWhole() throws IOException {
+    Message sent = summary(report(new Random(1), 110_000));
+    assertThat(read(CodecTest.written(sent)).equals(List.of(sent))).isTrue();
+  }
+
+  @Test
+  void aWarningArrivesAsOneShortLine() throws IOException {
+    String wide = "\u20ac".repeat(FrameFormat.MAX_REASON);
+    Message sent =
+        summary(new PeerReport("1", List.of("a\n\u001b[2J", wide + wide), 2, null, null));
+    assertThat(read(CodecTest.written(sent)))
+        .containsExactly(summary(new PeerReport("1", List.of("a  [2J", wide), 2, null, null)));
+  }
+
+  @Test
+  void aBrokenPeerIsRefused() {
+    CodecTest.refused("00000002 1f 77", "out of turn");
+    CodecTest.refused(REPORT + REPORT, "out of turn");
+    CodecTest.refused(REPORT + "00000002 1f 77".repeat(6), "more than 5");
+    CodecTest.refused(REPORT + "00000002 20 01", "ends after");
+    CodecTest.refused(REPORT + "00000003 23 09 73", "ends after");
+  }
+
+  @Test
+  void anyBytesAreASummaryOrRefused() throws IOException {
+    for (int seed = 0; seed < 3_000; seed++) {
+      var random = new Random(seed);
+      Message sent = summary(report(random, random.nextInt(20)));
+      byte[] bytes = CodecTest.written(sent);
+      assertThat(read(bytes)).containsExactly(sent);
+
+      for (int i = 1 + random.nextInt(3); i > 0; i--) {
+        bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
+      }
+      try {
+        assertThat(read(bytes)).hasSizeLessThan(5);
+      } catch (ProtocolException e) {
+        assertThat(e).hasMessageStartingWith("it ");
+      }
+    }
+  }
+}
