@@ -243,7 +243,7 @@ run_packages="libbpf1 iproute2 procps util-linux"
 test_packages="keepalived frr bird2 nginx-light tcpdump ethtool gcc iputils-ping haproxy openssl
   curl redis-server memcached openssh-server slapd dnsmasq-base postgresql pgbouncer mariadb-server
   iperf3 wrk nftables libnginx-mod-stream libusrsctp-examples prometheus nodejs npm chromium
-  snmp snmpd snmptrapd dbus-daemon ipvsadm kmod shellcheck"
+  snmp snmpd snmptrapd dbus-daemon ipvsadm kmod shellcheck tshark"
 # A kernel with IPVS that runs as a program; there is none for other processors.
 [ "$HOSTTYPE" != x86_64 ] || test_packages+=" user-mode-linux"
 dist_packages="createrepo-c gpg rpm"

@@ -24,8 +24,7 @@ public record TraceAnswer(int last, List<Packet> packets) {
    * @param device where it came in
    * @param service null: it belongs to none
    * @param server where it went, or where it came from; null: nowhere
-   * @param at ISO-8601, UTC: when the daemon saw it, which looks when it is asked; null: an older
-   *     daemon does not say
+   * @param at ISO-8601, UTC: when the plane saw it; null: an older daemon does not say
    * @param serviceName the service's name; null: it has none
    * @param serverName the server's name; null: it has none
    */

@@ -53,7 +53,7 @@ class RequestLineTest {
         new Request.Services(key, true),
         new Request.Connections(),
         new Request.Change(List.of()),
-        new Request.Trace(new TraceQuestion("192.0.2.1", 0, -1)),
+        new Request.Trace(new TraceQuestion("192.0.2.1", 0, -1, true)),
         new Request.Which(WhichQuestion.of("198.51.100.7", "192.0.2.10:53/udp", null, "eth0")),
         new Request.ChangeServices(new ServiceChanges(List.of(), true, 7L, "ann")),
         new Request.Events(new EventQuestion(5L, 20)),

@@ -2,6 +2,13 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,5 +78,91 @@ class TraceTest {
         .allSatisfy(p -> assertThat(p.get("source").text()).startsWith(CLIENT + ":"))
         .extracting(p -> p.get("destination").text())
         .contains(VIP + ":80");
+  }
+
+  @Test
+  void tsharkReadsWhatXdpHides(Lab lab) throws IOException {
+    Requirements.tool("curl", "curl");
+    Requirements.tool("tshark", "tshark");
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), CLIENT + "/24");
+    Host host = lan.join(lab.host("director"), "10.90.0.1/24");
+    lan.join(lab.host("server"), "10.90.0.11/24");
+    Director director =
+        Director.of(
+                host,
+                Requirements.sluice(),
+                ConfigBlocks.instance(100, "0.3", VIP + "/24")
+                    + ConfigBlocks.service(VIP, "NAT", "", "10.90.0.11"))
+            .options("--xdp-mode", "native")
+            .start();
+    director.awaitMaster("web", VIP);
+    Path folder = lab.folder("captures");
+    String trace = "\"$0\" trace --runtime-dir \"$1\" --host " + CLIENT + " --port 80 -c 2 --pcap ";
+    List<LabProcess> captures = new ArrayList<>();
+    for (String to : List.of("\"$2\"/file", "- >\"$2\"/piped")) {
+      captures.add(
+          host.start(
+              "trace",
+              List.of(
+                  "sh",
+                  "-c",
+                  "exec " + trace + to,
+                  Requirements.launcher().toString(),
+                  director.runtimeDirectory().toString(),
+                  folder.toString())));
+    }
+    long start = Instant.now().getEpochSecond();
+    lab.await(
+        "both captures to end",
+        () -> {
+          Command.Result _ = client.run("curl", "-s", "-m", "0.2", "http://" + VIP + "/");
+          return captures.stream().noneMatch(LabProcess::alive);
+        });
+
+    for (LabProcess capture : captures) {
+      assertThat(capture.exitStatus()).as(capture.log()).isZero();
+      assertThat(capture.log()).contains("2 packets captured, 0 missed");
+    }
+    assertThat(Files.getPosixFilePermissions(folder.resolve("file")))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    // Sections may follow each other, so one start of tshark reads both.
+    Path both = Files.copy(folder.resolve("file"), folder.resolve("both"));
+    Files.write(both, Files.readAllBytes(folder.resolve("piped")), StandardOpenOption.APPEND);
+    List<String> tshark =
+        new ArrayList<>(
+            List.of(
+                "tshark",
+                "-n",
+                "-r",
+                both.toString(),
+                "-o",
+                "ip.check_checksum:TRUE",
+                "-T",
+                "fields"));
+    for (String field :
+        List.of(
+            "frame.time_epoch",
+            "frame.interface_name",
+            "ip.src",
+            "ip.dst",
+            "ip.checksum.status",
+            "frame.comment")) {
+      tshark.addAll(List.of("-e", field));
+    }
+    List<String> packets =
+        Command.run(host.inside(tshark), "", Lab.PATIENCE).orThrow().lines().toList();
+    assertThat(packets)
+        .hasSize(4)
+        .allSatisfy(packet -> {
+          assertThat(Long.parseLong(packet.substring(0, packet.indexOf('.'))))
+              .isBetween(start - 1, Instant.now().getEpochSecond() + 1);
+          // Before NAT, with a valid checksum.
+          assertThat(packet)
+              .contains("\teth0\t" + CLIENT + "\t" + VIP + "\t1\t")
+              .containsPattern("\t[a-z_]+, service " + VIP + ":80/tcp, server 10.90.0.11:80$");
+        });
+    assertThat(director.verb("trace", "--pcap", folder.resolve("none/file").toString()).err())
+        .contains("cannot write", "No such file or directory");
   }
 }

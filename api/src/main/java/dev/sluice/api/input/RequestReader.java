@@ -160,7 +160,8 @@ public final class RequestReader {
   }
 
   private static TraceQuestion trace(Fields in) {
-    return new TraceQuestion(in.optionalText("host"), in.integer("port"), in.integer("after"));
+    return new TraceQuestion(
+        in.optionalText("host"), in.integer("port"), in.integer("after"), in.flag("frames"));
   }
 
   private static WhichQuestion which(Fields in) {

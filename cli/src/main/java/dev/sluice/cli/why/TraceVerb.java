@@ -34,7 +34,7 @@ public final class TraceVerb implements Verb {
         .description(
             "Prints the packets that the forwarding plane sees, its verdict on each, and the real"
                 + " server. It covers TCP, UDP and SCTP. tcpdump sees forwarded packets at tc, but"
-                + " not at XDP.");
+                + " not at XDP; --pcap captures them at both, as they arrived.");
     option(
         spec,
         "ADDRESS",
@@ -43,6 +43,11 @@ public final class TraceVerb implements Verb {
     option(spec, "PORT", "only packets from or to it", "--port");
     option(spec, "PACKETS", "end after so many", "-c", "--count");
     option(spec, "SECONDS", "end after so long", "-t", "--seconds");
+    option(
+        spec,
+        "FILE",
+        "write pcapng, with the verdicts as comments; - is standard output",
+        "--pcap");
     Output.declare(spec);
   }
 
@@ -59,10 +64,17 @@ public final class TraceVerb implements Verb {
     int left = number(line, "-c", Integer.MAX_VALUE, Integer.MAX_VALUE);
     int seconds = number(line, "-t", Integer.MAX_VALUE, Integer.MAX_VALUE);
     long end = System.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+    String pcap = line.matchedOptionValue("--pcap", (String) null);
+    if (pcap != null) {
+      if (output != Output.TABLE) {
+        throw CommandException.usage("trace: --pcap and -o exclude each other");
+      }
+      return new Capture(context, host, port).run(pcap, left, end);
+    }
     var out = context.terminal().out();
     int after = -1;
     while (true) {
-      var question = new Request.Trace(new TraceQuestion(host, port, after));
+      var question = new Request.Trace(new TraceQuestion(host, port, after, false));
       TraceAnswer answer = DaemonQuestion.ask(context.runtime(), question, TraceAnswer.class);
       for (TraceAnswer.Packet packet : answer.packets()) {
         out.println(text(packet, output));

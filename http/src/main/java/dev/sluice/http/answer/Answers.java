@@ -290,7 +290,7 @@ record Answers(DaemonApi daemon) {
       if (packets.size() >= wanted.count() || left <= 0) {
         return record(new TraceAnswer(seen.last(), packets), reply);
       }
-      question = new TraceQuestion(question.host(), question.port(), seen.last());
+      question = new TraceQuestion(question.host(), question.port(), seen.last(), false);
       LockSupport.parkNanos(Math.min(left, TRACE_NANOS));
       if (Thread.currentThread().isInterrupted()) {
         throw new IOException("the daemon closes this address");

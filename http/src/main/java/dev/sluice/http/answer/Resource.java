@@ -158,7 +158,8 @@ sealed interface Resource {
               new TraceQuestion(
                   network(query.text("host")),
                   (int) query.number("port", 0, 0, 65535),
-                  (int) query.number("after", -1, 0, Integer.MAX_VALUE)),
+                  (int) query.number("after", -1, 0, Integer.MAX_VALUE),
+                  false),
               (int) query.number("count", 1000, 1, 10_000),
               (int) query.number("seconds", 5, 0, 60));
       case "/api/v1/configuration" -> new Configuration(query.text("search"));

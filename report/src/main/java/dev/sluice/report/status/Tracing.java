@@ -1,5 +1,6 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.CaptureAnswer;
 import dev.sluice.api.TraceAnswer;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.config.model.Protocol;
@@ -16,7 +17,12 @@ import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,25 +33,48 @@ public final class Tracing {
   /**
    * The packets since the last question, with their verdicts.
    *
+   * @return a {@link TraceAnswer}, or a {@link CaptureAnswer} if the question asks for frames
    * @throws PlaneException when there is no plane
    * @throws IllegalArgumentException when the host is no address
    */
-  public static TraceAnswer answer(
-      @Nullable Plane plane, NameLookup names, TraceQuestion question) {
+  public static Object answer(@Nullable Plane plane, NameLookup names, TraceQuestion question) {
     if (plane == null) {
       throw new PlaneException("no packets are forwarded here: the daemon runs with --plane none");
     }
     String host = question.host();
     Trace trace =
         plane.trace(
-            new Trace.Filter(host == null ? null : prefix(host, names), question.port()),
+            new Trace.Filter(
+                host == null ? null : prefix(host, names), question.port(), question.frames()),
             question.after());
-    String now = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
-    return new TraceAnswer(
-        trace.last(),
-        trace.packets().stream()
-            .map(packet -> packet(packet, names.of(packet.service(), packet.real()), now))
-            .toList());
+    Instant now = Instant.now();
+    long nowNanos = System.nanoTime();
+    Map<Integer, String> devices = new HashMap<>();
+    List<TraceAnswer.Packet> packets = new ArrayList<>();
+    List<CaptureAnswer.Frame> frames = new ArrayList<>();
+    for (Trace.Packet p : trace.packets()) {
+      Instant at = now.minusNanos(nowNanos - p.nanos());
+      String device = devices.computeIfAbsent(p.ifindex(), Tracing::device);
+      TraceAnswer.Packet packet = packet(p, names.of(p.service(), p.real()), device, at);
+      packets.add(packet);
+      if (p.frame() != null) {
+        frames.add(frame(packet, p.frame(), at));
+      }
+    }
+    return question.frames()
+        ? new CaptureAnswer(trace.last(), trace.missed(), frames)
+        : new TraceAnswer(trace.last(), packets);
+  }
+
+  private static CaptureAnswer.Frame frame(
+      TraceAnswer.Packet packet, Trace.Frame frame, Instant at) {
+    byte[] bytes = new byte[frame.bytes().remaining()];
+    frame.bytes().duplicate().get(bytes);
+    return new CaptureAnswer.Frame(
+        packet,
+        Instant.EPOCH.until(at, ChronoUnit.NANOS),
+        frame.length(),
+        Base64.getEncoder().encodeToString(bytes));
   }
 
   private static Prefix prefix(String text, NameLookup names) {
@@ -69,17 +98,18 @@ public final class Tracing {
     return text.matches("\\d{1,3}") ? Integer.parseInt(text) : -1;
   }
 
-  private static TraceAnswer.Packet packet(Trace.Packet p, ServerNames names, String now) {
+  private static TraceAnswer.Packet packet(
+      Trace.Packet p, ServerNames names, String device, Instant at) {
     return new TraceAnswer.Packet(
         Addresses.endpoint(p.source(), p.sourcePort()),
         Addresses.endpoint(p.destination(), p.destinationPort()),
         protocol(p.protocol()),
         p.bytes(),
-        device(p.ifindex()),
+        device,
         p.verdict(),
         p.service() == null ? null : p.service().toString(),
         p.real() == null ? null : Addresses.endpoint(p.real().address(), p.real().port()),
-        now,
+        at.truncatedTo(ChronoUnit.MILLIS).toString(),
         names.service(),
         names.real());
   }
