@@ -1,5 +1,5 @@
 # Alerts for directors that run sluice: name this file in rule_files of prometheus.yml.
-# Scrape the directors of one group under one job, and no others under it: the first three alerts
+# Scrape the directors of one group under one job, and no others under it: several alerts
 # compare them. Those with severity critical mean that clients get no answer.
 groups:
   - name: sluice
@@ -39,7 +39,11 @@ groups:
             is out of reach, look at its console and its switch.
 
       - alert: SluiceServiceDown
-        expr: sluice_service_up == 0
+        # Not on a standby while another director serves the clients: see SluiceBackupCannotServe.
+        expr: >-
+          sluice_service_up == 0 unless
+          (sluice_service_standby and on (job, service)
+            (sluice_service_up == 1 unless sluice_service_standby))
         for: 30s
         labels:
           severity: critical
@@ -50,7 +54,11 @@ groups:
             what each check got. Start the servers, or mend the way to them.
 
       - alert: SluiceClientsNotServed
-        expr: max by (job, instance, service, kind) (sluice_client_trouble) == 1
+        expr: >-
+          max by (job, instance, service, kind) (sluice_client_trouble) == 1
+          unless on (job, instance, service)
+          (sluice_service_standby and on (job, service)
+            (sluice_service_up == 1 unless sluice_service_standby))
         for: 1m
         labels:
           severity: critical
@@ -79,6 +87,82 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer: the next failure of another director is an outage."
           remedy: Run 'systemctl status sluice' there; its last lines say why the daemon does not run.
+
+      - alert: SluiceBackupCannotServe
+        expr: >-
+          count by (job, instance) (group by (job, instance, service) (
+            (sluice_service_up == 0 or sluice_client_trouble == 1 or sluice_service_not_forwarded)
+            and on (job, instance, service) sluice_service_standby
+            and on (job, service) (sluice_service_up == 1 unless sluice_service_standby)))
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} could not serve {{ $value }} services if it took over. Their clients are served now."
+          remedy: Run 'sluice status' there; Trouble names the services and the cause.
+
+      - alert: SluiceNoBackup
+        # The second half is for directors without connection_sync, and leaves out a single one.
+        expr: >-
+          min by (job, exported_instance) (sluice_vrrp_backups) == 0
+          or (sum by (job, exported_instance) (sluice_vrrp_state{state="BACKUP"}) == 0
+            and sum by (job, exported_instance) (sluice_vrrp_state{state="MASTER"}) == 1
+            and count by (job, exported_instance) (max_over_time(sluice_vrrp_state{state="BACKUP"}[1d])) > 1)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.exported_instance }} has no backup: if its master fails, its addresses are gone."
+          remedy: >-
+            Run 'sluice why instance {{ $labels.exported_instance }}' on the other directors of
+            {{ $labels.job }}, or start them.
+
+      - alert: SluiceFailover
+        expr: max by (job, exported_instance) (abs(time() - sluice_vrrp_last_failover_timestamp_seconds) < bool 600) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.exported_instance }} has moved to another director without a switchover."
+          remedy: Run 'sluice why instance {{ $labels.exported_instance }}' on each director for the cause.
+
+      - alert: SluiceFlapping
+        expr: max by (job, exported_instance) (sluice_vrrp_flapping) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.exported_instance }} has failed over five times or more in 15 minutes."
+          remedy: >-
+            Run 'sluice why instance {{ $labels.exported_instance }}' on each director for the causes.
+            To keep the addresses in place meanwhile, run 'sluice drain director' on the unstable one.
+
+      - alert: SluiceDrift
+        expr: max by (job, instance, peer) (sluice_peer_drifted_services) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} services differ between {{ $labels.instance }} and {{ $labels.peer }}, so a failover would change them."
+          remedy: Run 'sluice diff --peer' on {{ $labels.instance }}, and make the change on the director that lacks it.
+
+      - alert: SluiceConfigNotReloaded
+        expr: sluice_config_edited == 1
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The configuration of {{ $labels.instance }} was edited and not reloaded; the next restart applies it.
+          remedy: Run 'sluice diff' there, and then 'sluice reload' or undo the edit.
+
+      - alert: SluiceForgottenDrain
+        expr: >-
+          min by (job, real) (time() - sluice_real_drained_since_seconds > 86400)
+          or min by (job, site) (time() - sluice_site_drained_since_seconds > 86400)
+          or min by (job, instance) (time() - sluice_director_drained_since_seconds > 86400)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.real }}{{ $labels.site }}{{ $labels.instance }} has been drained for {{ $value | humanizeDuration }}."
+          remedy: Run 'sluice status' on a director of {{ $labels.job }}, and 'sluice undrain' if the work is done.
 
       - alert: SluiceTrouble
         expr: sluice_warnings > 0

@@ -81,3 +81,103 @@ tests:
         exp_samples:
           - {labels: '{alertname="SluiceDirectorDown"}', value: 2}
           - {labels: '{alertname="SluiceAllDirectorsDown"}', value: 1}
+
+  - name: a backup alone that cannot serve is a warning, and critical once it has the clients
+    interval: 1m
+    input_series:
+      - {series: 'sluice_service_up{job="web", instance="lb1", service="a"}', values: '1x10 stale'}
+      - {series: 'sluice_service_up{job="web", instance="lb1", service="b"}', values: '1x10 stale'}
+      - {series: 'sluice_service_up{job="web", instance="lb2", service="a"}', values: '0x20'}
+      - {series: 'sluice_service_up{job="web", instance="lb2", service="b"}', values: '1x20'}
+      - {series: 'sluice_client_trouble{job="web", instance="lb2", service="b", kind="refused", real="r"}', values: '1x20'}
+      - {series: 'sluice_service_standby{job="web", instance="lb2", service="a"}', values: '1x10 stale'}
+      - {series: 'sluice_service_standby{job="web", instance="lb2", service="b"}', values: '1x10 stale'}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="SluiceBackupCannotServe", severity="warning"}', value: 1}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="SluiceServiceDown", severity="critical"}', value: 1}
+          - {labels: '{alertname="SluiceClientsNotServed", severity="critical"}', value: 1}
+
+  - name: a master without servers is critical though its backup has some, and so is an address that all have withdrawn
+    interval: 1m
+    input_series:
+      - {series: 'sluice_service_up{job="web", instance="lb1", service="a"}', values: '0x10'}
+      - {series: 'sluice_service_up{job="web", instance="lb2", service="a"}', values: '1x10'}
+      - {series: 'sluice_service_standby{job="web", instance="lb2", service="a"}', values: '1x10'}
+      - {series: 'sluice_service_up{job="web", instance="lb1", service="b"}', values: '0x10'}
+      - {series: 'sluice_service_standby{job="web", instance="lb1", service="b"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="SluiceServiceDown", severity="critical"}', value: 2}
+
+  - name: a failover is reported once for ten minutes, and flapping while it lasts
+    interval: 1m
+    input_series:
+      - {series: 'sluice_vrrp_last_failover_timestamp_seconds{job="web", instance="lb1", exported_instance="VI_1"}', values: '_x5 290x30'}
+      - {series: 'sluice_vrrp_last_failover_timestamp_seconds{job="web", instance="lb2", exported_instance="VI_1"}', values: '-9000x4 290x30'}
+      - {series: 'sluice_vrrp_flapping{job="web", instance="lb2", exported_instance="VI_1"}', values: '0x19 1x4 0x10'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 4m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="SluiceFailover", severity="warning"}', value: 1}
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 16m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples:
+          - {labels: '{alertname="SluiceFlapping", severity="warning"}', value: 1}
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 30m}
+
+  - name: a missing backup, with and without connection_sync; a single director misses none
+    interval: 1m
+    input_series:
+      - {series: 'sluice_vrrp_backups{job="web", instance="lb1", exported_instance="synced"}', values: '1x9 0x20'}
+      - {series: 'sluice_vrrp_state{job="web", instance="lb1", exported_instance="plain", state="MASTER"}', values: '1x30'}
+      - {series: 'sluice_vrrp_state{job="web", instance="lb1", exported_instance="plain", state="BACKUP"}', values: '0x30'}
+      - {series: 'sluice_vrrp_state{job="web", instance="lb2", exported_instance="plain", state="BACKUP"}', values: '1x9 stale'}
+      - {series: 'sluice_vrrp_state{job="web", instance="lb1", exported_instance="single", state="MASTER"}', values: '1x30'}
+      - {series: 'sluice_vrrp_state{job="web", instance="lb1", exported_instance="single", state="BACKUP"}', values: '1 0x29'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 14m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="SluiceNoBackup", severity="warning"}', value: 2}
+
+  - name: drift and an edited file, once they outlast a rollout
+    interval: 1m
+    input_series:
+      - {series: 'sluice_peer_drifted_services{job="web", instance="lb1", peer="192.0.2.2"}', values: '3x40'}
+      - {series: 'sluice_peer_drifted_services{job="web", instance="lb1", peer="192.0.2.3"}', values: '0x40'}
+      - {series: 'sluice_config_edited{job="web", instance="lb1"}', values: '1x40'}
+      - {series: 'sluice_config_edited{job="web", instance="lb2"}', values: '0x40'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 9m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 31m
+        exp_samples:
+          - {labels: '{alertname="SluiceDrift", severity="warning"}', value: 1}
+          - {labels: '{alertname="SluiceConfigNotReloaded", severity="warning"}', value: 1}
+
+  - name: drains that are older than a day, each once
+    interval: 1m
+    input_series:
+      - {series: 'sluice_real_drained_since_seconds{job="web", instance="lb1", service="a", real="r"}', values: '-86000x20'}
+      - {series: 'sluice_real_drained_since_seconds{job="web", instance="lb2", service="b", real="r"}', values: '-86000x20'}
+      - {series: 'sluice_real_drained_since_seconds{job="web", instance="lb1", service="a", real="fresh"}', values: '0x20'}
+      - {series: 'sluice_site_drained_since_seconds{job="web", instance="lb1", site="west"}', values: '-86000x20'}
+      - {series: 'sluice_director_drained_since_seconds{job="web", instance="lb2"}', values: '-86000x20'}
+    promql_expr_test:
+      - {expr: 'count by (alertname, severity) (ALERTS{alertstate="firing"})', eval_time: 6m}
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="SluiceForgottenDrain", severity="warning"}', value: 3}

@@ -5,7 +5,9 @@ import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
 import java.util.List;
 
-/** The services that this director cannot forward. Their checks pass, so nothing else alerts. */
+/**
+ * Which services this director cannot forward though their checks pass, and whose clients it gets.
+ */
 final class ForwardingMetrics {
   private ForwardingMetrics() {}
 
@@ -17,9 +19,23 @@ final class ForwardingMetrics {
             "1 while this director cannot forward the service, by where its clients go.");
     for (ServiceSnapshot s : services) {
       if (s.unforwarded() != null) {
-        boolean here = s.serving().isHere() || s.serving() == Serving.LOCAL;
-        family.add(1, "service", s.name(), "clients", here ? "here" : "elsewhere");
+
+        family.add(1, "service", s.name(), "clients", getsClients(s) ? "here" : "elsewhere");
       }
     }
+    var standby =
+        out.family(
+            "sluice_service_standby",
+            PrometheusText.Type.GAUGE,
+            "1 while the clients of the service do not come to this director.");
+    for (ServiceSnapshot s : services) {
+      if (!getsClients(s)) {
+        standby.add(1, "service", s.name());
+      }
+    }
+  }
+
+  private static boolean getsClients(ServiceSnapshot s) {
+    return s.serving().isHere() || s.serving() == Serving.LOCAL;
   }
 }
