@@ -48,4 +48,7 @@ public record Event(
       @Nullable String cause) {
     this(id, at, type, level, text, subject, service, before, after, cause, null, null);
   }
+
+  /** The type of an event that comes with every change of a server, and is for programs only. */
+  public static final String PLANE_CHANGED = "plane_changed";
 }

@@ -1,6 +1,9 @@
 package dev.sluice.api;
 
 import io.avaje.jsonb.Json;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -16,5 +19,23 @@ import java.util.List;
 public record EventList(List<Event> events, long last, long missed, boolean restarted) {
   public EventList {
     events = List.copyOf(events);
+  }
+
+  /**
+   * Only the events of the last so long. Those that follow one of them stay, whatever their time:
+   * the clock may have been wrong meanwhile, as after a boot.
+   */
+  public EventList within(Duration age, Instant now) {
+    Instant oldest = now.minus(age);
+    List<Event> young = new ArrayList<>();
+    boolean begun = false;
+    for (Event event : events) {
+      Instant at = Instant.parse(event.at());
+      begun |= !at.isBefore(oldest) && !at.isAfter(now);
+      if (begun || at.isAfter(now)) {
+        young.add(event);
+      }
+    }
+    return new EventList(young, last, missed, restarted);
   }
 }

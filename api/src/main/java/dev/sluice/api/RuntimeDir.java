@@ -100,6 +100,11 @@ public record RuntimeDir(Path directory, Path state) {
     return state.resolve("previous.conf");
   }
 
+  /** The folder of the stored events. */
+  public Path events() {
+    return state.resolve("events");
+  }
+
   /** The pid file. */
   public Path pidFile() {
     return directory.resolve("sluice.pid");

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param decisions what the machine decided, the oldest first; the last one holds
  * @param history the last changes of state, the newest first
  * @param signs that clients of its addresses are not served
+ * @param earlier its changes of state before this daemon started, the newest first; null: an older
+ *     daemon does not keep them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Why(
@@ -33,8 +35,28 @@ public record Why(
     List<Term> chain,
     List<Decision> decisions,
     List<StatusReport.Transition> history,
-    List<Symptom> signs)
+    List<Symptom> signs,
+    @Nullable List<Event> earlier)
     implements WhyAnswer {
+  /** Without earlier events. */
+  public Why(
+      String instance,
+      String state,
+      String since,
+      @Nullable String master,
+      String verdict,
+      List<Term> chain,
+      List<Decision> decisions,
+      List<StatusReport.Transition> history,
+      List<Symptom> signs) {
+    this(instance, state, since, master, verdict, chain, decisions, history, signs, null);
+  }
+
+  /** The same after these events. */
+  public Why after(List<Event> events) {
+    return new Why(
+        instance, state, since, master, verdict, chain, decisions, history, signs, events);
+  }
 
   /**
    * A term of the decision.

@@ -14,6 +14,9 @@ public sealed interface WhyAnswer permits Why, WhyAnnounced, WhyReal, WhyService
    */
   List<String> KINDS = List.of("instance", "vip", "real", "service");
 
+  /** The changes of state before this daemon started, the newest first; null: unknown. */
+  @Nullable List<Event> earlier();
+
   /** The answer of a line of JSON. */
   static WhyAnswer from(String json) {
     if (json.startsWith("{\"announced\":")) {

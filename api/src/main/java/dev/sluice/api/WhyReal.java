@@ -10,9 +10,20 @@ import org.jspecify.annotations.Nullable;
  * Why a real server takes traffic or not: itself, in every service that has it.
  *
  * @param places in the order of the configuration
+ * @param earlier its changes of state before this daemon started, the newest first; null: an older
+ *     daemon does not keep them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
-public record WhyReal(List<Place> places) implements WhyAnswer {
+public record WhyReal(List<Place> places, @Nullable List<Event> earlier) implements WhyAnswer {
+  /** Without earlier events. */
+  public WhyReal(List<Place> places) {
+    this(places, null);
+  }
+
+  /** The same after these events. */
+  public WhyReal after(List<Event> events) {
+    return new WhyReal(places, events);
+  }
 
   /**
    * A real server in one service.

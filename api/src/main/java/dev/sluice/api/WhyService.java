@@ -15,9 +15,22 @@ import org.jspecify.annotations.Nullable;
  * @param services in the order of the configuration
  * @param notForwarded why this director forwards no packet to any service, with the remedy; null:
  *     it does
+ * @param earlier its changes of state before this daemon started, the newest first; null: an older
+ *     daemon does not keep them
  */
 @Json(naming = Json.Naming.LowerUnderscore)
-public record WhyService(List<Place> services, @Nullable String notForwarded) implements WhyAnswer {
+public record WhyService(
+    List<Place> services, @Nullable String notForwarded, @Nullable List<Event> earlier)
+    implements WhyAnswer {
+  /** Without earlier events. */
+  public WhyService(List<Place> services, @Nullable String notForwarded) {
+    this(services, notForwarded, null);
+  }
+
+  /** The same after these events. */
+  public WhyService after(List<Event> events) {
+    return new WhyService(services, notForwarded, events);
+  }
 
   /**
    * A service.

@@ -133,6 +133,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.discovery::tick,
             parts.orders::tick,
             parts.healthFile::tick,
+            parts.events::tick,
             reloader::tick,
             answers::tick,
             () -> parts.traffic.tick(parts.plane.get(), Instant.now()),
@@ -352,6 +353,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     parts.notifier.close(left(end));
     daemonScripts.shutdown(configuration.get().global().scripts());
     parts.journal.close(LAST_WORDS_MILLIS);
+    parts.events.close();
     parts.coreExecutor.shutdownNow();
     parts.timers.shutdownNow();
   }

@@ -18,10 +18,13 @@ import dev.sluice.api.StatusReport;
 import dev.sluice.api.TraceQuestion;
 import dev.sluice.api.TrafficHistory;
 import dev.sluice.api.WhichQuestion;
+import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerWaits;
 import dev.sluice.daemon.process.RunOptions;
@@ -39,8 +42,11 @@ import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
+import dev.sluice.report.history.EarlierEvents;
+import dev.sluice.report.history.Failovers;
 import dev.sluice.report.metrics.DrainMetrics;
 import dev.sluice.report.metrics.ExporterMetrics;
+import dev.sluice.report.metrics.FailoverMetrics;
 import dev.sluice.report.metrics.Metrics;
 import dev.sluice.report.source.Version;
 import dev.sluice.report.status.Choosing;
@@ -195,21 +201,28 @@ final class EngineAnswers implements CommandTexts.Subject {
   @Override
   public StatusReport status(@Nullable String name) {
     new Tokens(options.runtimeDir()).verify(); // Here: the core thread must not wait for a disk.
+    Failovers _ = parts.events.failovers(EventMemory.BRIEF);
     return core.ask(CoreThread.ANSWER_MILLIS, () -> report(name));
   }
 
   /** What decided on the state of an object, or that there is none. */
   Object why(String kind, String name) {
-    return core.ask(
-            CoreThread.ANSWER_MILLIS,
-            () ->
-                new WhyReports(parts.services, parts.vrrp, parts.rivals, parts.bfd, core)
-                    .of(
-                        kind,
-                        name,
-                        view.announced(),
-                        parts.services.plane() == null ? view.planeNote() : null))
-        .get();
+    Object answer =
+        core.ask(
+                CoreThread.ANSWER_MILLIS,
+                () ->
+                    new WhyReports(parts.services, parts.vrrp, parts.rivals, parts.bfd, core)
+                        .of(
+                            kind,
+                            name,
+                            view.announced(),
+                            parts.services.plane() == null ? view.planeNote() : null))
+            .get();
+    // /healthz asks about services.
+    Duration patience = kind.equals("service") ? EventMemory.BRIEF : EventMemory.PATIENT;
+    return answer instanceof WhyAnswer why
+        ? EarlierEvents.add(why, parts.events.earlier(patience))
+        : answer;
   }
 
   /**
@@ -297,6 +310,7 @@ final class EngineAnswers implements CommandTexts.Subject {
                     parts.http.faults(),
                     view.warnings(),
                     parts.orders.warnings(),
+                    parts.events.warnings(instances()),
                     parts.healthFile.warnings(),
                     parts.discovery.warnings(),
                     parts.overrides.faults(),
@@ -308,6 +322,10 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.discovery.reports(),
             view.site(),
             edited.paths());
+  }
+
+  private List<String> instances() {
+    return running.get().vrrpInstances().stream().map(VrrpInstance::name).toList();
   }
 
   private List<String> lostState() {
@@ -346,6 +364,10 @@ final class EngineAnswers implements CommandTexts.Subject {
         core.ask(CoreThread.ANSWER_MILLIS, () -> Optional.ofNullable(view.drainedSince()))
             .orElse(null),
         core.ask(CoreThread.ANSWER_MILLIS, view::drainedSites),
+        out);
+    FailoverMetrics.write(
+        parts.events.failovers(EventMemory.BRIEF),
+        core.ask(CoreThread.ANSWER_MILLIS, this::instances),
         out);
     if (exporterNames) {
       // One after the other: neither needs memory while the other is written.

@@ -61,7 +61,7 @@ final class Subsystems {
   final CoreThread core = new CoreThread(coreExecutor);
   final ScheduledThreadPoolExecutor timers = executor("sluice-scripts");
   final ScriptRunner scripts = new ScriptRunner(timers);
-  final EventMemory events = new EventMemory();
+  final EventMemory events;
   final FirewallWatch firewall = new FirewallWatch();
   final TrafficRecorder traffic = new TrafficRecorder();
   final RowMemory rows = new RowMemory();
@@ -97,6 +97,7 @@ final class Subsystems {
    */
   Subsystems(RunOptions options, DaemonApi api, Orders signals) {
     RuntimeDir runtime = options.runtimeDir();
+    events = new EventMemory(runtime.events());
     notifier = new Notifier(scripts, runtime.standingScripts(), timers, this::append, new States());
     journal = new Journal(List.of(new LogReader(), events, notifier::accept, this::tellMonitors));
     director =

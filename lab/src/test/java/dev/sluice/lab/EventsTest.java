@@ -2,12 +2,18 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Somebody who follows {@code sluice events} while the daemon is killed and started again. */
+/**
+ * {@code sluice events} and {@code sluice why} across a daemon that is killed and started again.
+ */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 class EventsTest {
@@ -61,5 +67,81 @@ class EventsTest {
         .endsWith(events.getLast().get("text").text());
     director.process().terminate(Lab.PATIENCE);
     assertThat(director.verb("events").status()).isEqualTo(1);
+  }
+
+  /**
+   * One night of a pair; afterwards both have booted, and only their state directories are left.
+   */
+  @Test
+  void lastNightsFailoverIsExplainedAfterAReboot(Lab lab) throws IOException {
+    Segment lan = lab.segment("lan");
+    Path flag = Files.writeString(lab.folder("tracked").resolve("flag"), "0\n");
+    String tracked = "track_file flag {\n  file " + flag + "\n}\n";
+    Director a =
+        Director.of(
+                lan.join(lab.host("lb1"), "10.90.0.1/24"),
+                Requirements.sluice(),
+                tracked
+                    + ConfigBlocks.instance(
+                        150, "0.5", VIP + "/24", "track_file {", "flag weight -100", "}"))
+            .start();
+    a.awaitMaster("web", VIP);
+    Director b =
+        Director.of(
+                lan.join(lab.host("lb2"), "10.90.0.2/24"),
+                Requirements.sluice(),
+                ConfigBlocks.instance(100, "0.5", VIP + "/24"))
+            .start();
+    lab.await("lb2 to follow lb1", () -> b.vrrp("web").get("master").text().equals("10.90.0.1"));
+    for (Director next : List.of(b, a, b, a)) {
+      Files.writeString(flag, next.equals(b) ? "1\n" : "0\n");
+      next.awaitMaster("web", VIP);
+      Director other = next.equals(a) ? b : a;
+      lab.await(other + " to yield", () -> other.vrrpState("web").equals("BACKUP"));
+    }
+    a.process().kill();
+    b.awaitMaster("web", VIP);
+    Path stored = b.runtimeDirectory().resolve("state/events/failovers.jsonl");
+    lab.await(
+        "the event to be stored",
+        () -> Command.run(List.of("grep", "-q", "fell silent", stored.toString())).status() == 0);
+    b.process().kill();
+    Command.run(
+            List.of(
+                "find",
+                b.runtimeDirectory().toString(),
+                "-mindepth",
+                "1",
+                "-maxdepth",
+                "1",
+                "!",
+                "-name",
+                "state",
+                "-exec",
+                "rm",
+                "-r",
+                "{}",
+                "+"))
+        .orThrow();
+    Files.writeString(stored, "{\"checksum\":\"12", StandardOpenOption.APPEND);
+    b.start();
+    lab.await(
+        "the flapping to be Trouble",
+        () -> b.ask("status").get("warnings").toString().contains("web is flapping"));
+
+    String[] night = {
+      "web: BACKUP -> MASTER (priority 100): preempted 10.90.0.1 (priority 100 over 50)",
+      "web: MASTER -> BACKUP (priority 100): preempted by 10.90.0.1 (priority 150 over 100)",
+      "web: BACKUP -> MASTER (priority 100): master 10.90.0.1 fell silent for "
+    };
+    assertThat(b.verb("events", "--since", "12h", "--no-wait").orThrow())
+        .containsSubsequence(night);
+    assertThat(b.verb("why", "vip", VIP).orThrow())
+        .containsSubsequence("Before this daemon started", night[2], night[1], night[0]);
+    assertThat(b.verb("events", "--since", "yesterday").err()).contains("expected an age such as");
+    assertThat(b.verb("metrics").orThrow())
+        .contains(
+            "sluice_vrrp_flapping{instance=\"web\"} 1",
+            "sluice_vrrp_last_failover_timestamp_seconds{instance=\"web\"} ");
   }
 }

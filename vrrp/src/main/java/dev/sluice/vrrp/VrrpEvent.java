@@ -21,6 +21,9 @@ public sealed interface VrrpEvent {
       int priority,
       boolean interfaceGone)
       implements VrrpEvent {
+    /** How the cause begins where an instance becomes MASTER without replacing anybody. */
+    public static final String NO_MASTER_HEARD = "no master heard";
+
     /** With its interface there. */
     public StateChanged(String instance, VrrpState from, VrrpState to, String cause, int priority) {
       this(instance, from, to, cause, priority, false);

@@ -8,6 +8,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import java.io.PrintStream;
@@ -17,6 +18,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
@@ -35,13 +37,13 @@ public final class EventsVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints the newest events of the daemon, as its log has them, and waits for further"
-                + " ones, also while the daemon is restarted.");
+            "Prints the stored events, including those from before a restart or reboot, and then follows new ones.");
     spec.addOption(
         OptionSpec.builder("--since")
             .type(String.class)
-            .paramLabel("ID")
-            .description("only those after this one; wide and json have the numbers")
+            .paramLabel("AGE|ID")
+            .description(
+                "only those of the last 30m, 12h or 7d; or after this ID, which wide and json show")
             .build());
     spec.addOption(
         OptionSpec.builder("--no-wait").description("end after the events that there are").build());
@@ -52,15 +54,22 @@ public final class EventsVerb implements Verb {
   public int run(ParseResult line, Context context) {
     Output output = Output.of(line);
     boolean wait = !line.hasMatchedOption("--no-wait");
-    long since = since(line);
+    String asked = line.matchedOptionValue("--since", "0");
+    Duration age = age(asked);
+    long since = age == null ? Long.parseLong(asked) : 0;
     PrintStream out = context.terminal().out();
     EventList answer = ask(context, since, 0);
+    if (age != null) {
+      answer = answer.within(age, Instant.now());
+    }
     while (true) {
       if (since != 0 && (answer.restarted() || answer.missed() > 0)) {
         context.terminal().err().println("sluice: " + gap(answer));
       }
       for (Event event : answer.events()) {
-        out.println(text(event, output));
+        if (output != Output.TABLE || !event.type().equals(Event.PLANE_CHANGED)) {
+          out.println(text(event, output));
+        }
       }
       if (out.checkError() || !wait) {
         return ExitCode.OK;
@@ -70,13 +79,22 @@ public final class EventsVerb implements Verb {
     }
   }
 
-  private static long since(ParseResult line) {
-    String text = line.matchedOptionValue("--since", "0");
-    if (!text.matches("\\d{1,18}")) {
-      throw CommandException.usage(
-          "events: --since '" + text + "': expected the number of an event, as -o wide has it");
+  /** The age that {@code --since} names; null: it names an event's number. */
+  static @Nullable Duration age(String text) {
+    if (text.matches("\\d{1,18}")) {
+      return null;
     }
-    return Long.parseLong(text);
+    if (text.matches("\\d{1,5}d")) {
+      return Duration.ofDays(Long.parseLong(text.substring(0, text.length() - 1)));
+    }
+    try {
+      return Duration.ofNanos(DurationParser.nanos("events: --since", text));
+    } catch (CommandException _) {
+      throw CommandException.usage(
+          "events: --since '"
+              + text
+              + "': expected an age such as 30m, 12h or 7d, or the ID of an event");
+    }
   }
 
   private static EventList ask(Context context, long since, int seconds) {

@@ -2,6 +2,7 @@ package dev.sluice.cli.why;
 
 import dev.sluice.api.AnnounceReport;
 import dev.sluice.api.Api;
+import dev.sluice.api.Event;
 import dev.sluice.api.Request;
 import dev.sluice.api.StatusReport;
 import dev.sluice.api.StatusReport.Vrrp;
@@ -19,6 +20,7 @@ import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.command.Watch;
 import dev.sluice.cli.status.AnnounceText;
+import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -80,6 +82,16 @@ public final class WhyVerb implements Verb {
   }
 
   private static String text(WhyAnswer answer) {
+    List<Event> earlier = answer.earlier();
+    if (earlier == null || earlier.isEmpty()) {
+      return present(answer);
+    }
+    var table = new TextTable("  ");
+    earlier.forEach(event -> table.row(event.at(), event.text()));
+    return present(answer) + "\nBefore this daemon started, newest first\n" + table.text();
+  }
+
+  private static String present(WhyAnswer answer) {
     return switch (answer) {
       case Why why -> new WhyText(why, Instant.now()).text();
       case WhyAnnounced why -> AnnounceText.why(why, Instant.now());

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What a program that follows the events is told, and what it would miss. */
 class EventMemoryTest {
@@ -42,8 +43,16 @@ class EventMemoryTest {
           "services_stand",
           "mail_sent");
 
-  private static EventMemory memory(Instant start, int capacity) {
-    return new EventMemory(Clock.fixed(start, ZoneOffset.UTC), capacity);
+  @TempDir Path folders;
+  private int daemons;
+
+  /** Of a daemon that finds no stored events. */
+  private EventMemory memory(Instant start, int capacity) {
+    return new EventMemory(
+        folders.resolve("events" + daemons++),
+        () -> Runnable::run,
+        Clock.fixed(start, ZoneOffset.UTC),
+        capacity);
   }
 
   private static JournalEvent priority(int now) {

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.machine;
 
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.PlannedMove;
+import dev.sluice.vrrp.VrrpEvent;
 
 /** Why an instance became MASTER or stopped being it, as the log and {@code sluice why} say it. */
 final class Causes {
@@ -11,7 +12,7 @@ final class Causes {
   static String takeover(InstanceState state, Phase.Backup backup, Transitions timers, long now) {
     Phase.MasterHeard heard = backup.heard();
     if (heard == null) {
-      return "no master heard";
+      return VrrpEvent.StateChanged.NO_MASTER_HEARD;
     }
     String master = Addresses.text(heard.address());
     Phase.BfdLoss loss = backup.bfdLoss();

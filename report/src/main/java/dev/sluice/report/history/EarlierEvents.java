@@ -1,0 +1,75 @@
+package dev.sluice.report.history;
+
+import dev.sluice.api.Event;
+import dev.sluice.api.Why;
+import dev.sluice.api.WhyAnnounced;
+import dev.sluice.api.WhyAnswer;
+import dev.sluice.api.WhyReal;
+import dev.sluice.api.WhyService;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Picks the events of earlier daemons that {@code sluice why} shows about its object. */
+public final class EarlierEvents {
+  private static final int MOST = 20;
+
+  /** Changes of state only: {@code why} may be asked by people who may not read all events. */
+  private static final Set<String> OF_INSTANCE =
+      Set.of("vrrp_state_changed", "vrrp_resumed", "vrrp_instance_stopped");
+
+  private static final Set<String> OF_SERVER = Set.of("real_up", "real_down");
+  private static final Set<String> OF_SERVICE =
+      Set.of("real_down", "quorum_lost", "quorum_gained", "sorry_server_in", "sorry_server_out");
+
+  private EarlierEvents() {}
+
+  /**
+   * An answer with the newest events about its object.
+   *
+   * @param stored the oldest first
+   */
+  public static WhyAnswer add(WhyAnswer answer, List<Event> stored) {
+    return switch (answer) {
+      case Why why ->
+          why.after(
+              newest(
+                  stored,
+                  e ->
+                      OF_INSTANCE.contains(e.type())
+                          && why.instance().equals(e.subject())
+                          // Every start has one of these.
+                          && !("INIT".equals(e.before()) && "BACKUP".equals(e.after()))));
+      case WhyAnnounced why ->
+          why.after(
+              newest(
+                  stored,
+                  e ->
+                      e.type().equals("announce_changed")
+                          && why.announced().address().equals(e.subject())));
+      case WhyReal why -> {
+        Set<String> servers =
+            why.places().stream()
+                .map(p -> WhyReal.endpoint(p.real().address(), p.real().port()))
+                .collect(Collectors.toCollection(HashSet::new));
+        yield why.after(
+            newest(stored, e -> OF_SERVER.contains(e.type()) && servers.contains(e.subject())));
+      }
+      case WhyService why -> {
+        Set<String> services =
+            why.services().stream()
+                .map(WhyService.Place::service)
+                .map(s -> WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol())
+                .collect(Collectors.toCollection(HashSet::new));
+        yield why.after(
+            newest(stored, e -> OF_SERVICE.contains(e.type()) && services.contains(e.service())));
+      }
+    };
+  }
+
+  private static List<Event> newest(List<Event> stored, Predicate<Event> which) {
+    return stored.reversed().stream().filter(which).limit(MOST).toList();
+  }
+}

@@ -1,0 +1,91 @@
+package dev.sluice.report.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.Event;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.report.log.EventRecord;
+import dev.sluice.report.log.LogText;
+import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpState;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** When an instance is flapping. */
+class FailoversTest {
+  private static final Instant NOW = Instant.parse("2026-12-22T03:00:00Z");
+  private static final long MINUTE = Duration.ofMinutes(1).toNanos();
+  private static final List<String> INSTANCES = List.of("web", "mail");
+
+  private final Failovers failovers = new Failovers();
+  private long id;
+
+  private void add(
+      Instant at, VrrpState from, VrrpState to, String cause, Instant now, long nanos) {
+    var source = new JournalEvent.Vrrp(new VrrpEvent.StateChanged("web", from, to, cause, 100));
+    Event event = EventRecord.of(++id, at, source, LogText.of(source).getFirst());
+    failovers.add(event, now, nanos);
+  }
+
+  @Test
+  void fiveInAQuarterOfAnHourAreTroubleWhateverTheClockSays() {
+    for (int minute = 0; minute < 5; minute++) {
+      assertThat(failovers.warnings(INSTANCES, minute * MINUTE)).isEmpty();
+      Instant jumping = NOW.plusSeconds(minute % 2 == 0 ? 86_400 : -86_400);
+      add(
+          jumping,
+          VrrpState.MASTER,
+          VrrpState.FAULT,
+          "interface eth0 is down",
+          jumping,
+          minute * MINUTE);
+    }
+
+    assertThat(failovers.warnings(INSTANCES, 14 * MINUTE))
+        .singleElement()
+        .asString()
+        .startsWith(
+            "web is flapping: 5 failovers in the last 15 min (the last one: interface eth0 is down)");
+    assertThat(failovers.warnings(INSTANCES, 15 * MINUTE)).isEmpty();
+  }
+
+  @Test
+  void switchoversStartsAndFaultsOfABackupAreNoFailovers() {
+    add(
+        NOW,
+        VrrpState.BACKUP,
+        VrrpState.MASTER,
+        "switchover by alice on lb1: master 192.0.2.1 left",
+        NOW,
+        0);
+    add(NOW, VrrpState.BACKUP, VrrpState.MASTER, "no master heard", NOW, 0);
+    add(NOW, VrrpState.INIT, VrrpState.MASTER, "we own the addresses", NOW, 0);
+    add(NOW, VrrpState.BACKUP, VrrpState.FAULT, "interface eth0 is down", NOW, 0);
+
+    assertThat(failovers.last("web")).isNull();
+  }
+
+  @Test
+  void storedFailoversCountByTheirAge() {
+    for (int i = 0; i < 5; i++) {
+      for (long minutes : List.of(60L, -20L, -10L)) {
+        add(
+            NOW.plusSeconds(60 * minutes),
+            VrrpState.BACKUP,
+            VrrpState.MASTER,
+            "master 192.0.2.1 left",
+            NOW,
+            0);
+      }
+    }
+
+    assertThat(failovers.warnings(INSTANCES, 4 * MINUTE))
+        .singleElement()
+        .asString()
+        .contains(": 5 failovers");
+    assertThat(failovers.isFlapping("web", 5 * MINUTE)).isFalse();
+    assertThat(failovers.last("web")).isEqualTo(NOW.minusSeconds(600));
+  }
+}
