@@ -44,10 +44,6 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
 import dev.sluice.report.history.EarlierEvents;
 import dev.sluice.report.history.Failovers;
-import dev.sluice.report.metrics.DrainMetrics;
-import dev.sluice.report.metrics.ExporterMetrics;
-import dev.sluice.report.metrics.FailoverMetrics;
-import dev.sluice.report.metrics.Metrics;
 import dev.sluice.report.source.Version;
 import dev.sluice.report.status.Choosing;
 import dev.sluice.report.status.OverviewReports;
@@ -67,7 +63,6 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +82,7 @@ final class EngineAnswers implements CommandTexts.Subject {
   private final EditedFiles edited;
   private final PeerComparison comparison;
   private final TroubleSharing trouble;
-  private final ExporterMetrics exporterMetrics = new ExporterMetrics();
+  private final MetricsAnswer metrics;
   private final String startedAt = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
 
   /**
@@ -106,6 +101,7 @@ final class EngineAnswers implements CommandTexts.Subject {
     this.view = parts.director.view();
     this.running = parts.configuration;
     this.refusal = refusal;
+    this.metrics = new MetricsAnswer(parts);
     this.edited = new EditedFiles(home.source(), StateFile.thread());
     this.comparison = new PeerComparison(parts.director, core);
     this.trouble =
@@ -350,36 +346,9 @@ final class EngineAnswers implements CommandTexts.Subject {
     return faults;
   }
 
-  /**
-   * Writes the daemon's metrics as the text of Prometheus.
-   *
-   * @param exporterNames also under those of other exporters
-   */
+  /** Writes the daemon's metrics; see {@link MetricsAnswer#write}. */
   void metrics(boolean exporterNames, OutputStream out) throws IOException {
-    var services =
-        core.ask(CoreThread.ANSWER_MILLIS, () -> new ServiceSnapshots(parts.services, core));
-    Metrics.write(
-        status(""), services.all(s -> s), parts.checks.durations(), parts.checks.load(), out);
-    DrainMetrics.write(
-        core.ask(CoreThread.ANSWER_MILLIS, () -> Optional.ofNullable(view.drainedSince()))
-            .orElse(null),
-        core.ask(CoreThread.ANSWER_MILLIS, view::drainedSites),
-        out);
-    FailoverMetrics.write(
-        parts.events.failovers(EventMemory.BRIEF),
-        core.ask(CoreThread.ANSWER_MILLIS, this::instances),
-        out);
-    if (exporterNames) {
-      // One after the other: neither needs memory while the other is written.
-      exporterMetrics.write(
-          core.ask(
-              CoreThread.ANSWER_MILLIS,
-              () ->
-                  new ExporterMetrics.Vrrp(
-                      running.get(), parts.vrrp.snapshot(), parts.vrrp.longRuns())),
-          parts.ipvs.table(null, false),
-          out);
-    }
+    metrics.write(status(""), exporterNames, out);
   }
 
   /** The contents of a dump at this moment. */

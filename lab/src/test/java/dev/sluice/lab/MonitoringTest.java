@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,5 +35,17 @@ class MonitoringTest {
       Command.Result result = Command.run(words, "", Lab.PATIENCE);
       assertThat(result.status()).as(result.out() + result.err()).isZero();
     }
+  }
+
+  /** A misspelled metric makes an alert that never fires. */
+  @Test
+  void theAlertsUseDocumentedMetrics() throws IOException {
+    String page = Files.readString(Path.of("..", "docs", "reference", "metrics.md"));
+    assertThat(
+            Pattern.compile("sluice_([a-z_]+)")
+                .matcher(Files.readString(MONITORING.resolve("alerts.yml")))
+                .results())
+        .isNotEmpty()
+        .allSatisfy(metric -> assertThat(page).containsPattern("`" + metric.group(1) + "[`{]"));
   }
 }

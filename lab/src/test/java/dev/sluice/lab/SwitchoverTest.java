@@ -88,6 +88,8 @@ class SwitchoverTest {
     }
 
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
+    b.process().awaitLog("BACKUP -> MASTER (priority 100): switchover by ", Lab.PATIENCE);
+    a.process().awaitLog("MASTER -> BACKUP (priority 150): switchover by ", Lab.PATIENCE);
     standsBackUntilItIsCalled(a);
     done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
     Files.createFile(gate);

@@ -48,4 +48,11 @@ class EventsVerbTest {
     assertThat(EventsVerb.gap(new EventList(List.of(), 9, 0, true)))
         .isEqualTo("another daemon runs now; the last events of the one before may be missing");
   }
+
+  @Test
+  void sinceIsAnAgeOrStillAnId() {
+    assertThat(EventsVerb.age("12h")).hasHours(12);
+    assertThat(EventsVerb.age("7d")).hasDays(7);
+    assertThat(EventsVerb.age("12")).isNull();
+  }
 }

@@ -9,11 +9,13 @@ public final class LogReader implements Journal.Reader {
 
   @Override
   public void read(JournalEvent event) {
-    // Each change of a server has a line of its own already.
-    boolean routine =
-        event instanceof JournalEvent.PlaneChanged e && e.added() == 0 && e.removed() == 0;
     for (LogText.Sentence sentence : LogText.of(event)) {
-      LOG.log(routine ? System.Logger.Level.DEBUG : sentence.level(), sentence.text());
+      LOG.log(isRoutine(event) ? System.Logger.Level.DEBUG : sentence.level(), sentence.text());
     }
+  }
+
+  /** Whether it only repeats that a server has changed, which has a line of its own. */
+  static boolean isRoutine(JournalEvent event) {
+    return event instanceof JournalEvent.PlaneChanged e && e.added() == 0 && e.removed() == 0;
   }
 }

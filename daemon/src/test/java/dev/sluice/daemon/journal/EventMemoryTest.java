@@ -88,6 +88,19 @@ class EventMemoryTest {
   }
 
   @Test
+  void aRoutineChangeOfThePlaneIsForProgramsAndNotForTheLog() {
+    var routine = new JournalEvent.PlaneChanged(0, 1, 0);
+    EventMemory memory = memory(START, 3);
+    memory.read(routine);
+
+    assertThat(memory.after(0L, AT_ONCE).events())
+        .extracting(Event::type)
+        .containsExactly("plane_changed");
+    assertThat(LogReader.isRoutine(routine)).isTrue();
+    assertThat(LogReader.isRoutine(new JournalEvent.PlaneChanged(1, 0, 0))).isFalse();
+  }
+
+  @Test
   void aSlowReaderIsToldHowManyItMissed() {
     EventMemory memory = memory(START, 3);
     memory.read(priority(1));
