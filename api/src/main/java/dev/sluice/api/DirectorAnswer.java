@@ -1,6 +1,7 @@
 package dev.sluice.api;
 
 import io.avaje.jsonb.Json;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,26 @@ public record DirectorAnswer(
     moves = List.copyOf(moves);
     // A daemon may be older than the command.
     announced = announced == null ? List.of() : List.copyOf(announced);
+  }
+
+  /** This answer to {@code drain site}, after a wait for the clients of that site. */
+  public DirectorAnswer after(String site, ServerWaitAnswer clients) {
+    var reasons = new ArrayList<String>();
+    if (reason != null && result.equals("done")) {
+      reasons.add(reason);
+    }
+    reasons.addAll(clients.waitingFor());
+    reasons.addAll(clients.notes());
+    if (!clients.done() && !clients.futile()) {
+      reasons.add("the order holds until 'sluice undrain site " + site + "'");
+    }
+    return new DirectorAnswer(
+        clients.done() ? "done" : "nobody",
+        moves,
+        reasons.isEmpty() ? null : String.join("; ", reasons),
+        connections,
+        announced,
+        note);
   }
 
   /** Without a note. */

@@ -10,10 +10,20 @@ import org.jspecify.annotations.Nullable;
  * @param service as in {@link ServiceChange}
  * @param real as in {@link ServiceChange}
  * @param waitSeconds until the answer comes at the latest; ask again to wait longer
+ * @param site instead of servers: until the clients have left this drained site
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerWait(
-    Until until, @Nullable String service, @Nullable String real, int waitSeconds) {
+    Until until,
+    @Nullable String service,
+    @Nullable String real,
+    int waitSeconds,
+    @Nullable String site) {
+  /** Of servers. */
+  public ServerWait(Until until, @Nullable String service, @Nullable String real, int waitSeconds) {
+    this(until, service, real, waitSeconds, null);
+  }
+
   /** The longest wait of one request. */
   public static final int MOST_SECONDS = 60;
 

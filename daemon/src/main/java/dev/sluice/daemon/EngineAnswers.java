@@ -2,6 +2,8 @@ package dev.sluice.daemon;
 
 import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.Answer;
+import dev.sluice.api.DirectorAnswer;
+import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.EventList;
 import dev.sluice.api.EventQuestion;
@@ -122,7 +124,14 @@ final class EngineAnswers implements CommandTexts.Subject {
 
   /** Moves addresses to other directors, or back. */
   Answer move(Order order) {
-    return parts.orders.carryOut(order);
+    Answer answer = parts.orders.carryOut(order);
+    return order instanceof Order.DrainSite(String site, DirectorOrder given)
+            && given.waits()
+            && !given.back()
+            && answer.value() instanceof DirectorAnswer drained
+            && drained.result().equals("done")
+        ? Answer.of(ServerWaits.afterDrain(site, drained, core, parts.director))
+        : answer;
   }
 
   @Override

@@ -60,6 +60,7 @@ public final class Director {
             this::startWithoutPlane,
             parts.loader()::reconcile,
             // The plane has to be right before VRRP, routers or peers are told that it is.
+            now -> parts.services().drainedSites(parts.otherSites().drainedNetworks(), now),
             parts.services()::applyPlan,
             _ -> parts.addresses().reconcile(),
             parts.services()::judgeServers,
@@ -74,6 +75,7 @@ public final class Director {
             _ -> parts.survey().reconcile(parts.handover().isBusy()),
             this::handOver,
             parts.servers()::reconcile,
+            parts.siteClients()::reconcile,
             parts.drift()::reconcile,
             _ -> tellPeers());
   }
@@ -102,7 +104,10 @@ public final class Director {
       case Input.TableApplied applied -> parts.services().on(applied, now);
       case Input.Placement placement -> parts.plane().on(placement.status());
       case Input.Handshakes counted -> parts.services().on(counted, now);
-      case Input.Counters counted -> parts.survey().on(counted);
+      case Input.Counters counted -> {
+        parts.survey().on(counted);
+        parts.siteClients().on(counted, now);
+      }
       case Input.ServerCounters counted -> parts.servers().on(counted);
       case Input.Watched wait -> parts.servers().on(wait, now);
       case Input.Unusable found -> parts.services().on(found, now);
@@ -122,6 +127,7 @@ public final class Director {
         parts.drains().hear(parts.peers().all());
         parts.waits().peersChanged();
         parts.servers().peersChanged();
+        parts.otherSites().hear(parts.peers().all());
       }
       case Input.RoutesAnnounced result -> parts.announcements().on(result);
       case Input.RoutingDaemon router -> parts.announcements().on(router.view());
@@ -287,6 +293,7 @@ public final class Director {
                     questions.isEmpty() ? List.of() : parts.survey().all()),
                 parts.handover().notice(),
                 parts.servers().use(),
+                parts.standing().get(),
                 new PeerReport(
                     warnings.version(),
                     warnings.first(),
@@ -304,6 +311,7 @@ public final class Director {
     deadline = Math.min(deadline, parts.services().nextDeadline());
     deadline = Math.min(deadline, parts.waits().nextDeadline());
     deadline = Math.min(deadline, parts.servers().nextDeadline());
+    deadline = Math.min(deadline, parts.siteClients().nextDeadline());
     deadline = Math.min(deadline, parts.contest().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
     return isStopping() ? deadline : Math.min(deadline, parts.handover().nextDeadline());

@@ -138,6 +138,11 @@ public final class DirectorView {
     return parts.servers().answer(until, servers);
   }
 
+  /** Whether the clients have left a drained site. */
+  public ServerWaitAnswer awaitedSite(String site) {
+    return parts.siteClients().answer(site);
+  }
+
   /** Since when an operator drains this director; null: nobody does. */
   public @Nullable Instant drainedSince() {
     return parts.drains().directorSince();
@@ -293,7 +298,12 @@ public final class DirectorView {
 
   /** What else needs a human, in sentences; {@link #announced} has its own. */
   public List<String> warnings() {
-    return Stream.concat(parts.instances().warnings().stream(), parts.site().warnings().stream())
+    return Stream.of(
+            parts.instances().warnings(),
+            parts.site().warnings(),
+            parts.otherSites().warnings(),
+            parts.standing().warnings())
+        .flatMap(List::stream)
         .toList();
   }
 }

@@ -11,7 +11,10 @@ import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.cluster.SharingRules;
+import dev.sluice.director.drain.OtherSites;
+import dev.sluice.director.drain.OwnStanding;
 import dev.sluice.director.drain.ServerDrains;
+import dev.sluice.director.drain.SiteClients;
 import dev.sluice.director.drift.Drift;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.QuorumTracking;
@@ -51,6 +54,9 @@ record Parts(
     ReturningPeers returning,
     Announcements announcements,
     SiteHealth site,
+    OtherSites otherSites,
+    SiteClients siteClients,
+    OwnStanding standing,
     Handover handover) {
 
   static Parts of(Options options, long seed, Supplier<Configuration> running, Outbox out) {
@@ -73,6 +79,7 @@ record Parts(
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
     var site = new SiteHealth(addresses, catalog, loader, plane, readiness, drains, peers, out);
+    var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains);
     var situation =
         new Situation(
             running, instances, peers, announcements, site, drains, readiness, services, survey);
@@ -99,6 +106,9 @@ record Parts(
         new ReturningPeers(peers, instances, out),
         announcements,
         site,
+        new OtherSites(drains),
+        siteClients,
+        new OwnStanding(instances, drains, site, siteClients, peers),
         handover);
   }
 }

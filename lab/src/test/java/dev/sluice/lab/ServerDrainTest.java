@@ -22,7 +22,7 @@ class ServerDrainTest {
   private static final String SECOND = "10.98.0.12";
 
   private static String file(int priority, Path key) {
-    return "api {\n listen 127.0.0.1:9180\n}\n"
+    return "site north {\n}\napi {\n listen 127.0.0.1:9180\n}\n"
         + ConfigBlocks.connectionSync(key, "10.98.0.1", "10.98.0.2")
         + ConfigBlocks.instance(priority, "1", VIP + "/24")
         + ConfigBlocks.service(
@@ -122,6 +122,17 @@ class ServerDrainTest {
     var _ = NamedServer.start(web1);
     assertThat(a.verb("undrain", "real", FIRST, "--wait").err()).contains("up and gets clients");
     assertThat(NamedServer.answers(client, VIP, 4)).containsOnlyKeys("web1", "web2");
+
+    // Name servers would move the clients of this site; the backup counts those of the master.
+    try (var _ = callTo(client, "web2")) {
+      assertThat(http(a, token, "site", "{'name':'north','force':true}")).endsWith("200");
+      lab.await(
+          "the client to be counted",
+          () ->
+              http(a, token, "wait?site=north&wait_seconds=1", null)
+                  .matches("(?s).*b of site north still has 1 connection.*409"));
+    }
+    assertThat(a.verb("drain", "site", "north", "--force", "--wait").status()).isZero();
   }
 
   private static NamedServer.Call callTo(Host client, String server) {

@@ -177,6 +177,11 @@ class SitesTest {
     assertThat(answering(sites))
         .containsExactlyInAnyOrder("north-web2", "south-web1", "south-web2");
     assertThat(sites.carrying()).containsExactly(north);
+    succeeds(near, "drain", "site", "south", "--force");
+    assertThat(answering(sites))
+        .as("a drained site is borrowed last")
+        .containsExactly("north-web2");
+    succeeds(near, "undrain", "site", "south");
 
     own.getLast().kill();
     awaitCarrying(lab, sites, south);

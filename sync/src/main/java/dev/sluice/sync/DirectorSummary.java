@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param health what it can serve; null: it is of a version that cannot tell
  * @param handover why it moves VRRP instances; null: it moves none, or does not say
  * @param use of drained servers; null: it is of a version that cannot tell
+ * @param standing null: likewise
  * @param report its version, Trouble and services; null: it is of a version that cannot tell
  */
 public record DirectorSummary(
@@ -36,6 +37,7 @@ public record DirectorSummary(
     @Nullable ServiceHealth health,
     @Nullable HandoverNotice handover,
     @Nullable ServerUse use,
+    @Nullable DrainStanding standing,
     @Nullable PeerReport report) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
@@ -47,13 +49,6 @@ public record DirectorSummary(
     routers = List.copyOf(routers);
     announced = Collections.unmodifiableSet(new LinkedHashSet<>(announced));
     tables = tables == null ? null : List.copyOf(tables);
-  }
-
-  /** The same with this use of servers. */
-  public DirectorSummary with(ServerUse next) {
-    return new DirectorSummary(
-        name, handsOver, follows, routers, announced, tables, site, orders, health, handover, next,
-        report);
   }
 
   /** Of a director that moves no instances. */
@@ -69,7 +64,7 @@ public record DirectorSummary(
       @Nullable ServiceHealth health) {
     this(
         name, handsOver, follows, routers, announced, tables, site, orders, health, null, null,
-        null);
+        null, null);
   }
 
   /** Of a director that does not report its health. */

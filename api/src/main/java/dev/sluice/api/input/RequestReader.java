@@ -184,6 +184,7 @@ public final class RequestReader {
         in.choice("until", ServerWait.Until.values(), ServerWait.Until::word),
         in.optionalText("service"),
         in.optionalText("real"),
-        seconds == null ? 0 : seconds.intValue());
+        seconds == null ? 0 : seconds.intValue(),
+        in.optionalText("site"));
   }
 }

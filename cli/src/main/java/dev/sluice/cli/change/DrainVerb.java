@@ -45,7 +45,7 @@ public final class DrainVerb implements Verb {
         spec,
         "TIME",
         "such as 10m: how long connections may last; director: how long to ask again while the"
-            + " others are not ready",
+            + " others are not ready; site: also how long --wait waits (default: 2m)",
         "--deadline");
     ServiceChangeCall.option(
         spec,

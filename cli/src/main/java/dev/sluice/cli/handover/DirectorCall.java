@@ -5,6 +5,8 @@ import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.Request;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.SwitchoverAnswer;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
@@ -31,6 +33,9 @@ public final class DirectorCall {
   public static final String SITE = "site";
   public static final String FORCE = "--force";
   private static final long PERIOD_NANOS = 1_000_000_000L;
+
+  /** The wait for the clients of a site, without a deadline. */
+  private static final long SITE_NANOS = 120 * PERIOD_NANOS;
 
   private DirectorCall() {}
 
@@ -103,6 +108,12 @@ public final class DirectorCall {
       LockSupport.parkNanos(PERIOD_NANOS);
       answer = ask(context, request);
     }
+    // Routers move clients within seconds, and name servers within minutes.
+    if (site != null
+        && answer.result().equals("nobody")
+        && (nanos != null || answer.announced().isEmpty())) {
+      answer = awaitClients(context, site, answer, nanos == null ? end + SITE_NANOS : end);
+    }
     int status =
         switch (answer.result()) {
           case "refused" -> ExitCode.NO;
@@ -120,6 +131,26 @@ public final class DirectorCall {
       context.terminal().complain(answer.note());
     }
     return status;
+  }
+
+  private static DirectorAnswer awaitClients(
+      Verb.Context context, String site, DirectorAnswer drained, long end) {
+    var request = new Request.Wait(new ServerWait(ServerWait.Until.DRAINED, null, null, 1, site));
+    DirectorAnswer answer = drained;
+    List<String> told = List.of();
+    while (end - System.nanoTime() > 0) {
+      ServerWaitAnswer clients =
+          DaemonQuestion.ask(context.runtime(), request, ServerWaitAnswer.class);
+      answer = drained.after(site, clients);
+      if (clients.done() || clients.futile()) {
+        break;
+      }
+      if (!clients.waitingFor().equals(told)) {
+        told = clients.waitingFor();
+        told.forEach(context.terminal().err()::println);
+      }
+    }
+    return answer;
   }
 
   private static DirectorAnswer ask(Verb.Context context, Request request) {

@@ -1,5 +1,6 @@
 package dev.sluice.director.address;
 
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.HostAddresses;
@@ -163,6 +164,17 @@ public final class AddressTable {
       return Serving.WITHDRAWN;
     }
     return known.nowhere().contains(address) ? Serving.UNROUTED : Serving.ABSENT;
+  }
+
+  /** Whether this machine has an address in a network, other than a virtual one. */
+  public boolean hasOwnAddressIn(Net network) {
+    HostAddresses known = host;
+    return known != null
+        && known.held().stream()
+            .anyMatch(address ->
+                network.contains(address)
+                    && !virtual.contains(address)
+                    && owners.of(address).isEmpty());
   }
 
   /** Whether another director serves a service, and tells of its connections. */

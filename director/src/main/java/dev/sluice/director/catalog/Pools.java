@@ -2,6 +2,7 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
@@ -30,6 +31,8 @@ final class Pools {
 
   /** Pools with a server in slow start. */
   private final Set<VirtualServer.Key> growing = new LinkedHashSet<>();
+
+  private List<Net> drainedSites = List.of();
 
   private final Runnable changed;
   private final Runnable needsTable;
@@ -61,6 +64,9 @@ final class Pools {
       if (pool == null) {
         others.add(vs.key());
         pools.put(vs.key(), ServicePool.of(vs, now));
+        if (!drainedSites.isEmpty()) {
+          step(vs.key(), new PoolInput.SitesDrained(drainedSites), now);
+        }
         step(vs.key(), new PoolInput.Started(plan.announceInitial()), now);
         continue;
       }
@@ -71,6 +77,17 @@ final class Pools {
       }
     }
     return others;
+  }
+
+  /** Takes the networks of the other sites that are drained; returns whether they are news. */
+  boolean drainedSites(List<Net> networks, long now) {
+    if (networks.equals(drainedSites)) {
+      return false;
+    }
+    drainedSites = networks;
+    List.copyOf(pools.keySet())
+        .forEach(key -> step(key, new PoolInput.SitesDrained(networks), now));
+    return true;
   }
 
   /** Takes the state of a check. */

@@ -2,6 +2,7 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.plan.NameLookup;
@@ -107,6 +108,11 @@ public final class ServiceFlow {
       checks.logFailure(checked);
       catalog.pools().on(checked);
     }
+  }
+
+  /** Takes the networks of the other sites that are drained. */
+  public void drainedSites(List<Net> networks, Moment now) {
+    tableDue |= catalog.pools().drainedSites(networks, now.nanos());
   }
 
   /** Takes the state of a BFD session, for {@code BFD_CHECK}. */

@@ -1,6 +1,5 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.director.port.Moment;
 import dev.sluice.sync.ServerUse.Traffic;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * whose client has sent its FIN is not counted as active.
  */
 final class TrafficWatch {
-  /** Without a packet for so long, the connections that are closing are over. */
-  private static final long CLOSING_NANOS = Moment.SECOND;
+  private final long closingNanos;
 
   private long packets = -1;
   private long silentSince;
@@ -30,6 +28,15 @@ final class TrafficWatch {
       return new Sample(
           connections + other.connections, entries + other.entries, packets + other.packets);
     }
+  }
+
+  /**
+   * Begins with traffic.
+   *
+   * @param closingNanos without a connection, and without a packet for so long, there is no client
+   */
+  TrafficWatch(long closingNanos) {
+    this.closingNanos = closingNanos;
   }
 
   /** Forgets the silence so far: clients may come another way now. */
@@ -57,7 +64,7 @@ final class TrafficWatch {
     if (connections > 0) {
       traffic = serves && silence >= idleNanos ? Traffic.IDLE : Traffic.ACTIVE;
     } else {
-      boolean over = (closed && seen.entries() == 0) || silence >= CLOSING_NANOS;
+      boolean over = (closed && seen.entries() == 0) || silence >= closingNanos;
       traffic = over ? Traffic.NONE : Traffic.ACTIVE;
     }
   }

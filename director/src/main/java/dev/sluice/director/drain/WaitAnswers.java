@@ -59,12 +59,15 @@ final class WaitAnswers {
                 peer
                     + " runs an older version: only the connections that it has sent here are counted"));
     if (idle > 0) {
-      notes.add(
-          idle
-              + (idle == 1 ? " connection is" : " connections are")
-              + " not counted: idle for longer than drain_idle, or ended unseen");
+      notes.add(notCounted(idle));
     }
     return answer(cutOff > 0, left, idle);
+  }
+
+  static String notCounted(long idle) {
+    return idle
+        + (idle == 1 ? " connection is" : " connections are")
+        + " not counted: idle for longer than drain_idle, or ended unseen";
   }
 
   private void notePeers(WatchedServer server) {

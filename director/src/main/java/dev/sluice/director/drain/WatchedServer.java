@@ -2,6 +2,7 @@ package dev.sluice.director.drain;
 
 import dev.sluice.config.model.AdminState;
 import dev.sluice.config.model.RealServer;
+import dev.sluice.director.port.Moment;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.RealState;
 import dev.sluice.sync.ServerUse.Admission;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** A server that is drained here, or that an operator waits for on some director. */
 final class WatchedServer {
   final ServerId id;
-  final TrafficWatch traffic = new TrafficWatch();
+  final TrafficWatch traffic = new TrafficWatch(Moment.SECOND);
 
   /** Null: this director has no such server. */
   @Nullable RealServer config;

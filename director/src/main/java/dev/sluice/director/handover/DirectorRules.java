@@ -10,6 +10,7 @@ import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.net.InetAddress;
@@ -172,13 +173,30 @@ final class DirectorRules {
 
   private @Nullable String fate() {
     ConnectionFate connections = now.fate(_ -> true);
-    String fate = Inquiry.Findings.of(findings).after(connections.text(known));
+    String fate =
+        ConnectionFate.join(
+            Inquiry.Findings.of(findings).after(connections.text(known)), drainedSuccessor());
     if (announced == null) {
       return fate;
     }
     boolean fullNat = connections.open() > 0 && now.usesFullNat(inquiry);
     return ConnectionFate.join(
         ConnectionFate.join(fate, fullNat ? FULL_NAT : null), announced.aggregated());
+  }
+
+  /** Warns of a successor that an operator has drained before; null: there is none. */
+  private @Nullable String drainedSuccessor() {
+    for (Peer peer : now.peers().all()) {
+      DirectorSummary its = peer.summary();
+      if (successors.contains(peer.address())
+          && its != null
+          && its.standing() != null
+          && its.standing().drained()) {
+        return "warning: %s (%s) is drained, too, and gets the clients all the same: do not stop it"
+            .formatted(its.name(), Addresses.text(peer.address()));
+      }
+    }
+    return null;
   }
 
   private Verdict comeBack() {

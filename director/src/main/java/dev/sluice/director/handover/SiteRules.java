@@ -7,10 +7,12 @@ import dev.sluice.announce.Announcement;
 import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorAnswer.Announced;
 import dev.sluice.api.DirectorOrder;
+import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.Site;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -60,7 +62,9 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     if (asks && refusal != null) {
       return new Verdict.Wait(refused(refusal));
     }
-    String fate = found.after(now.usesFullNat(inquiry) ? FULL_NAT : null);
+    String fate =
+        found.after(
+            ConnectionFate.join(unshared(move), now.usesFullNat(inquiry) ? FULL_NAT : null));
     Verdict verdict =
         order.dryRun()
             ? end(new DirectorAnswer("possible", List.of(), null, fate, addresses))
@@ -116,9 +120,67 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     if (obstacle != null) {
       return new Verdict.Wait(refused(obstacle));
     }
-    return order.dryRun()
-        ? end(new DirectorAnswer("possible", List.of(), null, null))
-        : go(Direction.COME_BACK, now.forReturn(unasked), null, List.of());
+    SiteMove move = move();
+    Inquiry.Findings found = compareReturn(move);
+    String fate =
+        alone ? null : found.after(ConnectionFate.join(unshared(move), fullNatOnReturn()));
+    Verdict verdict =
+        order.dryRun()
+            ? end(new DirectorAnswer("possible", List.of(), null, fate))
+            : go(Direction.COME_BACK, now.forReturn(unasked), fate, List.of());
+    return verdict.waitingIf(!found.isComplete());
+  }
+
+  /** Compares each director that has the site's clients with each one that gets them back. */
+  private Inquiry.Findings compareReturn(SiteMove move) {
+    List<Inquiry.Findings> found = new ArrayList<>();
+    for (SiteMove.Director serving : move.staying()) {
+      for (SiteMove.Director returning : move.leaving()) {
+        found.add(inquiry.compare(peer(serving), peer(returning), serving.announced()));
+      }
+    }
+    return Inquiry.Findings.of(found);
+  }
+
+  /** What happens to the connections of announced addresses while sync lags; null: nothing. */
+  private @Nullable String unshared(SiteMove move) {
+    boolean known =
+        now.peers().runs() && move.directors().stream().allMatch(SiteMove.Director::inStep);
+    Set<InetAddress> announced = now.announced();
+    return now.fate(service -> inquiry.isOf(service, announced)).text(known);
+  }
+
+  /** The connections that the site would reach by full NAT only; null: there are none. */
+  private @Nullable String fullNatOnReturn() {
+    Set<InetAddress> announced = now.announced();
+    boolean here = site.equals(now.drains().siteName());
+    Site own = now.drains().site();
+    var affected = new ArrayList<String>();
+    for (ServiceTable.Service service : now.services().inForce().services()) {
+      if (inquiry.isOf(service.key(), announced)
+          && service.reals().stream().anyMatch(real -> real.method() == ForwardingMethod.FULLNAT)) {
+        // From another site, the returning one is taken to mirror this one's file.
+        List<String> servers =
+            service.reals().stream()
+                .filter(real ->
+                    here
+                        ? real.method() == ForwardingMethod.FULLNAT
+                        : own == null || own.tiers().owns(real.key().address()))
+                .map(real -> real.key().toString())
+                .toList();
+        if (!servers.isEmpty()) {
+          affected.add(ServiceComparison.some(servers, ", ") + " of " + service.key());
+        }
+      }
+    }
+    return affected.isEmpty()
+        ? null
+        : "connections to "
+            + ServiceComparison.some(affected, "; ")
+            + " break when their clients return to site "
+            + site
+            + (here ? ", which reaches" : ", if it reaches")
+            + " these servers by full NAT only";
   }
 
   private Verdict go(

@@ -41,6 +41,7 @@ public final class SiteHealth {
   private final Peers peers;
   private final Outbox out;
   private Readiness.@Nullable Basis basis;
+  private boolean atHome;
   private List<AddressHealth.Service> judged = List.of();
   private List<SiteReport.Address> health = List.of();
 
@@ -80,6 +81,7 @@ public final class SiteHealth {
     }
     basis = next;
     judged = judge();
+    atHome = site.tiers().networks().stream().anyMatch(addresses::hasOwnAddressIn);
     health = health(site, next.active().contains(Hold.SITE_ORDERS));
     // While the plane is loaded, the file stays as the daemon before left it.
     if (!loader.isAwaited() && site.healthFile() != null) {
@@ -128,7 +130,8 @@ public final class SiteHealth {
   }
 
   /**
-   * The peers that stand in this site and name another one, a sentence each.
+   * The peers that stand in this site and name another one, or the other way round, a sentence
+   * each.
    *
    * @param about only doubts that concern the site of this name
    */
@@ -140,13 +143,21 @@ public final class SiteHealth {
       if (own != null
           && its != null
           && (own.name().equals(about) || Objects.equals(its.site(), about))) {
-        String doubt = SiteNames.doubt(own, peer.address(), its.site());
+        String doubt =
+            own.name().equals(its.site())
+                ? SiteNames.copied(own, isAtHome(), peer.address(), its.standing())
+                : SiteNames.doubt(own, peer.address(), its.site());
         if (doubt != null) {
           doubts.add(doubt);
         }
       }
     }
     return doubts;
+  }
+
+  /** Whether this machine has an address in a network of its site. */
+  public boolean isAtHome() {
+    return atHome;
   }
 
   /** The status's part; null: there is no site. */

@@ -2,6 +2,7 @@ package dev.sluice.director.site;
 
 import dev.sluice.config.model.Site;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DrainStanding;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -34,5 +35,25 @@ final class SiteNames {
                 + (named == null ? "no site" : "site " + named)
                 + ", so they are not drained together; remedy: the same 'site NAME' on both, or correct 'network'")
         .orElse(null);
+  }
+
+  /**
+   * Why a peer of the same site's name seems to stand elsewhere, or this director does; null:
+   * neither. Only a difference counts, as a site's directors need not be in its servers' networks.
+   *
+   * @param atHome whether this director has an address in a network of the site
+   * @param its null: the peer cannot tell
+   */
+  static @Nullable String copied(
+      Site own, boolean atHome, InetAddress peer, @Nullable DrainStanding its) {
+    if (its == null
+        || its.atHome() == atHome
+        || its.networks().isEmpty()
+        || !its.networks().equals(own.tiers().networks())) {
+      return null;
+    }
+    String other = Addresses.text(peer);
+    return "%s names site %s as %s does, but has no address in its networks: if the block 'site' was copied from another site, both are drained together; remedy: correct its name and 'network' there"
+        .formatted(atHome ? other : "this director", own.name(), atHome ? "this director" : other);
   }
 }

@@ -117,7 +117,7 @@ record Answers(DaemonApi daemon) {
   }
 
   private @Nullable Refusal await(ServerWait question, Reply reply) throws IOException {
-    if (question.service() == null && question.real() == null) {
+    if (question.service() == null && question.real() == null && question.site() == null) {
       return new Refusal(400, "which server? ?until=drained&real=192.0.2.21 waits for that one");
     }
     Answer answer = ask(new Request.Wait(question));

@@ -187,7 +187,7 @@ sealed interface Resource {
 
   /** A misspelt parameter is refused: the wait would end for other servers than were meant. */
   private static ServerWait servers(Query query) {
-    query.refuseUnknown(List.of("until", "service", "real", "wait_seconds"));
+    query.refuseUnknown(List.of("until", "service", "real", "site", "wait_seconds"));
     ServerWait.Until until =
         switch (query.text("until")) {
           case "drained" -> ServerWait.Until.DRAINED;
@@ -195,10 +195,17 @@ sealed interface Resource {
           case null -> ServerWait.Until.DRAINED;
           default -> throw new IllegalArgumentException("'until' must be drained or up");
         };
+    if (query.text("site") != null
+        && (until == ServerWait.Until.UP
+            || query.text("service") != null
+            || query.text("real") != null)) {
+      throw new IllegalArgumentException("a 'site' is waited for alone, and until it is drained");
+    }
     return new ServerWait(
         until,
         query.text("service"),
         query.text("real"),
-        (int) query.number("wait_seconds", ServerWait.MOST_SECONDS, 0, ServerWait.MOST_SECONDS));
+        (int) query.number("wait_seconds", ServerWait.MOST_SECONDS, 0, ServerWait.MOST_SECONDS),
+        query.text("site"));
   }
 }

@@ -275,6 +275,7 @@ final class OpenApiDocument {
             query("until", "drained (without it) or up", "string"),
             query("real", "a server's name or address; without it all of the service", "string"),
             query("service", "only there; without it every service that has the server", "string"),
+            query("site", "instead: until the clients have left this drained site", "string"),
             query("wait_seconds", "up to 60, as without it", "integer"))
         .errors("400", "404", "409");
     command(

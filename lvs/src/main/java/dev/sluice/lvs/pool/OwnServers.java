@@ -1,5 +1,6 @@
 package dev.sluice.lvs.pool;
 
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
@@ -14,10 +15,24 @@ import org.jspecify.annotations.Nullable;
  * @param all those that are configured
  * @param quorate they reach the site's quorum
  * @param borrows the servers of other sites get clients, too
+ * @param spared the networks of drained sites, as long as the pool can do without their servers
  */
-public record OwnServers(int serving, int all, boolean quorate, boolean borrows) {
-  /** Counts them; null: the director has no site. */
-  static @Nullable OwnServers of(VirtualServer config, List<Member> members) {
+public record OwnServers(int serving, int all, boolean quorate, boolean borrows, List<Net> spared) {
+  public OwnServers {
+    spared = List.copyOf(spared);
+  }
+
+  /** While no site is drained. */
+  public OwnServers(int serving, int all, boolean quorate, boolean borrows) {
+    this(serving, all, quorate, borrows, List.of());
+  }
+
+  /**
+   * Counts them; null: the director has no site.
+   *
+   * @param drained the networks of other sites that are drained
+   */
+  static @Nullable OwnServers of(VirtualServer config, List<Member> members, List<Net> drained) {
     Site.Tiers tiers = tiers(config);
     if (tiers == null) {
       return null;
@@ -25,25 +40,43 @@ public record OwnServers(int serving, int all, boolean quorate, boolean borrows)
     int all = 0;
     int serving = 0;
     long weight = 0;
+    int lenders = 0;
+    long lent = 0;
     for (Member m : members) {
+      int its = m.alive() ? m.effectiveWeight() : 0;
       if (tiers.owns(m.key().address())) {
-        int its = m.alive() ? m.effectiveWeight() : 0;
         all++;
         serving += its > 0 ? 1 : 0;
         weight += its;
+      } else if (!isIn(drained, m)) {
+        lenders++;
+        lent += its;
       }
     }
     // The service's quorum counts the servers in reserve, so these have to serve where it needs
     // them.
     boolean tooFew = serving < tiers.borrowBelow().of(all) || weight < config.pool().quorum();
+    boolean needsDrained = weight + lent < Math.max(1, config.pool().quorum());
+    boolean borrows = tooFew && (needsDrained ? all < members.size() : lenders > 0);
     return new OwnServers(
-        serving, all, serving >= tiers.quorum().of(all), tooFew && all < members.size());
+        serving,
+        all,
+        serving >= tiers.quorum().of(all),
+        borrows,
+        needsDrained ? List.of() : drained);
   }
 
   /** Whether a server is another site's, and gets no new clients now. */
   boolean reserves(VirtualServer config, Member server) {
     Site.Tiers tiers = tiers(config);
-    return !borrows && tiers != null && !tiers.owns(server.key().address());
+    return tiers != null
+        && (!borrows || isIn(spared, server))
+        && !tiers.owns(server.key().address());
+  }
+
+  private static boolean isIn(List<Net> networks, Member server) {
+    return !networks.isEmpty()
+        && networks.stream().anyMatch(network -> network.contains(server.key().address()));
   }
 
   private static Site.@Nullable Tiers tiers(VirtualServer config) {

@@ -1,8 +1,10 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,9 @@ public sealed interface PoolInput {
       reasons = Map.copyOf(reasons);
     }
   }
+
+  /** The networks of the other sites that are drained: their servers are borrowed last. */
+  record SitesDrained(List<Net> networks) implements PoolInput {}
 
   /** Time has passed: weights that grow slowly are looked at. */
   record Tick() implements PoolInput {}

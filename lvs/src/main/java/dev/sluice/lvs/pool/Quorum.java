@@ -1,5 +1,6 @@
 package dev.sluice.lvs.pool;
 
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -14,10 +15,21 @@ import org.jspecify.annotations.Nullable;
  * @param sorry the sorry server while it takes all traffic; else null
  * @param failOpen all servers get traffic, alive or not
  * @param own null: the director has no site
+ * @param drainedSites the networks of other sites that are drained
  */
-record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen, @Nullable OwnServers own) {
+record Quorum(
+    boolean up,
+    @Nullable RealKey sorry,
+    boolean failOpen,
+    @Nullable OwnServers own,
+    List<Net> drainedSites) {
   /** For a pool that has not begun, or has ended. */
-  static final Quorum NONE = new Quorum(false, null, false, null);
+  static final Quorum NONE = new Quorum(false, null, false, null, List.of());
+
+  /** The same, until it is settled for these drained sites. */
+  Quorum with(List<Net> drained) {
+    return new Quorum(up, sorry, failOpen, own, drained);
+  }
 
   /**
    * Compares the servers with the quorum.
@@ -35,7 +47,7 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen, @Nullable O
       events.add(new PoolEvent.SorryServerOut(key, in));
       in = null;
     }
-    OwnServers site = OwnServers.of(config, members);
+    OwnServers site = OwnServers.of(config, members, drainedSites);
     borrowing(key, site, events);
     // That a site in reserve is dark says nothing against the checks of this one.
     List<Member> used =
@@ -53,7 +65,7 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen, @Nullable O
       }
       events.add(
           new PoolEvent.QuorumGained(key, initial, weight, threshold, config.notification().up()));
-      return new Quorum(true, null, open, site);
+      return new Quorum(true, null, open, site, drainedSites);
     }
     boolean lost = up && (weight == 0 || weight < threshold);
     boolean holds = up && !lost;
@@ -67,7 +79,7 @@ record Quorum(boolean up, @Nullable RealKey sorry, boolean failOpen, @Nullable O
           new PoolEvent.QuorumLost(
               key, initial, weight, threshold, "below quorum", config.notification().down()));
     }
-    return new Quorum(holds, in, open, site);
+    return new Quorum(holds, in, open, site, drainedSites);
   }
 
   private void borrowing(VirtualServer.Key key, @Nullable OwnServers now, List<PoolEvent> events) {

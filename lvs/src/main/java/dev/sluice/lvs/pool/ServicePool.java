@@ -1,6 +1,7 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.AdminState;
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
@@ -115,6 +116,13 @@ public final class ServicePool {
               nowNanos);
       case PoolInput.Verdict verdict -> verdict(verdict, nowNanos);
       case PoolInput.Unusable(Map<RealKey, String> reasons) -> unusable(reasons, nowNanos);
+      case PoolInput.SitesDrained(List<Net> networks) -> {
+        var told =
+            new ServicePool(config, members, quorum.with(networks), started, gone, sinceNanos);
+        yield started
+            ? told.settle(config, members, new ArrayList<>(), false, nowNanos)
+            : new Step(told, List.of());
+      }
       case PoolInput.Tick() -> grown(nowNanos);
       case PoolInput.Reconfigured(VirtualServer desired, boolean announce) ->
           reconfigured(desired, announce, nowNanos);

@@ -83,6 +83,13 @@ final class PlaneSettings {
     }
   }
 
+  /** Whether the programs drop the segments that the host would reset. */
+  boolean awaitsConnections() {
+    long from = config.get(JAVA_LONG, Layout.CONFIG_AWAITING_FROM);
+    return (config.get(JAVA_INT, Layout.CONFIG_KNOBS) & Layout.KNOB_AWAITING) != 0
+        || (from != 0 && System.nanoTime() >= from);
+  }
+
   /** Any thread, as above. */
   void awaitConnectionsFrom(long nanos) {
     try {

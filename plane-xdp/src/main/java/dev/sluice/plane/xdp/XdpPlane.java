@@ -468,7 +468,8 @@ public final class XdpPlane implements Plane {
       LOG.log(System.Logger.Level.TRACE, "{0} connections expired", expired);
     }
     defend(now);
-    List<TcpProbe> probes = ended.end();
+    // While resets are held back, the answer to a probe would be dropped.
+    List<TcpProbe> probes = settings.awaitsConnections() ? List.of() : ended.end();
     if (devices != null) {
       TcpProbe.send(probes);
     }

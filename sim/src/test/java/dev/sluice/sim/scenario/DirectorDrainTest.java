@@ -112,4 +112,12 @@ class DirectorDrainTest {
         .contains("3 connections break: the other directors do not know them");
     assertThat(pair.holders(WEB)).containsExactly(pair.b);
   }
+
+  @RepeatedTest(3)
+  void drainingTheSecondOfAPairWarns(RepetitionInfo seed) {
+    var pair = new ScriptedPair(seed.getCurrentRepetition(), both(150), both(100)).start();
+    assertThat(pair.order(pair.a, DRAIN).connections()).isNull();
+    pair.pass(10);
+    assertThat(pair.order(pair.b, DRAIN).connections()).contains("(10.98.0.1) is drained, too");
+  }
 }

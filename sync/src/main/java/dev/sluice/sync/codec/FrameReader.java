@@ -156,6 +156,10 @@ public final class FrameReader {
         nextSummary().use.read(type, body);
         yield null;
       }
+      case DrainStandingFrames.STANDING, DrainStandingFrames.NETWORK -> {
+        nextSummary().standing.read(type, body);
+        yield null;
+      }
       case FrameFormat.ROUTER -> {
         if (!summary.hasBegun()) {
           throw new ProtocolException("it told of a VRRP instance out of turn");

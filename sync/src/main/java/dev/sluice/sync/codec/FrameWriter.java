@@ -97,6 +97,7 @@ public final class FrameWriter {
       HandoverFrame.write(director.handover(), this);
     }
     ServerUseFrames.write(director.use(), this);
+    DrainStandingFrames.write(director.standing(), this);
     if (director.health() != null) {
       HealthWriter.write(director.health(), this);
     }

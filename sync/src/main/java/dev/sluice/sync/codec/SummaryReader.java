@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Puts a {@link Message.Summary} together, whose frames come one by one. */
 final class SummaryReader {
   final ServerUseFrames use = new ServerUseFrames();
+  final DrainStandingFrames standing = new DrainStandingFrames();
   private final Set<InetAddress> announced = new HashSet<>();
   private final List<DirectorSummary.Table> tables = new ArrayList<>();
   private final Map<String, SiteOrders.Order> orders = new HashMap<>();
@@ -166,6 +167,7 @@ final class SummaryReader {
                 health == null ? null : health.complete(),
                 handover,
                 use.complete(),
+                standing.complete(),
                 report.complete()));
   }
 }

@@ -2,10 +2,12 @@ package dev.sluice.sync.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.ConnectionLimits.Net;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.ServerUse;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -16,10 +18,15 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class ServerUseFramesTest {
-  private static DirectorSummary sent(DirectorSummary summary) throws IOException {
+  private interface Frames {
+    void write(FrameWriter out) throws IOException;
+  }
+
+  private static DirectorSummary sent(Frames frames) throws IOException {
     var bytes = new ByteArrayOutputStream();
     var writer = new FrameWriter(bytes);
-    writer.write(new Message.Summary(summary));
+    frames.write(writer);
+    writer.write(new Message.Summary(new DirectorSummary("lb1", false, false, List.of())));
     writer.flush();
     var reader = new FrameReader();
     reader.fill(new ByteArrayInputStream(bytes.toByteArray()));
@@ -40,10 +47,26 @@ class ServerUseFramesTest {
                     v4, true, false, ServerUse.Admission.OUT, ServerUse.Traffic.IDLE, 70_000),
                 new ServerUse.Row(
                     marked, false, true, ServerUse.Admission.READY, ServerUse.Traffic.NONE, 0)));
-    var older = new DirectorSummary("lb1", false, false, List.of());
     for (ServerUse use : List.of(rows, ServerUse.NONE)) {
-      assertThat(sent(older.with(use)).use()).isEqualTo(use);
+      assertThat(sent(out -> ServerUseFrames.write(use, out)).use()).isEqualTo(use);
     }
-    assertThat(sent(older).use()).isNull();
+    assertThat(sent(_ -> {}).use()).isNull();
+  }
+
+  @Test
+  void theStandingArrives() throws IOException {
+    var networks =
+        List.of(
+            new Net(InetAddress.ofLiteral("10.1.0.0"), 16),
+            new Net(InetAddress.ofLiteral("2001:db8::1"), 128));
+    for (DrainStanding standing :
+        List.of(
+            new DrainStanding(true, List.of(), false, null),
+            new DrainStanding(
+                false, networks, true, new DrainStanding.Clients(ServerUse.Traffic.IDLE, 9)))) {
+      assertThat(sent(out -> DrainStandingFrames.write(standing, out)).standing())
+          .isEqualTo(standing);
+    }
+    assertThat(sent(_ -> {}).standing()).isNull();
   }
 }

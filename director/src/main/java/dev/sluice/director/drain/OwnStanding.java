@@ -1,0 +1,44 @@
+package dev.sluice.director.drain;
+
+import dev.sluice.config.model.Site;
+import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.election.Instances;
+import dev.sluice.director.readiness.Drains;
+import dev.sluice.director.site.SiteHealth;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStanding;
+import dev.sluice.sync.SyncSnapshot;
+import java.util.List;
+import java.util.Objects;
+
+/** What this director tells its peers about its own drain and its site's. */
+public record OwnStanding(
+    Instances instances, Drains drains, SiteHealth site, SiteClients clients, Peers peers) {
+  /** As it is now. */
+  public DrainStanding get() {
+    Site own = drains.site();
+    return new DrainStanding(
+        isDrained(),
+        own == null ? List.of() : own.tiers().networks(),
+        site.isAtHome(),
+        clients.report());
+  }
+
+  private boolean isDrained() {
+    return drains.directorSince() != null
+        || (!instances.all().isEmpty()
+            && instances.all().stream().allMatch(i -> i.standsBackSince() != null));
+  }
+
+  /** What needs a human, in sentences. */
+  public List<String> warnings() {
+    List<DirectorSummary> others =
+        peers.all().stream().map(SyncSnapshot.Peer::summary).filter(Objects::nonNull).toList();
+    return isDrained()
+            && !others.isEmpty()
+            && others.stream().allMatch(its -> its.standing() != null && its.standing().drained())
+        ? List.of(
+            "every director is drained, and one of them serves all the same; remedy: 'sluice undrain director' on one that stays")
+        : List.of();
+  }
+}
