@@ -48,6 +48,7 @@ class UnreadyDirectorTest {
     lab.await("more adverts of b", () -> advertsReceived(a) > heard + ADVERTS);
     assertThat(a.process().log()).doesNotContain("-> MASTER");
     assertThat(pair.serves(VIP)).isTrue();
+    awaitOutput(b, List.of("status"), "there is no working backup", "its Trouble: ");
     assertRefused(b, List.of("switchover", "web"), SyncedPair.A, "cannot forward");
 
     b.process().terminate(Lab.PATIENCE);

@@ -8,6 +8,8 @@ public enum Invariant {
   RECOVERY("once the faults have stopped, each address is served and the cluster comes to rest"),
   SENDERS("only a director that serves a connection, or hands it over, sends it to its peers"),
   TRUTH("what a director reports agrees with what happens to packets"),
+  DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
+  QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   NO_CRASH("no director throws an exception, or spins");
 

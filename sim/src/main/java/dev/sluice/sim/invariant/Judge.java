@@ -19,6 +19,7 @@ public final class Judge {
   private final Findings findings;
   private final TruthInvariant truth;
   private final RecoveryInvariant recovery;
+  private final DriftInvariant drift;
   private final SplittableRandom random;
 
   /**
@@ -39,7 +40,11 @@ public final class Judge {
     world.watch(masters);
     world.watch(new ConnectionInvariant(world, orders, masters, findings, exempted));
     world.watch(new HandoverInvariant(world, orders));
-    world.watch(new ReadinessInvariant(world, orders, findings));
+    var quorums = new QuorumInvariant(world, findings);
+    world.watch(quorums);
+    world.watch(new ReadinessInvariant(world, orders, quorums, findings));
+    this.drift = new DriftInvariant(world, findings);
+    world.watch(drift);
     world.watch(new SenderInvariant(world));
   }
 
@@ -58,11 +63,13 @@ public final class Judge {
       }
       if (world.now() > lastFault + world.story().checksNanos()) {
         String unrest = recovery.unrest();
+        Invariant broken = unrest == null ? Invariant.DRIFT : Invariant.RECOVERY;
+        unrest = unrest == null ? drift.unrest() : unrest;
         if (unrest == null) {
           break;
         }
         if (world.now() > lastFault + RECOVERY_NANOS) {
-          throw new Violation(Invariant.RECOVERY, unrest);
+          throw new Violation(broken, unrest);
         }
       }
     }

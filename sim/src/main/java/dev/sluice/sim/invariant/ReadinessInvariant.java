@@ -32,6 +32,7 @@ final class ReadinessInvariant implements Watcher {
   private final World world;
   private final Story story;
   private final Orders orders;
+  private final QuorumInvariant quorums;
   private final Findings findings;
   private final Map<Listener, Heard> heard = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
@@ -41,10 +42,11 @@ final class ReadinessInvariant implements Watcher {
   /** {@code first}: from then on it has heard this master without a break. */
   private record Heard(Machine master, long first, long last) {}
 
-  ReadinessInvariant(World world, Orders orders, Findings findings) {
+  ReadinessInvariant(World world, Orders orders, QuorumInvariant quorums, Findings findings) {
     this.world = world;
     this.story = world.story();
     this.orders = orders;
+    this.quorums = quorums;
     this.findings = findings;
   }
 
@@ -83,6 +85,7 @@ final class ReadinessInvariant implements Watcher {
       Heard last = heard.get(new Listener(machine.index(), address));
       if (last != null && isRecent(last) && lives(last, machine, address)) {
         findings.reach(Findings.Landmark.PREEMPTION);
+        quorums.preempts(machine, last.master);
         judgePreemption(machine, address, last);
       }
     }

@@ -113,6 +113,7 @@ public final class Configurations {
         "priority " + ((file.raised ? 230 : 150) - 10 * rank),
         layout.has(Option.FAST_ADVERTS) ? "version 3\nadvert_int 0.4" : "advert_int 1",
         layout.has(Option.NOPREEMPT) ? "nopreempt" : "",
+        layout.has(Option.TRACK_QUORUM) ? "track_quorum" : "",
         layout.has(Option.FAST_FAILOVER) ? "fast_failover on" : "",
         layout.has(Option.VIRTUAL_MAC) ? "use_vmac" : "",
         layout.has(Option.UNICAST) ? block("unicast_peer", peers(file, "")) : "",

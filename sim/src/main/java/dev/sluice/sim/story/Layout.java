@@ -43,6 +43,7 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     /** VRRP version 3 with 0.4 s. */
     FAST_ADVERTS,
     INHIBIT_ON_FAILURE,
+    TRACK_QUORUM,
     /** With {@code alpha}, so a backup has no server in its table. */
     HA_SUSPEND
   }

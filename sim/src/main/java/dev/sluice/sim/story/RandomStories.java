@@ -57,7 +57,7 @@ public final class RandomStories {
 
   private RandomStories(long seed) {
     random = new SplittableRandom(seed);
-    layout = layout();
+    layout = layout(seed % 6 == 0);
   }
 
   /** Always the same story for a seed. */
@@ -80,11 +80,16 @@ public final class RandomStories {
       episode(at);
       at += chance(50) ? between(0, 1.5) : between(1, 9);
     }
+    if (layout.has(Option.TRACK_QUORUM)) {
+      long from = between(6, 14);
+      long until = chance(40) ? Time.NEVER : from + between(6, 20);
+      faults.add(new Fault(Kind.BLIND, director(), Fault.ALL_SERVERS, from, until));
+    }
     faults.sort(Comparator.comparingLong(Fault::from));
     return new Story(seed, layout, physics, answer, faults);
   }
 
-  private Layout layout() {
+  private Layout layout(boolean tracksQuorum) {
     Layout.Kind kind =
         chance(72) ? Layout.Kind.VRRP : chance(60) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
     int directors =
@@ -99,6 +104,9 @@ public final class RandomStories {
       maybe(options, Option.FAST_FAILOVER, 7);
       maybe(options, chance(70) ? Option.UNICAST : Option.VIRTUAL_MAC, 50);
       maybe(options, Option.FAST_ADVERTS, 35);
+      if (tracksQuorum && options.contains(Option.CONNECTION_SYNC)) {
+        options.add(Option.TRACK_QUORUM);
+      }
     }
     return new Layout(kind, directors, options);
   }

@@ -1,0 +1,144 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.SyncedPair.SERVERS;
+import static dev.sluice.lab.SyncedPair.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Each director of a pair knows how the other stands, says so, and acts on it. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class WatchfulPairTest {
+  private static final String SERVICE = VIP + ":80/tcp";
+
+  /** Twice a round of checks with its margin: a master that wanted to give way has done so. */
+  private static final int ADVERTS = 24;
+
+  private static SyncedPair start(Lab lab, String... lines) {
+    return new SyncedPair(
+            lab,
+            priority ->
+                ConfigBlocks.instance(priority, "0.5", VIP + "/24", lines)
+                    + SyncedPair.service(VIP))
+        .start();
+  }
+
+  @Test
+  void driftAnEditedFileAndADeadPeerAreTrouble(Lab lab) throws IOException {
+    SyncedPair pair = start(lab);
+    Director a = pair.a;
+    Director b = pair.b;
+    awaitState(a, "services", "same");
+    assertThat(a.verb("diff", "--peer").orThrow())
+        .contains("b (" + SyncedPair.B + ") has the same");
+
+    b.verb("set", "real", SERVERS[0], "weight", "5").orThrow();
+    Files.writeString(b.configurationFile(), "# edited\n", StandardOpenOption.APPEND);
+    Command.Result diff = a.verb("diff", "--peer");
+    assertThat(diff.status()).as(diff.err()).isEqualTo(3);
+    assertThat(diff.out()).containsPattern(SERVERS[0] + ":80 +weight 1 +weight 5");
+
+    awaitState(a, "services", "different");
+    awaitState(b, "services", "different");
+    awaitOutput(
+        a, "status", SERVICE + " differs", "sluice 0.", "its Trouble: " + b.configurationFile());
+    assertThat(b.verb("metrics").out())
+        .contains(
+            "sluice_config_edited 1",
+            "sluice_peer_drifted_services{peer=\"" + SyncedPair.A + "\"} 1");
+
+    b.verb("reset", "real", SERVERS[0]).orThrow();
+    b.reload();
+    lab.await("the trouble to end", () -> warnings(a).isEmpty() && warnings(b).isEmpty());
+    assertThat(a.verb("metrics").out()).contains("sluice_vrrp_backups{instance=\"web\"} 1");
+
+    a.process().signal("KILL");
+    b.awaitMaster("web", VIP);
+    awaitOutput(b, "status", "a is down: there is no backup");
+    assertThat(b.verb("metrics").out()).contains("sluice_vrrp_backups{instance=\"web\"} 0");
+    assertThat(b.verb("diff", "--peer").status()).isEqualTo(1);
+  }
+
+  @Test
+  void aMasterThatLosesItsServersGivesWayUnlessAllDo(Lab lab) {
+    Requirements.tool("nft", "nftables");
+    SyncedPair pair = start(lab, "track_quorum");
+    Director a = pair.a;
+    Director b = pair.b;
+
+    refuseChecks(pair, SyncedPair.A + ", " + SyncedPair.B);
+    List.of(SERVERS).forEach(server -> a.awaitReal(server, "down"));
+    awaitAdverts(lab, b);
+    assertThat(a.process().log()).doesNotContain("track_quorum: " + SERVICE + " has lost");
+
+    refuseChecks(pair, SyncedPair.A);
+    b.awaitMaster("web", VIP);
+    lab.await("a to release the address", () -> !a.holds(VIP));
+    assertThat(pair.serves(VIP)).isTrue();
+    awaitOutput(a, "status", "web does not preempt (track_quorum: " + SERVICE + " has lost");
+    awaitAdverts(lab, a);
+
+    pair.servers.forEach(server -> server.exec("nft", "flush ruleset"));
+    a.awaitMaster("web", VIP);
+    assertThat(pair.serves(VIP)).isTrue();
+    assertThat(a.process().log()).contains("track_quorum: " + SERVICE + " has lost");
+  }
+
+  /** Only a backup under a master that stays receives so many adverts. */
+  private static void awaitAdverts(Lab lab, Director backup) {
+    LongSupplier received =
+        () -> backup.vrrp("web").get("counters").get("advert_received").number();
+    long before = received.getAsLong();
+    lab.await("more adverts at " + backup, () -> received.getAsLong() > before + ADVERTS);
+  }
+
+  /** From now on the servers refuse the checks of these directors alone. */
+  private static void refuseChecks(SyncedPair pair, String directors) {
+    for (Host server : pair.servers) {
+      server.exec(
+          "nft",
+          "flush ruleset; add table inet f; add chain inet f in { type filter hook input priority 0; };"
+              + " add rule inet f in ip saddr { %s } tcp dport 80 reject with tcp reset"
+                  .formatted(directors));
+    }
+  }
+
+  private static List<String> warnings(Director director) {
+    return director.ask("status").get("warnings").items().stream().map(Json::text).toList();
+  }
+
+  private static void awaitState(Director director, String field, String value) {
+    Await.until(
+        field + " " + value + " on " + director,
+        Lab.PATIENCE,
+        () ->
+            director
+                .ask("status")
+                .get("peers")
+                .items()
+                .getFirst()
+                .get("state")
+                .get(field)
+                .text()
+                .equals(value),
+        () -> director.status().toString());
+  }
+
+  private static void awaitOutput(Director director, String verb, String... texts) {
+    Await.until(
+        List.of(texts) + " from " + verb,
+        Lab.PATIENCE,
+        () -> Stream.of(texts).allMatch(director.verb(verb).out()::contains),
+        () -> director.verb(verb).out());
+  }
+}

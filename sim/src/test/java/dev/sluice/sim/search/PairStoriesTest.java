@@ -1,0 +1,80 @@
+package dev.sluice.sim.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.sim.invariant.Findings.Landmark;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Story;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Drift, and {@code track_quorum}. */
+class PairStoriesTest {
+  private static final double FOR_GOOD = Double.POSITIVE_INFINITY;
+
+  private static Layout tracking(int directors, Layout.Option... others) {
+    Set<Layout.Option> options =
+        EnumSet.of(Layout.Option.CONNECTION_SYNC, Layout.Option.TRACK_QUORUM);
+    options.addAll(List.of(others));
+    return new Layout(Layout.Kind.VRRP, directors, options);
+  }
+
+  private static Fault blind(int director, double from, double until) {
+    return Fault.of(Kind.BLIND, director, Fault.ALL_SERVERS, from, until);
+  }
+
+  private static long count(Landmark landmark, Layout layout, Fault... faults) {
+    return Stories.assertHolds(Story.of(1, layout, faults)).count(landmark);
+  }
+
+  @Test
+  void onlyADifferenceThatLastsIsDrift() {
+    Layout pair = Layout.of(Layout.Kind.VRRP, 2, Layout.Option.CONNECTION_SYNC);
+    Fault lasting = Fault.of(Kind.SERVER_REMOVED, 1, 0, 10, FOR_GOOD);
+    Fault soonAfter = Fault.of(Kind.SERVER_REMOVED, 0, 0, 16, FOR_GOOD);
+
+    assertThat(count(Landmark.DRIFT_REPORTED, pair, lasting)).isPositive();
+    assertThat(count(Landmark.DRIFT_REPORTED, pair, lasting, soonAfter, blind(1, 10, 30))).isZero();
+  }
+
+  @Test
+  void aMasterWhoseWayToTheServersFlapsGivesWayOnceWithItsGroup() {
+    Story story =
+        Story.of(
+            1,
+            tracking(2, Layout.Option.SYNC_GROUP),
+            blind(0, 10, 25),
+            blind(0, 35, 50),
+            blind(0, 60, 75));
+
+    assertThat(Stories.told(story))
+        .filteredOn(line -> line.contains("b: web is MASTER") && !line.contains("no master heard"))
+        .hasSize(1);
+  }
+
+  @Test
+  void theAddressGoesPastABackupThatIsBlindToo() {
+    Fault[] two = {blind(0, 10, FOR_GOOD), blind(1, 10, FOR_GOOD)};
+    assertThat(count(Landmark.GAVE_WAY_FOR_QUORUM, tracking(3), two)).isPositive();
+  }
+
+  @Test
+  void aBlindDirectorThatRestartsDoesNotPreempt() {
+    Fault[] faults = {blind(0, 10, FOR_GOOD), Fault.of(Kind.POWER_CUT, 0, 10, 16)};
+    assertThat(count(Landmark.GAVE_WAY_FOR_QUORUM, tracking(2), faults)).isZero();
+  }
+
+  @Test
+  void serversThatDieForAllMoveNothing() {
+    Fault[] all =
+        IntStream.range(0, 3)
+            .mapToObj(i -> Fault.of(Kind.SERVER_DIES, 0, i, 10, 30))
+            .toArray(Fault[]::new);
+    assertThat(count(Landmark.GAVE_WAY_FOR_QUORUM, tracking(2), all)).isZero();
+  }
+}
