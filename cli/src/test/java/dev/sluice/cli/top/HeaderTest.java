@@ -3,7 +3,9 @@ package dev.sluice.cli.top;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.PeerState;
 import dev.sluice.api.SiteReport;
+import dev.sluice.api.StatusReport;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -20,5 +22,29 @@ class HeaderTest {
     var site = new SiteReport("north", "drained", List.of(), List.of());
     assertThat(Line.ofParts(Header.announced(report, site), 80).text())
         .isEqualTo("site north DRAINED  Announced  2 DRAIN  1 WITHDRAWN");
+  }
+
+  private static String peer(String sync, String text, int drifted, int trouble) {
+    var way = new StatusReport.Way("in_step", "", 0, null);
+    var state =
+        new PeerState(
+            "lb2.example.com",
+            "1.0",
+            null,
+            sync,
+            text,
+            "same",
+            drifted,
+            List.of(),
+            trouble,
+            List.of());
+    return Header.peer(new StatusReport.Peer("192.0.2.2", way, way, 0, 0, 0, state)).text();
+  }
+
+  @Test
+  void aPeerIsShownWithVersionStateAndTrouble() {
+    assertThat(peer("in_sync", "in sync", 0, 0)).isEqualTo("lb2 1.0 in sync");
+    assertThat(peer("in_sync", "in sync", 1, 2)).isEqualTo("lb2 1.0 differs, trouble 2");
+    assertThat(peer("down", "lb2 is down: there is no backup", 0, 0)).isEqualTo("lb2 is DOWN");
   }
 }

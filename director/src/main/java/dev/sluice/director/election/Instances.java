@@ -121,7 +121,7 @@ public final class Instances {
       return;
     }
     holds = readiness.ofVrrp();
-    out.set(new Effect.HoldVrrp(withQuorums(holds).during(planned)));
+    publishHolds();
     if (reconfigured || servicesChanged) {
       Map<String, PlaneNeed> next =
           options.plane() == Options.PlanePolicy.NEVER
@@ -140,6 +140,10 @@ public final class Instances {
       rolesChanged = false;
       followRoles();
     }
+  }
+
+  private void publishHolds() {
+    out.set(new Effect.HoldVrrp(withQuorums(holds).during(planned)));
   }
 
   private VrrpHolds withQuorums(VrrpHolds of) {
@@ -179,7 +183,7 @@ public final class Instances {
   public void explainMoves(@Nullable PlannedMove move) {
     if (options.vrrp() && !Objects.equals(move, planned)) {
       planned = move;
-      out.set(new Effect.HoldVrrp(holds.during(planned)));
+      publishHolds();
     }
   }
 

@@ -4,8 +4,11 @@ import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.Diagnostic;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.sync.SyncSnapshot;
@@ -139,5 +142,18 @@ class QuorumTrackingTest {
       of.a.check(false, ONE);
       assertStays(of);
     }
+  }
+
+  @Test
+  void theKeywordWithoutConnectionSyncIsAWarning() {
+    String text = file("track_quorum");
+    assertThat(codes(text)).contains("track-quorum");
+    assertThat(codes(Blocks.SYNC + text)).doesNotContain("track-quorum");
+  }
+
+  private static List<String> codes(String text) {
+    return ConfigLoader.parse("test.conf", text, new EveryInterface()).diagnostics().stream()
+        .map(Diagnostic::code)
+        .toList();
   }
 }

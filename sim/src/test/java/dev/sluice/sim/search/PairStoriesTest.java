@@ -77,4 +77,10 @@ class PairStoriesTest {
             .toArray(Fault[]::new);
     assertThat(count(Landmark.GAVE_WAY_FOR_QUORUM, tracking(2), all)).isZero();
   }
+
+  @Test
+  void aForcedReturnDoesNotBringTheAddressToABlindDirector() {
+    Stories.assertHolds(
+        Story.of(1, tracking(2), blind(0, 6, 22), Fault.of(Kind.DRAIN, 0, Fault.FORCED, 12, 15)));
+  }
 }
