@@ -64,6 +64,11 @@ public record RuntimeDir(Path directory, Path state) {
 
   /** The file with the orders about sites. */
   public Path siteOrders() {
+    return state.resolve("sites");
+  }
+
+  /** The same where the releases up to b0b6032a keep it. */
+  public Path releasedSiteOrders() {
     return directory.resolve("sites");
   }
 

@@ -22,6 +22,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.MacAddress;
+import dev.sluice.linux.ObjectNames;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeModel;
@@ -330,6 +331,7 @@ class ArchitectureTest {
                         UnknownHostException.class,
                         NetworkInterface.class,
                         Addresses.class,
+                        ObjectNames.class,
                         MacAddress.class)));
     noClasses().should().dependOnClassesThat(machine).check(classesOf("director"));
     noClasses()

@@ -44,6 +44,9 @@ final class Effects {
       case Effect.StoreSwitchovers e -> to.orders.storeSwitchovers(e.since());
       case Effect.PublishHealth e -> to.healthFile.publish(e.addresses());
       case Effect.OverridesExpired e -> to.configuration.servicesChanged("a deadline", e.changes());
+      case Effect.OverridesShared e -> to.configuration.sharedChange(e.by(), e.changes());
+      case Effect.StoreOverrides e -> to.overrides.store(e);
+      case Effect.ChangeShared e -> to.sharing.answer(e);
       case Effect.Answer e -> to.orders.answer(e.number(), e.outcome());
       case Effect.Event e -> record(e.event());
       case Effect.Note e ->

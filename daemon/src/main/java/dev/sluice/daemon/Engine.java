@@ -254,9 +254,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
 
     @Override
     public List<String> overridden(boolean forget) {
-      return options.checkers()
-          ? core.take(() -> parts.overrides.reloaded(view.planWithoutOverrides(), forget))
-          : List.of();
+      return options.checkers() ? core.take(() -> configuration.reloaded(forget)) : List.of();
     }
 
     @Override

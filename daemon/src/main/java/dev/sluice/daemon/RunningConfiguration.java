@@ -9,6 +9,7 @@ import dev.sluice.config.model.ScriptUser;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.AddedBlocks;
+import dev.sluice.daemon.override.ChangeSharing;
 import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.KeyFiles;
@@ -73,6 +74,7 @@ final class RunningConfiguration {
     parts.ipvs.start();
     if (options.checkers()) {
       parts.overrides.load();
+      parts.director.run(new Input.ChangesRestored(parts.overrides.shared()));
     }
   }
 
@@ -154,17 +156,20 @@ final class RunningConfiguration {
     direct(next);
   }
 
-  /** Makes runtime overrides, and waits for the disk; from any other thread. */
+  /** Makes runtime overrides, and waits for the peers and the disk; from any other thread. */
   ServiceChangesAnswer changeServices(ServiceChanges wanted) {
     AddedBlocks blocks = AddedBlocks.parse(wanted);
+    ChangeSharing.Command command = parts.sharing.begin(wanted);
     ServiceChangesAnswer answer =
-        parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks));
+        command.await(
+            parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)));
     return answer.dryRun() || answer.refused() != null
         ? answer
         : answer.with(parts.overrides.await());
   }
 
-  private ServiceChangesAnswer change(ServiceChanges wanted, AddedBlocks blocks) {
+  private ServiceChangesAnswer change(
+      ServiceChanges wanted, AddedBlocks blocks, ChangeSharing.Command command) {
     if (!options.checkers()) {
       return OverrideKeeper.refused(
           generation, false, "this daemon runs VRRP only (--vrrp): it has no services");
@@ -175,13 +180,33 @@ final class RunningConfiguration {
       return OverrideKeeper.refused(generation, false, left.refusal());
     }
     ServicePlan file = parts.director.view().planWithoutOverrides();
-    ServiceChangesAnswer made = parts.overrides.change(wanted, blocks, file, generation);
-    if (made.generation() != generation) {
+    ServiceChangesAnswer made = parts.overrides.change(wanted, blocks, file, generation, command);
+    String by = Objects.requireNonNullElse(wanted.by(), "the control socket");
+    boolean changed = made.generation() != generation;
+    if (changed) {
+      servicesChanged(by, made.changes());
+    }
+    command.end(made, by);
+    if (changed) {
       parts.ipvs.configured();
-      servicesChanged(
-          Objects.requireNonNullElse(wanted.by(), "the control socket"), made.changes());
     }
     return made.refused() == null ? made.with(left.warning()) : made;
+  }
+
+  /** The director has applied shared changes; it is in the middle of a turn. */
+  void sharedChange(String by, List<String> changes) {
+    servicesChanged(by, changes);
+    parts.core.soon(parts.ipvs::configured);
+  }
+
+  /** Ends the overrides of objects that a new file lacks, if {@code forget}; says what stays. */
+  List<String> reloaded(boolean forget) {
+    List<String> lines =
+        parts.overrides.reloaded(parts.director.view().planWithoutOverrides(), forget);
+    if (forget) {
+      parts.director.run(new Input.FileComplete());
+    }
+    return lines;
   }
 
   /** A source of servers has news. */

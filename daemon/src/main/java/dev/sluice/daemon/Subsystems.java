@@ -22,6 +22,7 @@ import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.order.HandoverOrders;
 import dev.sluice.daemon.order.HealthFile;
+import dev.sluice.daemon.override.ChangeSharing;
 import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.RunOptions;
@@ -83,6 +84,7 @@ final class Subsystems {
   final SyncDaemons daemons;
   final Ipvs ipvs;
   final OverrideKeeper overrides;
+  final ChangeSharing sharing;
   final RunningConfiguration configuration;
   final DiscoveryService discovery;
   final HttpService http;
@@ -140,6 +142,7 @@ final class Subsystems {
     overrides =
         new OverrideKeeper(
             runtime.state(), choice::isIpvs, all -> director.change(new Input.Overridden(all)));
+    sharing = new ChangeSharing(director);
     configuration = new RunningConfiguration(options, this);
     discovery =
         new DiscoveryService(

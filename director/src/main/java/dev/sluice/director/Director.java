@@ -56,6 +56,7 @@ public final class Director {
             this::tick,
             _ -> parts.instances().configureBfd(),
             _ -> parts.peers().reconcile(),
+            parts.shared()::apply,
             this::resolveServices,
             this::startWithoutPlane,
             parts.loader()::reconcile,
@@ -67,6 +68,7 @@ public final class Director {
             _ -> parts.services().readHandshakes(),
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
+            parts.shared()::confirm,
             this::protectConnections,
             parts.quorums()::reconcile,
             _ -> tellVrrp(),
@@ -93,7 +95,11 @@ public final class Director {
       }
       case Input.Configured configured -> configure(configured, now);
       case Input.Discovered found -> parts.sources().discovered(found.services());
-      case Input.Overridden changed -> parts.sources().overrides(changed.overrides());
+      case Input.Overridden changed -> {
+        parts.sources().overrides(changed.overrides());
+        parts.shared().onOverridden();
+      }
+      case Input.OfSharedChanges fact -> parts.shared().on(fact, now);
       case Input.ManualServices made -> parts.sources().manual(made.services());
       case Input.PlaneOpened opened -> {
         parts.loader().on(opened);
@@ -168,6 +174,7 @@ public final class Director {
     parts.sources().discovered(input.discovered());
     parts.loader().configure(machine.predecessor());
     parts.plane().configure(next, input.plan().plane());
+    parts.shared().configure(next, options.services(), hostName);
     parts.tables().configure(next);
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
@@ -213,6 +220,7 @@ public final class Director {
     List<Effect> effects = out.take();
     if (effects.isEmpty()) {
       parts.services().turnEnded();
+      parts.shared().turnEnded();
     }
     return effects;
   }
@@ -242,14 +250,14 @@ public final class Director {
   /** VRRP need not wait for the plane; instances with services do so by themselves. */
   private void startWithoutPlane(Moment now) {
     if (parts.loader().isAwaited() || !parts.loader().isWanted()) {
-      parts.waits().reconcile(now);
+      parts.waits().reconcile(parts.shared().isBehind(), now);
       tellVrrp();
     }
   }
 
   private void protectConnections(Moment now) {
     parts.waits().onResumed(parts.services().takeResumedChecks());
-    parts.waits().reconcile(now);
+    parts.waits().reconcile(parts.shared().isBehind(), now);
     parts.contest().reconcile(parts.waits().caused().contains(Hold.RECHECK), now);
     parts.tables().reconcile(now);
     parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
@@ -299,7 +307,8 @@ public final class Director {
                     warnings.first(),
                     warnings.count(),
                     parts.drift().told(),
-                    parts.quorums().told()))));
+                    parts.quorums().told()),
+                parts.shared().told())));
   }
 
   /** When {@link #reconcile} is due, if no input comes before. */
@@ -309,6 +318,7 @@ public final class Director {
     }
     long deadline = Math.min(tickAt, parts.loader().nextDeadline());
     deadline = Math.min(deadline, parts.services().nextDeadline());
+    deadline = Math.min(deadline, parts.shared().nextDeadline());
     deadline = Math.min(deadline, parts.waits().nextDeadline());
     deadline = Math.min(deadline, parts.servers().nextDeadline());
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
@@ -321,6 +331,7 @@ public final class Director {
    * Has all that follows from the facts worked out again. If it was kept right, nothing changes.
    */
   public void recompute() {
+    parts.shared().recompute();
     parts.services().refresh();
     parts.instances().servicesChanged();
   }

@@ -1,12 +1,15 @@
 package dev.sluice.director;
 
 import dev.sluice.api.DriftAnswer;
+import dev.sluice.api.PeerResult;
 import dev.sluice.api.ServerDrain;
 import dev.sluice.api.ServerWait;
 import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.SiteReport;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.override.ChangeScope;
+import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.ServicePlan;
@@ -18,6 +21,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -60,6 +64,21 @@ public final class DirectorView {
   /** The plan without the runtime overrides. */
   public ServicePlan planWithoutOverrides() {
     return parts.sources().withoutOverrides();
+  }
+
+  /** The runtime overrides. */
+  public Overrides overrides() {
+    return parts.sources().overrides();
+  }
+
+  /** Where changes of them go. */
+  public ChangeScope changeScope() {
+    return parts.shared().scope();
+  }
+
+  /** The peers that changes of these items would go to. */
+  public List<PeerResult> recipients(Set<SharedChange.Item> items) {
+    return parts.shared().recipients(items);
   }
 
   /** The pools, in the order of the configuration. */
@@ -302,6 +321,7 @@ public final class DirectorView {
             parts.instances().warnings(),
             parts.site().warnings(),
             parts.otherSites().warnings(),
+            parts.shared().warnings(),
             parts.standing().warnings())
         .flatMap(List::stream)
         .toList();

@@ -10,6 +10,7 @@ import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.ServiceSurvey;
+import dev.sluice.director.cluster.SharedOverrides;
 import dev.sluice.director.cluster.SharingRules;
 import dev.sluice.director.drain.OtherSites;
 import dev.sluice.director.drain.OwnStanding;
@@ -29,6 +30,7 @@ import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.readiness.Waits;
 import dev.sluice.director.site.SiteHealth;
+import dev.sluice.sync.ChangeVersion;
 import java.util.function.Supplier;
 
 /** The parts of a director, each of which owns some facts. A part reads only those before it. */
@@ -40,6 +42,7 @@ record Parts(
     ServiceCatalog catalog,
     ServiceFlow services,
     Peers peers,
+    SharedOverrides shared,
     Contest contest,
     MaglevTables tables,
     SharingRules sharing,
@@ -67,12 +70,14 @@ record Parts(
     var catalog = new ServiceCatalog(sources, addresses, loader, out);
     var services = new ServiceFlow(sources, catalog, addresses, loader, plane, out);
     var peers = new Peers(out);
+    long origin = seed == ChangeVersion.UNKNOWN ? 1 : seed;
+    var shared = new SharedOverrides(sources, plane, peers, origin, out);
     var contest = new Contest(peers);
     var tables = new MaglevTables(catalog, services, addresses, plane, peers, out);
     var sharing = new SharingRules(addresses, services, loader, peers, contest, tables, out);
     var survey = new ServiceSurvey(catalog, services, addresses, plane, peers, out);
     var waits = new Waits(peers, loader, out);
-    var drains = new Drains(out);
+    var drains = new Drains(origin, out);
     var readiness =
         new Readiness(addresses, catalog, services, loader, plane, peers, waits, drains);
     var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
@@ -92,6 +97,7 @@ record Parts(
         catalog,
         services,
         peers,
+        shared,
         contest,
         tables,
         sharing,

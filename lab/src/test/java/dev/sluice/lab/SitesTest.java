@@ -129,9 +129,10 @@ class SitesTest {
     assertThat(second.verb("why", "vip", VIP).out()).contains("'undrain site north'");
     assertThat(far.verb("drain", "site", "south").status()).as("the last site").isEqualTo(3);
 
-    // As after a reboot, it knows of the order from its peers alone.
+    // As a new machine, it knows of the order from its peers alone.
     second.process().terminate(Lab.PATIENCE);
     Files.delete(second.runtimeDirectory().resolve("sites"));
+    Files.delete(second.runtimeDirectory().resolve("state/sites"));
     second.start();
     lab.await(
         "it to be drained again", () -> second.verb("why", "vip", VIP).out().contains("> drain"));

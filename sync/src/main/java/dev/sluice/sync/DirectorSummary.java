@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param use of drained servers; null: it is of a version that cannot tell
  * @param standing null: likewise
  * @param report its version, Trouble and services; null: it is of a version that cannot tell
+ * @param changes those of {@code share_changes}; null: it is of a version without them
  */
 public record DirectorSummary(
     String name,
@@ -38,7 +39,8 @@ public record DirectorSummary(
     @Nullable HandoverNotice handover,
     @Nullable ServerUse use,
     @Nullable DrainStanding standing,
-    @Nullable PeerReport report) {
+    @Nullable PeerReport report,
+    @Nullable SharedChanges changes) {
   /** The most tables that are told of. */
   public static final int MOST_TABLES = 1 << 14;
 
@@ -64,7 +66,7 @@ public record DirectorSummary(
       @Nullable ServiceHealth health) {
     this(
         name, handsOver, follows, routers, announced, tables, site, orders, health, null, null,
-        null, null);
+        null, null, null);
   }
 
   /** Of a director that does not report its health. */

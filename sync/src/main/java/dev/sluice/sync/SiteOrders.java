@@ -1,7 +1,9 @@
 package dev.sluice.sync;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The last order about each site. All directors tell each other what they know and keep the newer
@@ -21,12 +23,25 @@ public record SiteOrders(Map<String, Order> bySite) {
   /**
    * {@code drain site}, or {@code undrain site}.
    *
-   * @param millis since 1970, and more than that of the order before
+   * @param version its time is more than that of the order before
    */
-  public record Order(boolean drained, long millis) {
+  public record Order(boolean drained, ChangeVersion version) {
+    /** One that a released version has told of, or stored. */
+    public Order(boolean drained, long millis) {
+      this(drained, new ChangeVersion(millis, ChangeVersion.UNKNOWN, Map.of()));
+    }
+
+    /** Its time since 1970, which is all that released versions compare. */
+    public long millis() {
+      return version.millis();
+    }
+
     /** Of two at the same moment, the site serves. */
     private Order orNewer(Order other) {
-      return other.millis > millis || (other.millis == millis && drained) ? other : this;
+      if (other.millis() == millis() && other.drained != drained) {
+        return drained ? other : this;
+      }
+      return other.version.compareTo(version) > 0 ? other : this;
     }
   }
 
@@ -37,10 +52,19 @@ public record SiteOrders(Map<String, Order> bySite) {
   }
 
   /** With a new order; it replaces the known one even if this director's clock is behind. */
-  public SiteOrders with(String site, boolean drained, long nowMillis) {
+  public SiteOrders with(String site, boolean drained, long origin, long nowMillis) {
     Order last = bySite.get(site);
-    long millis = last == null ? nowMillis : Math.max(nowMillis, last.millis + 1);
-    return merged(new SiteOrders(Map.of(site, new Order(drained, millis))));
+    var version =
+        ChangeVersion.after(last == null ? List.of() : List.of(last.version), origin, nowMillis);
+    return merged(new SiteOrders(Map.of(site, new Order(drained, version))));
+  }
+
+  /** The same as a released version makes it. */
+  public SiteOrders with(String site, boolean drained, long nowMillis) {
+    Order made =
+        Objects.requireNonNull(
+            with(site, drained, ChangeVersion.UNKNOWN, nowMillis).bySite.get(site));
+    return merged(new SiteOrders(Map.of(site, new Order(drained, made.millis()))));
   }
 
   /** With what another director knows. */

@@ -27,7 +27,8 @@ public final class ChangeReader {
             .toList(),
         in.flag("dry_run"),
         generation(in),
-        author(in));
+        author(in),
+        in.flag("local"));
   }
 
   /** Who gives an order, as one short line; null: unknown. */

@@ -67,7 +67,8 @@ public final class DrainVerb implements Verb {
     String deadline = line.matchedOptionValue("--deadline", (String) null);
     Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
     boolean waits = line.hasMatchedOption("--wait");
-    if (DirectorCall.isMeant("drain", line, "--then", "--service", "--keep")) {
+    if (DirectorCall.isMeant(
+        "drain", line, "--then", "--service", "--keep", ServiceChangeCall.LOCAL)) {
       return DirectorCall.send(line, context, false, waits, nanos);
     }
     var call = new ServiceChangeCall("drain", line);

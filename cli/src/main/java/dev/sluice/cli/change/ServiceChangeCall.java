@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.PeerResult;
 import dev.sluice.api.Request;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChanges;
@@ -12,6 +13,7 @@ import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -25,6 +27,8 @@ import picocli.CommandLine.ParseResult;
 public final class ServiceChangeCall {
   /** What such a verb can be about. */
   public static final List<String> KINDS = List.of("real", "service");
+
+  static final String LOCAL = "--local";
 
   private final ParseResult line;
   private final String verb;
@@ -79,6 +83,11 @@ public final class ServiceChangeCall {
         OptionSpec.builder("--dry-run")
             .type(boolean.class)
             .description("only say what would change")
+            .build());
+    spec.addOption(
+        OptionSpec.builder(LOCAL)
+            .type(boolean.class)
+            .description("with share_changes: do not change the other directors")
             .build());
     Output.declare(spec);
   }
@@ -163,6 +172,11 @@ public final class ServiceChangeCall {
     return text == null ? null : Integer.valueOf(text);
   }
 
+  /** Whether the change stays on this director. */
+  boolean local() {
+    return line.hasMatchedOption(LOCAL);
+  }
+
   /** Whether the line only asks. */
   boolean dryRun() {
     return line.hasMatchedOption("--dry-run");
@@ -170,7 +184,8 @@ public final class ServiceChangeCall {
 
   /** Has the daemon make the change, and says what came of it. */
   int send(Verb.Context context, ServiceChange change) {
-    var changes = new ServiceChanges(List.of(change), dryRun(), null, user(context) + verb + "'");
+    var changes =
+        new ServiceChanges(List.of(change), dryRun(), null, user(context) + verb + "'", local());
     ServiceChangesAnswer answer =
         DaemonQuestion.ask(
             context.runtime(), new Request.ChangeServices(changes), ServiceChangesAnswer.class);
@@ -196,7 +211,7 @@ public final class ServiceChangeCall {
 
   public static String text(ServiceChangesAnswer answer) {
     if (answer.changes().isEmpty()) {
-      return "nothing to change: it is like that\n";
+      return "nothing to change: it is like that\n" + peers(answer);
     }
     var text = new StringBuilder();
     if (answer.dryRun()) {
@@ -205,6 +220,16 @@ public final class ServiceChangeCall {
       text.append("generation ").append(answer.generation()).append(" is in force:\n");
     }
     answer.changes().forEach(change -> text.append("  ").append(change).append('\n'));
-    return text.toString();
+    return text + peers(answer);
+  }
+
+  private static String peers(ServiceChangesAnswer answer) {
+    List<PeerResult> all = answer.peers() == null ? List.of() : answer.peers();
+    String names =
+        all.stream()
+            .filter(peer -> peer.warning() == null)
+            .map(PeerResult::label)
+            .collect(Collectors.joining(", "));
+    return names.isEmpty() ? "" : (answer.dryRun() ? "also on " : "also active on ") + names + "\n";
   }
 }

@@ -36,7 +36,7 @@ public final class UndrainVerb implements Verb {
 
   @Override
   public int run(ParseResult line, Context context) {
-    if (DirectorCall.isMeant("undrain", line, "--service", "--deadline")) {
+    if (DirectorCall.isMeant("undrain", line, "--service", "--deadline", ServiceChangeCall.LOCAL)) {
       return DirectorCall.send(line, context, true, true, null);
     }
     var call = new ServiceChangeCall("undrain", line);

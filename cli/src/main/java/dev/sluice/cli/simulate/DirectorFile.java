@@ -78,7 +78,8 @@ public final class DirectorFile {
             file,
             file.vrrpInstances(),
             file.virtualServers(),
-            new ConnectionSync(sync.key(), peers, sync.port(), sync.syncWait()));
+            new ConnectionSync(
+                sync.key(), peers, sync.port(), sync.syncWait(), sync.shareChanges()));
   }
 
   /** A file without its VRRP instances, and without the services that it does not announce. */

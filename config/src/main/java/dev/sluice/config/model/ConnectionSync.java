@@ -13,9 +13,16 @@ import java.util.List;
  *     empty: nobody
  * @param port TCP, the same on every director
  * @param syncWait how long an instance waits for the others' connections before it preempts
+ * @param shareChanges whether runtime overrides go to the peers, and theirs apply here
  */
-public record ConnectionSync(Path key, List<InetAddress> peers, int port, Duration syncWait) {
+public record ConnectionSync(
+    Path key, List<InetAddress> peers, int port, Duration syncWait, boolean shareChanges) {
   public ConnectionSync {
     peers = List.copyOf(peers);
+  }
+
+  /** Without {@code share_changes}. */
+  public ConnectionSync(Path key, List<InetAddress> peers, int port, Duration syncWait) {
+    this(key, peers, port, syncWait, false);
   }
 }

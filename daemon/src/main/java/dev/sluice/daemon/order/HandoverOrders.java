@@ -49,7 +49,7 @@ public final class HandoverOrders {
     this.journal = journal;
     this.drained =
         StateFile.runtime(runtime.drained(), "orders to drain", "rw-r--r--", Checksum.NONE, disk);
-    this.sites = new SiteOrderFile(runtime.siteOrders());
+    this.sites = new SiteOrderFile(runtime.siteOrders(), runtime.releasedSiteOrders());
     this.switchovers = new StandingBack(runtime.standingBack());
   }
 

@@ -1,10 +1,12 @@
 package dev.sluice.daemon.override;
 
 import dev.sluice.api.Api;
+import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChanges;
 import dev.sluice.api.ServiceChangesAnswer;
 import dev.sluice.api.ServiceOverride;
 import dev.sluice.api.ServiceOverrides;
+import dev.sluice.api.StoredChange;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.OverrideText;
@@ -12,9 +14,11 @@ import dev.sluice.director.override.Overrides;
 import dev.sluice.director.override.ServerAddresses;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.TableResult;
+import dev.sluice.director.port.Effect;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.LostState;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.sync.SharedChange;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,6 +43,19 @@ public final class OverrideKeeper {
   private final BooleanSupplier ipvs;
   private final Function<Overrides, TableResult> director;
   private Overrides overrides = Overrides.NONE;
+  private List<SharedChange> shared = List.of();
+
+  /** Works out the next overrides, as {@link OverrideEditor#change} does. */
+  public interface Editor {
+    Overrides edit(
+        Overrides before,
+        List<ServiceChange> changes,
+        Map<VirtualServer.Key, VirtualServer> file,
+        Function<String, VirtualServer> reader,
+        Instant now);
+  }
+
+  private record Stored(List<ServiceOverride> overrides, List<SharedChange> shared) {}
 
   /**
    * Nothing is changed until {@link #load}.
@@ -62,8 +79,28 @@ public final class OverrideKeeper {
   /** Takes up what a predecessor had. */
   public void load() {
     store
-        .load(json -> List.copyOf(Api.from(ServiceOverrides.class, json).overrides()))
-        .ifPresent(this::restore);
+        .load(OverrideKeeper::parse)
+        .ifPresent(stored -> {
+          shared = stored.shared;
+          restore(stored.overrides);
+        });
+  }
+
+  private static Stored parse(String json) {
+    ServiceOverrides file = Api.from(ServiceOverrides.class, json);
+    return new Stored(file.overrides(), StoredChanges.read(file.shared()));
+  }
+
+  /** What was stored of {@code share_changes}. */
+  public List<SharedChange> shared() {
+    return shared;
+  }
+
+  /** Takes the overrides as shared changes have made them, and stores both. */
+  public void store(Effect.StoreOverrides next) {
+    overrides = next.overrides();
+    shared = next.shared();
+    save();
   }
 
   private void restore(List<ServiceOverride> all) {
@@ -162,7 +199,7 @@ public final class OverrideKeeper {
    * @param generation in force now; a change makes the next one
    */
   public ServiceChangesAnswer change(
-      ServiceChanges wanted, AddedBlocks blocks, ServicePlan file, long generation) {
+      ServiceChanges wanted, AddedBlocks blocks, ServicePlan file, long generation, Editor editor) {
     Long seen = wanted.generation();
     if (seen != null && seen != generation) {
       return refused(
@@ -178,7 +215,7 @@ public final class OverrideKeeper {
     Overrides next;
     try {
       next =
-          OverrideEditor.change(
+          editor.edit(
               overrides,
               wanted.changes(),
               file.pools(),
@@ -223,7 +260,12 @@ public final class OverrideKeeper {
   }
 
   private void save() {
-    store.keep(overrides.isEmpty() ? null : Api.toJson(new ServiceOverrides(overrides.all())));
+    List<StoredChange> changes =
+        shared.isEmpty() ? null : shared.stream().map(StoredChanges::of).toList();
+    store.keep(
+        overrides.isEmpty() && changes == null
+            ? null
+            : Api.toJson(new ServiceOverrides(overrides.all(), changes)));
   }
 
   /**

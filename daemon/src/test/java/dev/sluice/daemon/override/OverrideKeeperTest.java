@@ -11,6 +11,7 @@ import dev.sluice.api.ServiceOverride;
 import dev.sluice.api.ServiceOverrides;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.DamagedFiles;
+import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Shortage;
 import dev.sluice.director.plan.TableResult;
@@ -37,7 +38,7 @@ class OverrideKeeperTest {
   private static ServiceChangesAnswer add(OverrideKeeper to, String block) {
     var change = new ServiceChange(Operation.ADD, null, null, null, null, null, block);
     var request = new ServiceChanges(List.of(change), false, null, null);
-    return to.change(request, AddedBlocks.parse(request), FILE, 3);
+    return to.change(request, AddedBlocks.parse(request), FILE, 3, OverrideEditor::change);
   }
 
   @Test
@@ -138,7 +139,8 @@ class OverrideKeeperTest {
               false,
               block.getKey());
       Files.writeString(
-          folder.resolve("overrides.json"), Api.toJson(new ServiceOverrides(List.of(stored))));
+          folder.resolve("overrides.json"),
+          Api.toJson(new ServiceOverrides(List.of(stored), null)));
       var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
       assertThat(add(keeper, block.getKey()).refused()).contains("only allowed in the");
       keeper.load();
@@ -228,7 +230,8 @@ class OverrideKeeperTest {
     for (boolean dryRun : List.of(true, false)) {
       var request = new ServiceChanges(List.of(change), dryRun, null, null);
 
-      var answer = keeper.change(request, AddedBlocks.parse(request), FILE, 3);
+      var answer =
+          keeper.change(request, AddedBlocks.parse(request), FILE, 3, OverrideEditor::change);
       assertThat(answer.refused()).isNull();
       if (note == null) {
         assertThat(answer.note()).isNull();

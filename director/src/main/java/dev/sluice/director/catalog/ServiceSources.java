@@ -27,7 +27,7 @@ public final class ServiceSources {
   private Map<VirtualServer.Key, VirtualServer> discovered = Map.of();
   private Overrides overrides = Overrides.NONE;
   private List<ServiceTable.Service> manual = List.of();
-  private ServicePlan resolved = file;
+  private @Nullable ServicePlan resolved;
   private ServicePlan plan = file;
   private @Nullable Instant deadline;
   private boolean stale;
@@ -40,12 +40,14 @@ public final class ServiceSources {
   /** Takes the services of the configuration. */
   public void file(ServicePlan next) {
     file = next;
+    resolved = null;
     stale = true;
   }
 
   /** Takes the services that have servers from DNS or files. */
   public void discovered(Map<VirtualServer.Key, VirtualServer> next) {
     discovered = next;
+    resolved = null;
     stale = true;
   }
 
@@ -68,13 +70,7 @@ public final class ServiceSources {
       return false;
     }
     ServicePlan before = plan;
-    resolved = file;
-    if (!discovered.isEmpty()) {
-      var pools = new LinkedHashMap<>(file.pools());
-      discovered.forEach(pools::replace);
-      resolved = file.with(pools);
-    }
-    plan = resolved.with(overrides.over(resolved.pools(), now.instant()));
+    plan = withoutOverrides().with(overrides.over(withoutOverrides().pools(), now.instant()));
     deadline = overrides.nextDeadline(now.instant());
     if (!stale) {
       out.add(new Effect.OverridesExpired(OverrideText.differences(before.pools(), plan.pools())));
@@ -90,6 +86,14 @@ public final class ServiceSources {
 
   /** The same without the runtime overrides. */
   public ServicePlan withoutOverrides() {
+    if (resolved == null) {
+      resolved = file;
+      if (!discovered.isEmpty()) {
+        var pools = new LinkedHashMap<>(file.pools());
+        discovered.forEach(pools::replace);
+        resolved = file.with(pools);
+      }
+    }
     return resolved;
   }
 

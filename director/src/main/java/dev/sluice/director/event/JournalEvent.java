@@ -40,6 +40,14 @@ public sealed interface JournalEvent {
    */
   record ServicesChanged(long generation, String by, String changes) implements JournalEvent {}
 
+  /**
+   * Of two changes that were made without knowledge of each other, one has replaced the other.
+   *
+   * @param subject a server, a service or a site; empty: several
+   * @param loser in words, as is the winner
+   */
+  record ChangeLost(String subject, String loser, String winner) implements JournalEvent {}
+
   /** A configuration was refused; what ran before goes on. */
   record ConfigurationRejected(String file, String reason) implements JournalEvent {}
 

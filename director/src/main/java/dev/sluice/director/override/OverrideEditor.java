@@ -4,11 +4,9 @@ import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChange.Operation;
 import dev.sluice.api.ServiceChange.Then;
 import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
-import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -17,7 +15,9 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -35,6 +35,7 @@ public final class OverrideEditor {
   private final Map<VirtualServer.Key, VirtualServer> file;
   private final Function<String, VirtualServer> reader;
   private final Instant now;
+  private BiConsumer<VirtualServer.Key, @Nullable String> edited = (_, _) -> {};
 
   /** By the names of service and server. */
   private final Map<String, ServiceOverride> all = new LinkedHashMap<>();
@@ -66,7 +67,19 @@ public final class OverrideEditor {
       Map<VirtualServer.Key, VirtualServer> file,
       Function<String, VirtualServer> reader,
       Instant now) {
+    return change(before, changes, file, reader, now, (_, _) -> {});
+  }
+
+  /** The same; {@code edited} hears of each service and server that is edited. */
+  static Overrides change(
+      Overrides before,
+      List<ServiceChange> changes,
+      Map<VirtualServer.Key, VirtualServer> file,
+      Function<String, VirtualServer> reader,
+      Instant now,
+      BiConsumer<VirtualServer.Key, @Nullable String> edited) {
     var editor = new OverrideEditor(before, file, reader, now);
+    editor.edited = edited;
     changes.forEach(editor::change);
     return editor.result();
   }
@@ -233,6 +246,7 @@ public final class OverrideEditor {
   /** Replaces an override, or makes one; one that says nothing goes. */
   private void edit(
       VirtualServer.Key key, @Nullable String real, UnaryOperator<ServiceOverride> by) {
+    edited.accept(key, real);
     String service = key.toString();
     String name = name(service, real);
     ServiceOverride before = all.get(name);
@@ -246,7 +260,7 @@ public final class OverrideEditor {
       all.remove(name);
       return;
     }
-    if (before == null && all.size() == MOST) {
+    if (before == null && all.size() >= MOST) {
       throw new IllegalArgumentException(
           "there are "
               + MOST
@@ -281,25 +295,8 @@ public final class OverrideEditor {
     if (service.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(name))) {
       throw new IllegalArgumentException(service.key() + " has the real server " + name);
     }
-    if (place.getAddress() instanceof Inet6Address != service.key().ipv6()
-        && !service.forwarding().method().crossesFamilies()) {
-      throw new IllegalArgumentException(
-          name
-              + " is of another address family than "
-              + service.key()
-              + ": only a service with 'lb_kind FNAT' or TUN can have such a server");
-    }
+    ServerAddresses.requireAddable(Objects.requireNonNull(written(service.key())), place);
     boolean written = isWritten(service.key(), name);
-    if (!written) {
-      ServerAddresses.requireUsablePort(service, place.getPort());
-    }
-    if (!written && isCheckedByScript(service.key())) {
-      throw new IllegalArgumentException(
-          "the first server of "
-              + service.key()
-              + " is checked by a script, which knows only that one: write the new server into the"
-              + " configuration file");
-    }
     Integer weight = c.weight() == null ? null : weight(c.weight(), "");
     String label = ServerAddresses.nameToAdd(c.name(), place, service, written);
     edit(
@@ -313,14 +310,6 @@ public final class OverrideEditor {
     VirtualServer written = written(key);
     return written != null
         && written.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(real));
-  }
-
-  private boolean isCheckedByScript(VirtualServer.Key key) {
-    VirtualServer written = written(key);
-    return written != null
-        && !written.realServers().isEmpty()
-        && written.realServers().getFirst().checkers().stream()
-            .anyMatch(c -> c instanceof Checker.Misc);
   }
 
   private ServiceOverride flagged(

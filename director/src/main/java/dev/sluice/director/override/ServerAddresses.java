@@ -1,11 +1,13 @@
 package dev.sluice.director.override;
 
 import dev.sluice.api.input.Names;
+import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.net.Inet4Address;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -46,6 +48,37 @@ public final class ServerAddresses {
     InetSocketAddress server = ServiceNames.endpoint(typed, servicePort);
     requireUnicast(server.getAddress());
     return server;
+  }
+
+  /** Whether a service has this server. */
+  static boolean has(VirtualServer service, InetSocketAddress server) {
+    return service.realServers().stream()
+        .anyMatch(r -> r.port() == server.getPort() && r.address().equals(server.getAddress()));
+  }
+
+  /** Refuses a server that cannot be added to a service, as its file or block has that. */
+  static void requireAddable(VirtualServer service, InetSocketAddress server) {
+    if (has(service, server)) {
+      return;
+    }
+    if (server.getAddress() instanceof Inet6Address != service.key().ipv6()
+        && !service.forwarding().method().crossesFamilies()) {
+      throw new IllegalArgumentException(
+          Addresses.endpoint(server.getAddress(), server.getPort())
+              + " is of another address family than "
+              + service.key()
+              + ": only a service with 'lb_kind FNAT' or TUN can have such a server");
+    }
+    requireUsablePort(service, server.getPort());
+    if (!service.realServers().isEmpty()
+        && service.realServers().getFirst().checkers().stream()
+            .anyMatch(c -> c instanceof Checker.Misc)) {
+      throw new IllegalArgumentException(
+          "the first server of "
+              + service.key()
+              + " is checked by a script, which knows only that one: write the new server into the"
+              + " configuration file");
+    }
   }
 
   /** Refuses port 0, unless the service is one for all ports. */

@@ -93,10 +93,7 @@ final class ServiceNames {
     if (real == null) {
       return false;
     }
-    String address = real.substring(0, real.lastIndexOf(':'));
-    return typed.equals(real)
-        || typed.equals(address)
-        || address.equals("[" + typed + "]")
+    return means(typed, real)
         || typed.equals(override.name())
         || (written != null
             && written.realServers().stream()
@@ -133,5 +130,11 @@ final class ServiceNames {
   /** {@code web1 (192.0.2.21:80)}, or the address alone. */
   static String label(RealServer server) {
     return ObjectNames.label(server.name(), of(server));
+  }
+
+  /** Whether somebody who types an address, with or without port, means this server. */
+  static boolean means(String typed, String real) {
+    String address = real.substring(0, real.lastIndexOf(':'));
+    return typed.equals(real) || typed.equals(address) || address.equals("[" + typed + "]");
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.director.port;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.api.PeerResult;
 import dev.sluice.api.SiteReport;
 import dev.sluice.bfd.BfdDesired;
 import dev.sluice.check.CheckId;
@@ -10,9 +11,11 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.override.Overrides;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpHolds;
@@ -172,6 +175,15 @@ public sealed interface Effect {
 
   /** A deadline of runtime overrides has changed services, in these words. */
   record OverridesExpired(List<String> changes) implements Effect {}
+
+  /** Shared changes have changed services, in these words. */
+  record OverridesShared(String by, List<String> changes) implements Effect {}
+
+  /** Stores the runtime overrides, and with them what is known of shared changes. */
+  record StoreOverrides(Overrides overrides, List<SharedChange> shared) implements Effect {}
+
+  /** Answers {@link Input.Edited}; {@code peers} is null if the changes stay here. */
+  record ChangeShared(long number, @Nullable List<PeerResult> peers) implements Effect {}
 
   /** Answers an order. */
   record Answer(long number, Order.Outcome outcome) implements Effect {}

@@ -11,6 +11,7 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
@@ -55,6 +56,25 @@ public sealed interface Input {
 
   /** All runtime overrides. */
   record Overridden(Overrides overrides) implements Input {}
+
+  /** About {@code share_changes}. */
+  sealed interface OfSharedChanges extends Input {}
+
+  /** The list of the last {@link Effect.StoreOverrides}; comes before {@link Configured}. */
+  record ChangesRestored(List<SharedChange> stored) implements OfSharedChanges {}
+
+  /**
+   * A command keeps its {@link Overridden}; comes before the next call of {@code reconcile}.
+   *
+   * @param number that of the {@link Effect.ChangeShared} that follows
+   * @param values as {@code ChangeRecorder} has recorded them
+   */
+  record Edited(
+      long number, Map<SharedChange.Item, @Nullable String> values, String by, boolean local)
+      implements OfSharedChanges {}
+
+  /** A reload has read the whole file and is no trial: what the file lacks is gone for good. */
+  record FileComplete() implements OfSharedChanges {}
 
   /** All services that ipvsadm has made. */
   record ManualServices(List<ServiceTable.Service> services) implements Input {}

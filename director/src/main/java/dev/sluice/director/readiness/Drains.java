@@ -6,6 +6,7 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -16,13 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /** The operator's orders to drain this director, and sites. The next daemon knows them, too. */
 public final class Drains {
+  private final long origin;
   private final Outbox out;
   private @Nullable Site site;
   private @Nullable Instant directorSince;
   private SiteOrders orders = SiteOrders.NONE;
 
-  /** Begins without an order. */
-  public Drains(Outbox out) {
+  /** Begins without an order; {@code origin} is that of its {@link ChangeVersion}s. */
+  public Drains(long origin, Outbox out) {
+    this.origin = origin;
     this.out = out;
   }
 
@@ -57,7 +60,7 @@ public final class Drains {
 
   /** {@code drain site}, or its end. */
   public void orderSite(String name, boolean drained, Moment now) {
-    change(orders.with(name, drained, now.epochMillis()));
+    change(orders.with(name, drained, origin, now.epochMillis()));
   }
 
   private void change(SiteOrders next) {
@@ -66,6 +69,7 @@ public final class Drains {
     }
     for (String name : new TreeSet<>(next.bySite().keySet())) {
       if (next.drained(name) != orders.drained(name)) {
+        reportConflict(name, orders.bySite().get(name), next.bySite().get(name));
         out.event(
             next.drained(name)
                 ? new JournalEvent.SiteDrained(name)
@@ -74,6 +78,19 @@ public final class Drains {
     }
     orders = next;
     out.add(new Effect.StoreSiteOrders(next));
+  }
+
+  private void reportConflict(
+      String name, SiteOrders.@Nullable Order loser, SiteOrders.@Nullable Order winner) {
+    if (loser != null && winner != null && winner.version().conflictsWith(loser.version())) {
+      out.event(new JournalEvent.ChangeLost(name, text(name, loser), text(name, winner)));
+    }
+  }
+
+  private static String text(String name, SiteOrders.Order order) {
+    return "the %s of site %s (%s)"
+        .formatted(
+            order.drained() ? "drain" : "undrain", name, Instant.ofEpochMilli(order.millis()));
   }
 
   /** This director's site; null: it has none. */

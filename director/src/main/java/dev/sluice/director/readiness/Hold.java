@@ -33,6 +33,9 @@ public enum Hold {
   /** The peers' connections are on their way here. Ends after {@code sync_wait}. */
   CONNECTIONS(PREEMPT, ANNOUNCE, READY, HANDOVER),
 
+  /** Changes may have been made while this director was away. Ends after {@code sync_wait}. */
+  CHANGES(PREEMPT, ANNOUNCE),
+
   /** Servers that count as down are being tried again. Ends after {@code sync_wait}. */
   RECHECK(PREEMPT, ANNOUNCE),
 

@@ -125,6 +125,7 @@ public final class Readiness {
       addWait(all, Hold.SITE_ORDERS, "the peers have not told yet whether the site is drained");
     }
     all.add(new Held(Hold.CONNECTIONS, connections()));
+    addWait(all, Hold.CHANGES, "the runtime overrides of the peers are awaited");
     addWait(all, Hold.RECHECK, "servers that count as down are being tried again");
     String drain = drains.reason();
     if (drain != null) {

@@ -115,8 +115,12 @@ public final class Waits {
     rechecked = Math.max(rechecked, done.number());
   }
 
-  /** Has servers tried again, and begins and ends the holds. */
-  public void reconcile(Moment now) {
+  /**
+   * Has servers tried again, and begins and ends the holds.
+   *
+   * @param lacksChanges whether the shared changes of the peers are not known yet
+   */
+  public void reconcile(boolean lacksChanges, Moment now) {
     if (doubt) {
       out.add(new Effect.Recheck(++rechecks, Set.copyOf(resumed)));
       resumedIn = resumed.isEmpty() ? resumedIn : rechecks;
@@ -129,6 +133,7 @@ public final class Waits {
     retry = false;
     boolean awaits = peers.awaitsConnections();
     follow(Hold.CONNECTIONS, awaits, now);
+    follow(Hold.CHANGES, lacksChanges, now);
     follow(Hold.RECHECK, peers.runs() && rechecked < rechecks, now);
     // Only after a start: peers that go away later take no order with them.
     follow(Hold.SITE_ORDERS, starting && awaits, now);

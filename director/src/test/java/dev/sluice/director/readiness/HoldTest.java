@@ -52,9 +52,14 @@ class HoldTest {
     if (hold == Hold.DRAIN) {
       director.give(new Input.Restored(TestDirector.START, SiteOrders.NONE, Map.of()));
     }
-    director.configure(FILE + blocks);
+    director.configure(
+        hold == Hold.CHANGES
+            ? FILE.replace("key /k", "key /k\nshare_changes") + blocks
+            : FILE + blocks);
     switch (hold) {
       case CONNECTIONS -> director.hear(peer(SNAPSHOT, null));
+      // The peer that gives the connections does not share changes, and the other one is away.
+      case CHANGES -> director.hear(peer(IN_STEP, null), peer(APART, null));
       case RECHECK -> {
         director.hear(peer(APART, null));
         director.hear(peer(IN_STEP, null));

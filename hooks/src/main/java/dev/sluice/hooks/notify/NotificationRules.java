@@ -99,6 +99,7 @@ final class NotificationRules {
           JournalEvent.Announce _,
           JournalEvent.SiteDrained _,
           JournalEvent.SiteUndrained _,
+          JournalEvent.ChangeLost _,
           JournalEvent.SignSeen _,
           JournalEvent.SignGone _,
           JournalEvent.PlaneChanged _,

@@ -77,7 +77,8 @@ enum Order {
           throw in.error("'changes' is empty");
         }
         yield new Request.ChangeServices(
-            new ServiceChanges(asked.changes(), dryRun, generation, "token " + token));
+            new ServiceChanges(
+                asked.changes(), dryRun, generation, "token " + token, asked.local()));
       }
       case SWITCHOVER ->
           Request.Guarded.of(

@@ -94,6 +94,7 @@ public final class EventRecord {
       case JournalEvent.Sync(SyncEvent e) -> about(e);
       case JournalEvent.Announce(AnnounceEvent e) -> about(e);
       case JournalEvent.SiteDrained e -> About.of(e.site());
+      case JournalEvent.ChangeLost e -> About.change(e.subject(), e.loser(), e.winner(), null);
       case JournalEvent.SiteUndrained e -> About.of(e.site());
       case JournalEvent.Discovery(DiscoveryEvent e) -> About.of(e.source());
       case JournalEvent.Pool(PoolEvent e, var _) -> about(e);

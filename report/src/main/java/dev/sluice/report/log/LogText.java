@@ -115,6 +115,13 @@ public final class LogText {
           say(
               Level.INFO,
               "site " + e.site() + " is drained, until 'sluice undrain site " + e.site() + "'");
+      case JournalEvent.ChangeLost e ->
+          say(
+              Level.WARNING,
+              e.loser()
+                  + " has lost to "
+                  + e.winner()
+                  + ": neither knew of the other, and the later one wins");
       case JournalEvent.SiteUndrained e ->
           say(Level.INFO, "site " + e.site() + " is no longer drained");
       case JournalEvent.Announce(var e) ->

@@ -118,7 +118,9 @@ public final class SnmpSubject implements Subject {
             null,
             null,
             null);
-    return changing.apply(new ServiceChanges(List.of(change), tryOnly, null, "SNMP")).refused();
+    return changing
+        .apply(new ServiceChanges(List.of(change), tryOnly, null, "SNMP", true))
+        .refused();
   }
 
   @Override

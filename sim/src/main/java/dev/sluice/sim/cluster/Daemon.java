@@ -1,6 +1,5 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import java.util.List;
@@ -40,7 +39,9 @@ final class Daemon {
     Input.Restored restored = machine.files.restore();
     vrrp.standingBack(restored.switchovers());
     director.send(restored);
-    director.send(new Input.Overridden(Overrides.NONE));
+    Effect.StoreOverrides stored = machine.files.restoreOverrides();
+    director.send(new Input.Overridden(stored.overrides()));
+    director.send(new Input.ChangesRestored(stored.shared()));
     director.configure(machine.setup());
   }
 

@@ -1,7 +1,11 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServiceChange;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.override.ChangeRecorder;
+import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
@@ -27,6 +31,7 @@ final class DirectorThread {
   private final PlaneAdapter plane;
   private final Scheduler.Timer deadline;
   private final Map<Long, Consumer<Order.Outcome>> orders = new HashMap<>();
+  private final Map<Long, Consumer<List<PeerResult>>> changes = new HashMap<>();
   private final Repetitions repetitions = new Repetitions();
   private long orderNumber;
   private boolean configured;
@@ -87,6 +92,37 @@ final class DirectorThread {
     send(new Input.Ordered(orderNumber, order));
   }
 
+  /** As the daemon does it: the overrides are tried first, and then kept and shared. */
+  void change(ServiceChange change, boolean local, Consumer<List<PeerResult>> answer) {
+    thread.post(() -> {
+      if (!configured || daemon.isStopping()) {
+        return;
+      }
+      settle();
+      ChangeScope scope = local ? view().changeScope().local() : view().changeScope();
+      ChangeRecorder.Result made;
+      try {
+        made =
+            ChangeRecorder.change(
+                view().overrides(),
+                List.of(change),
+                scope,
+                view().planWithoutOverrides().pools(),
+                _ -> {
+                  throw new IllegalArgumentException("blocks are not simulated");
+                },
+                machine.clock.moment().instant());
+      } catch (IllegalArgumentException _) {
+        return;
+      }
+      give(new Input.Overridden(made.overrides()));
+      reconcile(_ -> {});
+      machine.files.storeOverrides(made.overrides());
+      changes.put(++orderNumber, answer);
+      give(new Input.Edited(orderNumber, made.values(), "an operator", local));
+    });
+  }
+
   /** The kernel's notification passes a thread of its own, so VRRP's status may overtake it. */
   void networkChanged() {
     if (!networkNews) {
@@ -121,7 +157,7 @@ final class DirectorThread {
     }
   }
 
-  private void reconcile(Consumer<Effect> changes) {
+  private void reconcile(Consumer<Effect> news) {
     for (int round = 0; round < MOST_ROUNDS; round++) {
       List<Effect> effects = director.reconcile(machine.clock.moment());
       if (effects.isEmpty()) {
@@ -130,7 +166,7 @@ final class DirectorThread {
       for (Effect effect : effects) {
         observer.effect(machine, effect);
         if (!repetitions.repeats(effect)) {
-          changes.accept(effect);
+          news.accept(effect);
         }
         carryOut(effect);
       }
@@ -145,11 +181,11 @@ final class DirectorThread {
     }
     settle();
     long facts = repetitions.newFacts();
-    List<Effect> changes = new ArrayList<>();
+    List<Effect> news = new ArrayList<>();
     director.recompute();
-    reconcile(changes::add);
+    reconcile(news::add);
     settle();
-    return repetitions.newFacts() == facts ? changes : List.of();
+    return repetitions.newFacts() == facts ? news : List.of();
   }
 
   private void answer(Input result) {
@@ -192,12 +228,17 @@ final class DirectorThread {
       case Effect.StoreDrain e -> machine.files.storeDrain(e.since());
       case Effect.StoreSiteOrders e -> machine.files.storeSiteOrders(e.orders());
       case Effect.StoreSwitchovers e -> machine.files.storeSwitchovers(e.since());
+      case Effect.StoreOverrides e -> machine.files.storeOverrides(e);
+      case Effect.ChangeShared e ->
+          Objects.requireNonNull(changes.remove(e.number()), "a change is answered twice")
+              .accept(e.peers() == null ? List.of() : e.peers());
       case Effect.Answer e ->
           Objects.requireNonNull(orders.remove(e.number()), "an order is answered twice")
               .accept(e.outcome());
       case Effect.FollowRoles _,
           Effect.PublishHealth _,
           Effect.OverridesExpired _,
+          Effect.OverridesShared _,
           Effect.Event _,
           Effect.Note _ -> {}
     }

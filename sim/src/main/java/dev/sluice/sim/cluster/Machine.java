@@ -1,6 +1,8 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServiceChange;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
@@ -55,7 +57,10 @@ public final class Machine {
     powered = true;
   }
 
-  /** A power cut: nothing is sent any more, and nothing is kept but the configuration. */
+  /**
+   * A power cut: nothing is sent any more, and nothing is kept but configuration and state
+   * directory.
+   */
   public void powerOff() {
     powered = false;
     kill();
@@ -140,6 +145,19 @@ public final class Machine {
     if (daemon != null) {
       daemon.director.order(order, answer);
     }
+  }
+
+  /** A runtime override, answered with the peers' results; not at all if it is refused. */
+  public void change(ServiceChange change, boolean local, Consumer<List<PeerResult>> answer) {
+    if (daemon != null) {
+      daemon.director.change(change, local, answer);
+    }
+  }
+
+  /** Replaces the machine by one with the same configuration, and no power yet. */
+  public void replace() {
+    powerOff();
+    files.erase();
   }
 
   /** Whether the kernel attaches the plane to no interface. */

@@ -1,19 +1,30 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.director.override.Overrides;
+import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sync.SiteOrders;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A machine's runtime directory: it survives a daemon, and not a power cut. */
+/**
+ * A machine's runtime directory, which survives a daemon, and its state directory, which also
+ * survives a power cut.
+ */
 final class RuntimeFiles {
+  private static final Effect.StoreOverrides NO_OVERRIDES =
+      new Effect.StoreOverrides(Overrides.NONE, List.of());
+
   /** The last advert of each instance that is MASTER. It is written in place, on any disk. */
   final Map<RunningInstance.Identity, LastAdvert> adverts = new HashMap<>();
 
   private Input.Restored wanted = new Input.Restored(null, SiteOrders.NONE, Map.of());
   private Input.Restored written = wanted;
+  private Effect.StoreOverrides wantedOverrides = NO_OVERRIDES;
+  private Effect.StoreOverrides writtenOverrides = NO_OVERRIDES;
   private boolean full;
 
   /** {@code validUntil}: then the backups take over; on the machine's clock. */
@@ -23,6 +34,22 @@ final class RuntimeFiles {
   Input.Restored restore() {
     wanted = written;
     return written;
+  }
+
+  Effect.StoreOverrides restoreOverrides() {
+    wantedOverrides = writtenOverrides;
+    return writtenOverrides;
+  }
+
+  void storeOverrides(Overrides overrides) {
+    storeOverrides(new Effect.StoreOverrides(overrides, wantedOverrides.shared()));
+  }
+
+  void storeOverrides(Effect.StoreOverrides next) {
+    wantedOverrides = next;
+    if (!full) {
+      writtenOverrides = next;
+    }
   }
 
   void storeDrain(@Nullable Instant since) {
@@ -49,12 +76,21 @@ final class RuntimeFiles {
     full = now;
     if (retried) {
       store(wanted);
+      storeOverrides(wantedOverrides);
     }
   }
 
   void powerOff() {
     adverts.clear();
+    wanted = new Input.Restored(null, written.siteOrders(), Map.of());
+    written = wanted;
+  }
+
+  /** The machine gets a new disk. */
+  void erase() {
     wanted = new Input.Restored(null, SiteOrders.NONE, Map.of());
     written = wanted;
+    wantedOverrides = NO_OVERRIDES;
+    writtenOverrides = NO_OVERRIDES;
   }
 }

@@ -148,6 +148,35 @@ final class FrameFormat {
   static final int BUSY = 2;
   static final int PRESUMED = 4;
 
+  /**
+   * A part of the body of the next frame of the five types below, which releases without {@code
+   * share_changes} skip. A text in them is its length (32 bits) and UTF-8; an item is four texts:
+   * site, service, server, aspect; a version is its time and origin (64 bits each), the length of
+   * its vector (8 bits) and pairs of origin and time.
+   */
+  static final int CHANGE_PART = 22;
+
+  /**
+   * A change that is new on this link: item, version, author, whether it has a value (8 bits), the
+   * value.
+   */
+  static final int CHANGE = 23;
+
+  /** An item whose change the sender no longer keeps. */
+  static final int CHANGE_DROPPED = 24;
+
+  /** An item whose change the sender has not applied, and the reason. */
+  static final int CHANGE_SKIPPED = 25;
+
+  /**
+   * Completes the frames above: whether the sender shares changes (8 bits), its plane's fault. They
+   * apply from the next {@link #DIRECTOR} until the next such frame.
+   */
+  static final int CHANGES = 26;
+
+  /** The name of a site, and the version of its {@link #SITE_ORDER} before this frame. */
+  static final int SITE_ORDER_VERSION = 27;
+
   /** The most services of a health report, and the most unforwarded addresses. */
   static final int MAX_SERVICES = 1 << 17;
 

@@ -37,6 +37,8 @@ public final class FrameReader {
   /** Servers by their numbers; null: a kind that is not known here. */
   private final List<@Nullable Server> servers = new ArrayList<>();
 
+  private final ChangeReader changes = new ChangeReader();
+
   /** The newest summary, perhaps not complete. */
   private SummaryReader summary = new SummaryReader();
 
@@ -121,7 +123,8 @@ public final class FrameReader {
       case FrameFormat.DIRECTOR -> {
         int flags = need(type, body, 3).get();
         int count = body.getShort() & 0xffff;
-        nextSummary().begin(flags, count, oneLine(body, FrameFormat.MAX_NAME));
+        nextSummary().changes(changes.complete());
+        summary.begin(flags, count, oneLine(body, FrameFormat.MAX_NAME));
         yield summary.complete();
       }
       case FrameFormat.ANNOUNCED -> {
@@ -138,6 +141,15 @@ public final class FrameReader {
       }
       case FrameFormat.SITE_ORDER -> {
         nextSummary().order(need(type, body, FrameFormat.SITE_ORDER_NUMBERS));
+        yield null;
+      }
+      case FrameFormat.CHANGE_PART,
+          FrameFormat.CHANGE,
+          FrameFormat.CHANGE_DROPPED,
+          FrameFormat.CHANGE_SKIPPED,
+          FrameFormat.CHANGES,
+          FrameFormat.SITE_ORDER_VERSION -> {
+        changes.read(type, body, nextSummary());
         yield null;
       }
       case FrameFormat.TABLE -> {

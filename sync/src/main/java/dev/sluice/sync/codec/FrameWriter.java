@@ -30,6 +30,7 @@ public final class FrameWriter {
 
   private final OutputStream out;
   private final ServerNumbers numbers = new ServerNumbers();
+  private final ChangeWriter changes = new ChangeWriter();
 
   /** Frames that go out before the page: servers must be known before their connections. */
   private final ByteBuffer first = ByteBuffer.allocate(FIRST);
@@ -88,11 +89,15 @@ public final class FrameWriter {
           .putLong(order.getValue().millis())
           .put((byte) (order.getValue().drained() ? 1 : 0))
           .put(site);
+      changes.siteOrder(order.getKey(), order.getValue().version(), this);
     }
   }
 
   private void summary(DirectorSummary director) throws IOException {
     sites(director);
+    if (director.changes() != null) {
+      changes.write(director.changes(), this);
+    }
     if (director.handover() != null) {
       HandoverFrame.write(director.handover(), this);
     }

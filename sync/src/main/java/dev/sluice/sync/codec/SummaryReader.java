@@ -1,9 +1,11 @@
 package dev.sluice.sync.codec;
 
+import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.HandoverNotice;
+import dev.sluice.sync.SharedChanges;
 import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;
 import java.net.ProtocolException;
@@ -27,6 +29,7 @@ final class SummaryReader {
   private @Nullable HandoverNotice handover;
   private @Nullable HealthReader health;
   private final ReportReader report = new ReportReader();
+  private @Nullable SharedChanges changes;
   private boolean begun;
   private int flags;
   private int count;
@@ -65,6 +68,16 @@ final class SummaryReader {
       orders.put(
           FrameReader.oneLine(body, FrameFormat.MAX_NAME), new SiteOrders.Order(drained, millis));
     }
+  }
+
+  /** Takes the version of the order about a site. */
+  void orderVersion(String name, ChangeVersion version) {
+    orders.computeIfPresent(name, (_, order) -> new SiteOrders.Order(order.drained(), version));
+  }
+
+  /** Takes the director's shared changes; null: its version has none. */
+  void changes(@Nullable SharedChanges last) {
+    changes = last;
   }
 
   /** Reads the digests of a service. */
@@ -168,6 +181,7 @@ final class SummaryReader {
                 handover,
                 use.complete(),
                 standing.complete(),
-                report.complete()));
+                report.complete(),
+                changes));
   }
 }

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -153,16 +154,30 @@ final class ChangeScanner implements Runnable {
     }
   }
 
+  /** Has those that wait in {@link #after} look at their {@code urgent} again. */
+  void wake() {
+    lock.lock();
+    try {
+      change.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /**
-   * Waits for a scan after this one; null: there is none in that time.
+   * Waits for a scan after this one; null: there is none in that time, or something is urgent.
    *
    * @throws IOException scanning has ended
    */
-  @Nullable Scan after(long seen, long nanos) throws IOException, InterruptedException {
+  @Nullable Scan after(long seen, long nanos, BooleanSupplier urgent)
+      throws IOException, InterruptedException {
     lock.lock();
     try {
       long left = nanos;
-      while (!closed && left > 0 && (last == null || last.number() <= seen)) {
+      while (!closed
+          && left > 0
+          && !urgent.getAsBoolean()
+          && (last == null || last.number() <= seen)) {
         left = change.awaitNanos(left);
       }
       if (closed) {

@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,14 +111,19 @@ final class SenderDriver implements Runnable {
         status.known(sender.knownAt());
         status.stands(sender.stage(), "");
         while (sender.asked()) {
-          ChangeScanner.Scan scan = shared.scanner.after(seen, Timing.SIGN_OF_LIFE);
+          DirectorSummary before = told;
+          ChangeScanner.Scan scan =
+              shared.scanner.after(seen, Timing.SIGN_OF_LIFE, () -> hasNewChanges(before));
+          boolean urgent = hasNewChanges(before);
           DirectorSummary summary = shared.summary;
           if (summary != null && !summary.equals(told)) {
             link.say(new Message.Summary(summary));
             told = summary;
           }
           if (scan == null) {
-            link.say(new Message.NotYet());
+            if (!urgent) {
+              link.say(new Message.NotYet());
+            }
           } else {
             seen = scan.number();
             sender.begins(scan.table(), scan.scan(), scan.atNanos());
@@ -128,6 +134,12 @@ final class SenderDriver implements Runnable {
     } finally {
       shared.scanner.leave();
     }
+  }
+
+  /** A command waits for shared changes, so they do not wait for the next scan. */
+  private boolean hasNewChanges(@Nullable DirectorSummary told) {
+    DirectorSummary now = shared.summary;
+    return told != null && now != null && !Objects.equals(told.changes(), now.changes());
   }
 
   private static Message hear(PeerLink link) throws IOException {

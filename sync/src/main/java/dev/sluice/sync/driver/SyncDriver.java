@@ -153,6 +153,7 @@ public final class SyncDriver implements AutoCloseable {
     told = summary;
     if (shared != null) {
       shared.summary = summary;
+      shared.scanner.wake();
     }
   }
 

@@ -205,7 +205,11 @@ class CodecTest {
                 null,
                 SiteOrders.NONE,
                 null,
-                new HandoverNotice("by", true, Set.of(51, 255)))));
+                new HandoverNotice("by", true, Set.of(51, 255)),
+                null,
+                null,
+                null,
+                null)));
     // What is announced, and the tables, come first, in frames that earlier releases pass over.
     same(
         "00000005 0d c0000264"

@@ -35,7 +35,9 @@ class ReportCodecTest {
             null,
             null,
             null,
-            report));
+            null,
+            report,
+            null));
   }
 
   private static List<Message> read(byte[] bytes) throws IOException {

@@ -30,6 +30,7 @@ public final class ConnectionSyncBuilder {
   private TextSpan peerAt;
   private final Set<InetAddress> peers = new LinkedHashSet<>();
   private int port = 8849;
+  private boolean shareChanges;
   private Duration wait = Duration.ofSeconds(10);
 
   ConnectionSyncBuilder(TextSpan at) {
@@ -82,7 +83,7 @@ public final class ConnectionSyncBuilder {
               "no connection is shared",
               "peer ADDRESS, for each of the other directors");
     }
-    return new ConnectionSync(key, List.copyOf(others), port, wait);
+    return new ConnectionSync(key, List.copyOf(others), port, wait, shareChanges);
   }
 
   private void judgeFile(Path file, Context context) {
@@ -160,5 +161,11 @@ public final class ConnectionSyncBuilder {
         .meaning(
             "The longest wait for the others' connections, and for another try of dead servers: before"
                 + " preempting a MASTER or announcing an address, and after a split brain.");
+    TABLE
+        .flag("share_changes", b -> b.shareChanges = true)
+        .absentIsError()
+        .since("sluice")
+        .meaning(
+            "Runtime overrides, such as drain and set, apply on all directors that have this line.");
   }
 }

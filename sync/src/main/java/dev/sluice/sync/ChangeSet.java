@@ -1,0 +1,138 @@
+package dev.sluice.sync;
+
+import dev.sluice.sync.SharedChange.Aspect;
+import dev.sluice.sync.SharedChange.Item;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The winning change of each item. Merging is commutative, associative and idempotent, so directors
+ * that exchange their sets in any order end with the same one. Pure.
+ */
+public record ChangeSet(Map<Item, SharedChange> byItem) {
+  /** Nothing was changed. */
+  public static final ChangeSet EMPTY = new ChangeSet(Map.of());
+
+  /** The most tombstones; enough for a reset of all overrides that a director can have. */
+  public static final int MAX_TOMBSTONES = 30_000;
+
+  public ChangeSet {
+    // Unlike that of Map.copyOf, its order is the same in each run of the simulator.
+    byItem = Collections.unmodifiableMap(new LinkedHashMap<>(byItem));
+  }
+
+  /** A change that was replaced by one made without knowledge of it. */
+  public record Conflict(SharedChange loser, SharedChange winner) {}
+
+  /** All changes. */
+  public Collection<SharedChange> all() {
+    return byItem.values();
+  }
+
+  /** The change that decides an item, which may be one for any site or service; null: none. */
+  public @Nullable SharedChange decisive(Item item) {
+    return decisive(byItem, item);
+  }
+
+  private static @Nullable SharedChange decisive(Map<Item, SharedChange> in, Item item) {
+    SharedChange best = in.get(item);
+    if (item.aspect() == Aspect.ADMIN) {
+      Item everywhere = item.at(Item.ANY);
+      for (Item wider : List.of(everywhere, everywhere.in(Item.ANY))) {
+        SharedChange other = in.get(wider);
+        if (other != null && (best == null || other.beats(best))) {
+          best = other;
+        }
+      }
+    }
+    return best;
+  }
+
+  /**
+   * With new changes, each of which wins over all that is known and over those before it.
+   *
+   * @param values by item; null ends an override
+   */
+  public ChangeSet with(
+      Map<Item, @Nullable String> values, String author, long origin, long nowMillis) {
+    var next = new LinkedHashMap<>(byItem);
+    Set<String> sites = new HashSet<>(Set.of(Item.ANY));
+    byItem.keySet().forEach(item -> sites.add(item.site()));
+    values.forEach((item, value) -> {
+      var version = ChangeVersion.after(overlapping(next, sites, item), origin, nowMillis);
+      next.put(item, new SharedChange(item, value, version, author));
+      sites.add(item.site());
+    });
+    return compacted(next);
+  }
+
+  private static List<ChangeVersion> overlapping(
+      Map<Item, SharedChange> in, Set<String> sites, Item item) {
+    Stream<Item> items =
+        item.isOfAnyService()
+            ? in.keySet().stream()
+                .filter(
+                    other -> other.aspect() == item.aspect() && other.real().equals(item.real()))
+            : sites.stream()
+                .filter(site -> site.equals(Item.ANY) || item.appliesAt(site))
+                .flatMap(site -> Stream.of(item.at(site), item.at(site).in(Item.ANY)));
+    return items.map(in::get).filter(Objects::nonNull).map(SharedChange::version).toList();
+  }
+
+  /** With the changes that another director knows; this very object if none of them is new. */
+  public ChangeSet merged(Collection<SharedChange> others) {
+    Map<Item, SharedChange> next = null;
+    for (SharedChange other : others) {
+      SharedChange known = decisive(next == null ? byItem : next, other.item());
+      if (known == null || other.beats(known)) {
+        next = next == null ? new LinkedHashMap<>(byItem) : next;
+        next.put(other.item(), other);
+      }
+    }
+    ChangeSet result = next == null ? this : compacted(next);
+    return result.equals(this) ? this : result;
+  }
+
+  /** Drops the changes that a wider one has replaced, and the oldest tombstones. */
+  private static ChangeSet compacted(Map<Item, SharedChange> all) {
+    all.values().removeIf(change -> !change.equals(decisive(all, change.item())));
+    List<SharedChange> tombstones = all.values().stream().filter(c -> c.value() == null).toList();
+    if (tombstones.size() > MAX_TOMBSTONES) {
+      tombstones.stream()
+          .sorted(
+              Comparator.comparing(SharedChange::version).thenComparing(c -> c.item().toString()))
+          .limit(tombstones.size() - MAX_TOMBSTONES)
+          .forEach(oldest -> all.remove(oldest.item()));
+    }
+    return new ChangeSet(all);
+  }
+
+  /** The changes of this set that have lost in a later one, against a different value. */
+  public Set<Conflict> conflicts(ChangeSet later) {
+    Set<Conflict> found = new LinkedHashSet<>();
+    for (ChangeSet set : List.of(this, later)) {
+      for (Item item : set.byItem.keySet()) {
+        SharedChange loser = decisive(item);
+        SharedChange winner = later.decisive(item);
+        if (loser != null
+            && winner != null
+            && !Objects.equals(loser.value(), winner.value())
+            && winner.beats(loser)
+            && winner.version().conflictsWith(loser.version())) {
+          found.add(new Conflict(loser, winner));
+        }
+      }
+    }
+    return found;
+  }
+}
