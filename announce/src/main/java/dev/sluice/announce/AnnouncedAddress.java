@@ -52,7 +52,7 @@ public final class AnnouncedAddress {
     conditions.add(
         drained != null
             ? new Condition(DRAIN, Effect.WEAKENS, drained)
-            : new Condition(DRAIN, Effect.HOLDS, "no operator drains this director"));
+            : new Condition(DRAIN, Effect.HOLDS, "this director is not drained"));
     conditions.add(steady(holdUp, holdsFor(now)));
     return standing.announced();
   }

@@ -127,7 +127,7 @@ class WhyTest {
   void aPriorityThatHasMovedSinceIsSaidSo() {
     var it = new Specimen();
     it.masterPriority = 90;
-    it.decided("10.0.0.2 has the lower priority: we take over when the timer ends");
+    it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
     it.effective = 80;
     assertThat(decisive(it.why()).text()).endsWith("(90 against our 100), and ours is 80 since");
   }
@@ -172,7 +172,7 @@ class WhyTest {
     it.masterPriority = 50;
     it.group = "G";
     it.waitsForGroup = true;
-    it.decided("10.0.0.2 has the lower priority: we take over when the timer ends");
+    it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
     Why why = it.why(new SyncGroup("G", "BACKUP", List.of("VI_1", "VI_2")));
     assertThat(why.verdict()).contains("our timer ended, and we wait for all of them");
   }

@@ -58,7 +58,7 @@ final class ForwardingPath implements AutoCloseable {
       unsupported = true;
       LOG.log(
           System.Logger.Level.WARNING,
-          "through_vip has no effect, servers are asked at their own addresses: {0}",
+          "through_vip has no effect, servers are checked at their own addresses: {0}",
           e.getMessage());
       return 0;
     }

@@ -407,7 +407,7 @@ final class RunningCheck implements Gate.Waiter {
             loop.nowNanos() + Math.max(1_000_000, checker.pace().delayBeforeRetry().toNanos()));
       }
       case Attempt.End.Exhausted(String reason) ->
-          throw new IllegalStateException("waits at the gate: " + reason);
+          throw new IllegalStateException("queued for a file descriptor: " + reason);
     }
   }
 }

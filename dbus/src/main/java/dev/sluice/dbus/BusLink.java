@@ -139,7 +139,8 @@ final class BusLink {
       return REFUSED_SECONDS;
     } catch (IOException | RuntimeException e) {
       problem(
-          "the bus at %s cannot be used: %s; it is tried again each second; remedy: start the service dbus"
+          ("the bus at %s cannot be used: %s; it is retried every second; remedy: start"
+ + " the service dbus")
               .formatted(address, e.getMessage() == null ? e : e.getMessage()));
     } finally {
       owner = false;

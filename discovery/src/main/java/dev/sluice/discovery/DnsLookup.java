@@ -182,11 +182,11 @@ final class DnsLookup {
     try {
       answer = ask(Name.fromString(origin.name(), Name.root), type);
     } catch (TextParseException e) {
-      throw new SourceException("it is no name of DNS: " + e.getMessage(), "correct the name");
+      throw new SourceException("it is not a valid DNS name: " + e.getMessage(), "correct the name");
     }
     if (answer.code() == Rcode.NXDOMAIN) {
       throw new SourceException(
-          "DNS has no such name", "write the whole name: the search list does not count");
+          "DNS has no such name", "write the fully qualified name: the search list is not used");
     }
     return answer;
   }
@@ -224,12 +224,12 @@ final class DnsLookup {
     }
     if (declined) {
       throw new SourceException(
-          "no name server looks it up (" + String.join("; ", failures) + ")",
+          "no name server resolves it (" + String.join("; ", failures) + ")",
           "see why in the name server's log, or ask one that has the zone by 'nameserver ADDRESS'");
     }
     throw new SourceException(
         "no name server answers (" + String.join("; ", failures) + ")",
-        "see to the name server, which must be reached by TCP");
+        "check the name server, which must be reachable over TCP");
   }
 
   private static DnsAnswer exchange(InetSocketAddress at, Name name, int type) throws IOException {

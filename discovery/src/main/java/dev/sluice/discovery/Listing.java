@@ -52,15 +52,15 @@ record Listing(List<FoundServer> servers, @Nullable Doubt doubt) {
     if (usable.isEmpty()) {
       throw refused.isEmpty()
           ? new SourceException(
-              "it names no server with " + (ipv6 ? "IPv6" : "IPv4"),
-              "if that is meant, take the source out of the configuration")
+              "it lists no server with " + (ipv6 ? "IPv6" : "IPv4"),
+              "if that is intended, remove the source from the configuration")
           : new SourceException(
-              "it names only addresses that cannot serve: " + name(refused, unusable),
+              "it lists only unusable addresses: " + name(refused, unusable),
               NAME_SERVERS);
     }
     if (usable.size() > FoundServers.MOST_SERVERS) {
       throw new SourceException(
-          "it names %d servers, and a service can have %d"
+          "it lists %d servers, but a service can have only %d"
               .formatted(usable.size(), FoundServers.MOST_SERVERS),
           "let it name those of this service only");
     }

@@ -37,7 +37,7 @@ final class ServerFile {
       }
     } catch (IOException e) {
       throw new SourceException(
-          "it cannot be read: " + FileError.reason(e), "see to the program that writes it");
+          "it cannot be read: " + FileError.reason(e), "check the program that writes it");
     }
   }
 

@@ -183,7 +183,7 @@ public final class Source implements AutoCloseable {
     int count = before.count();
     String kept =
         count == 0
-            ? "it has never named a server"
+            ? "it has never listed a server"
             : count == 1 ? "its last server stays" : "its last " + count + " servers stay";
     String fault = why.getMessage() + "; " + kept + "; remedy: " + why.remedy();
     state = new State(before.servers, before.answeredAt, fault, null);

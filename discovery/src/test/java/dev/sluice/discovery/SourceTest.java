@@ -52,7 +52,7 @@ class SourceTest {
     try (var source =
         Source.follow(
             origin, VIP, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
-      assertThat(next()).contains("it cannot be read", "it has never named a server");
+      assertThat(next()).contains("it cannot be read", "it has never listed a server");
       write(file, GOOD);
       assertThat(List.of(next(), next())).last().isEqualTo("changed");
       List<String> good = List.of("192.0.2.21", "192.0.2.22 8080 weight 3");

@@ -126,10 +126,10 @@ public final class HttpApi implements AutoCloseable {
           listener.address().isLoopbackAddress() ? null : listener.certificate();
       open.put(
           listener, OpenListener.open(listener, source == null ? null : tls(source), desk::answer));
-      LOG.log(System.Logger.Level.INFO, "answers HTTP at {0}", listener);
+      LOG.log(System.Logger.Level.INFO, "serving HTTP at {0}", listener);
       return "";
     } catch (IOException e) {
-      return reason(e) + "; it is tried again each second";
+      return reason(e) + "; it is retried every second";
     }
   }
 

@@ -45,7 +45,7 @@ class GrowingPlaneTest {
   /** The kernel reads the new programs for seconds, and on a busy machine for a minute. */
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private static final String GROWN = "another plane forwards now";
+  private static final String GROWN = "the forwarding plane was replaced by one";
 
   private static final List<Way> BOTH = List.of(Way.DR, Way.NAT);
 

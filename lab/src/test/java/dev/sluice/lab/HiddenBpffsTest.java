@@ -42,7 +42,7 @@ class HiddenBpffsTest {
     director.reload();
     director
         .process()
-        .awaitLog("stays as it is: its files in /sys/fs/bpf cannot be found", Lab.PATIENCE);
+        .awaitLog("grow, but could not: its files in /sys/fs/bpf cannot be found", Lab.PATIENCE);
 
     director.configure(configuration(131_072, SECOND));
     director.reload();

@@ -231,7 +231,7 @@ class SitesTest {
         file.replace(" 80 {", " 81 {").replace("delay_loop 1", "delay_loop 60") + peers + API);
     near.process().terminate(Lab.PATIENCE);
     near.start();
-    lab.await("the port", () -> near.process().log().contains("answers HTTP at"));
+    lab.await("the port", () -> near.process().log().contains("serving HTTP at"));
     lab.await(
         "the servers to be the reason",
         () -> {

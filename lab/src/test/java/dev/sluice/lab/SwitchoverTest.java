@@ -98,7 +98,7 @@ class SwitchoverTest {
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
     b.process().kill();
     a.awaitMaster("web", VIP);
-    assertThat(a.verb("status").out()).doesNotContain("stands back");
+    assertThat(a.verb("status").out()).doesNotContain("on standby");
   }
 
   /** Through adverts of a lower master, a reload and a restart. */

@@ -29,9 +29,9 @@ public final class ErrorText {
     }
     StackTraceElement[] places = fault.getStackTrace();
     if (LOGGED.add(fault.getClass() + (places.length == 0 ? "" : " " + places[0]))) {
-      log.log(System.Logger.Level.ERROR, "a defect of sluice, please report it", fault);
+      log.log(System.Logger.Level.ERROR, "a bug in sluice, please report it", fault);
     }
-    return "a defect of sluice, whose place the log shows";
+    return "a bug in sluice; the log shows where";
   }
 
   private static boolean isOurs(Throwable fault) {

@@ -225,8 +225,8 @@ public final class TemporarySysctls {
       if (!behind) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "after a kill, changed sysctls would stay so: cannot write {0}: {1}; it is tried again"
-                + " each second",
+            "after a kill, changed sysctls would stay so: cannot write {0}: {1}; it is"
+ + " retried every second",
             to,
             FileError.reason(e));
       }

@@ -47,7 +47,7 @@ public enum VrrpCounter {
   UNKNOWN_VRID("unknown VRID", "no instance of this virtual router id on the interface"),
   NOT_LISTENING("not listening", "arrived in INIT, FAULT or the start-up delay"),
   DESTINATION_KIND("destination", "multicast for a unicast instance, or the reverse"),
-  UNICAST_SOURCE("unicast source", "sender is no unicast_peer, or its TTL is out of range"),
+  UNICAST_SOURCE("unicast source", "sender is not a unicast_peer, or its TTL is out of range"),
   OWN_SOURCE("own source", "carries our own address: looped or forged"),
   OWNER_IGNORED("owner ignores", "we own the addresses (priority 255) and listen to nobody"),
   NO_ADDRESS("no address", "version 3 advert without an address (RFC 9568 erratum 8299)"),

@@ -100,7 +100,7 @@ final class RouterTroubles {
                   + (daemon == RoutingDaemon.FRR
                       ? "; take the address off lo and other devices, whose route FRR prefers"
                       : ""),
-              daemon + " keeps no address back"));
+              daemon + " exports every address"));
     }
     return troubles;
   }

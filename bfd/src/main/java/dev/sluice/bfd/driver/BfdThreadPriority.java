@@ -27,7 +27,7 @@ final class BfdThreadPriority {
         new BfdEvent.Warning(
             "the BFD thread runs without real-time priority ("
                 + reason
-                + "): on a busy machine peers may take us for dead"));
+                + "): on a busy machine peers may declare us down"));
     return false;
   }
 }

@@ -206,8 +206,8 @@ final class SessionSockets implements AutoCloseable {
         floodReported = true;
         engine.listener.on(
             new BfdEvent.Warning(
-                ("more than %d packets a second come to UDP port %d that belong to no session, the"
-                        + " last one from %s: the kernel drops what is no neighbour's")
+                ("more than %d packets a second come to UDP port %d that belong to no session,"
+ + " the last one from %s: the kernel now drops packets from unknown senders")
                     .formatted(
                         UnmatchedPacketRate.MOST, port.key.number(), Addresses.text(sender))));
       }

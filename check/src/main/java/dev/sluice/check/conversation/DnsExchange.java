@@ -34,7 +34,7 @@ public final class DnsExchange implements Exchange {
       Name name = Name.fromString(check.name(), Name.root);
       question = Record.newRecord(name, Type.value(check.type()), DClass.IN);
     } catch (TextParseException e) {
-      throw new IllegalArgumentException("'" + check.name() + "' is no domain name", e);
+      throw new IllegalArgumentException("'" + check.name() + "' is not a domain name", e);
     }
     query = Message.newQuery(question);
     query.getHeader().setID(id);

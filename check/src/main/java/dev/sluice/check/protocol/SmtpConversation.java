@@ -72,7 +72,7 @@ public final class SmtpConversation implements Conversation {
         text.length() >= 3 && text.chars().limit(3).allMatch(c -> c >= '0' && c <= '9');
     boolean more = text.length() > 3 && text.charAt(3) == '-';
     if (!number || (text.length() > 3 && text.charAt(3) != ' ' && !more)) {
-      fail("the " + at.awaited + " is no SMTP reply: '" + shown(text) + "'");
+      fail("the " + at.awaited + " is not an SMTP reply: '" + shown(text) + "'");
     } else if (!more) {
       reply(Integer.parseInt(text.substring(0, 3)), text);
     }

@@ -103,9 +103,9 @@ public final class TlsContexts {
   private static void complain(Exception why, @Nullable SSLContext last, String otherwise) {
     LOG.log(
         System.Logger.Level.ERROR,
-        "{0}: {1}; mend the file or the block SSL, and reload",
+        "{0}: {1}; fix the file or the block SSL, and reload",
         why.getMessage(),
-        last == null ? otherwise : "what it held before is used on");
+        last == null ? otherwise : "the previous contents stay in use");
   }
 
   /** The authorities to trust; null: those of Java. */

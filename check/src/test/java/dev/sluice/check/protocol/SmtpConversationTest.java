@@ -53,9 +53,9 @@ class SmtpConversationTest {
       textBlock =
           """
           554 no service~        | the greeting is '554 no service', expected 220
-          HTTP/1.1 400 Bad~      | the greeting is no SMTP reply: 'HTTP/1.1 400 Bad'
+          HTTP/1.1 400 Bad~      | the greeting is not an SMTP reply: 'HTTP/1.1 400 Bad'
           220 a~550 go away~     | the answer to HELO is '550 go away', expected 250
-          220\u0007x~            | the greeting is no SMTP reply: '220?x'
+          220\u0007x~            | the greeting is not an SMTP reply: '220?x'
           """)
   void saysWhatIsWrong(String heard, String expected) {
     talk.begin();

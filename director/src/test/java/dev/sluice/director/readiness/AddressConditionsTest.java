@@ -56,7 +56,7 @@ class AddressConditionsTest {
 
   @Test
   void anInterfaceThatRefusesThePlaneMayBeTheOneOfTheClients() {
-    Map.of("xdp-generic was refused: busy", WEAKENS, "not among the interfaces asked for", HOLDS)
+    Map.of("xdp-generic was refused: busy", WEAKENS, "not among the requested interfaces", HOLDS)
         .forEach((reason, effect) -> {
           var interfaces =
               List.of(

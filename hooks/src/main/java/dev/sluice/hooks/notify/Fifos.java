@@ -89,9 +89,9 @@ final class Fifos implements AutoCloseable {
     } catch (SyscallException e) {
       journal.accept(
           new JournalEvent.NotifyFailed(
-              "who begins to read "
+              "a new reader of "
                   + desired.path()
-                  + " does not get the present states: "
+                  + " does not get the current states: "
                   + e.getMessage()));
     } catch (IOException e) {
       journal.accept(

@@ -71,7 +71,7 @@ final class Mailer implements AutoCloseable {
             new JournalEvent.NotifyFailed(
                 "the mail server "
                     + to.server()
-                    + " is too slow or away: "
+                    + " is too slow or unreachable: "
                     + lost
                     + " mails were dropped so far"));
       }

@@ -57,6 +57,6 @@ public final class ScriptFaults {
         + "; remedy: "
         + (outcome instanceof ScriptRunner.Outcome.Defective(var defect)
             ? defect.remedy()
-            : "mend its path, mode or user");
+            : "fix its path, mode or user");
   }
 }

@@ -157,7 +157,7 @@ final class FileTracking implements AutoCloseable {
     }
     for (Path path : found) {
       warn.accept(
-          "track_file " + path + " has changed, and no news came of it: it is watched again");
+          "track_file " + path + " changed without a notification: it is watched again");
       watch.remove(path);
       watch.add(path);
     }

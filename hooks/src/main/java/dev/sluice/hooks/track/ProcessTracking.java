@@ -211,7 +211,7 @@ final class ProcessTracking implements AutoCloseable {
         before.forEach((name, count) -> {
           if (count != table.count(name)) {
             warn.accept(
-                "track_process %s: %d run, not %d; the news of it were lost"
+                "track_process %s: %d run, not %d; the kernel's notifications were lost"
                     .formatted(name, table.count(name), count));
           }
         });

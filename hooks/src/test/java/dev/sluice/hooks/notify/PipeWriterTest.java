@@ -260,7 +260,7 @@ class PipeWriterTest {
     Path file = Files.writeString(folder.resolve("file"), "precious");
     assertThatThrownBy(() -> open(file).close())
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("exists and is no named pipe");
+        .hasMessageContaining("exists and is not a named pipe");
     assertThat(file).hasContent("precious");
     Path link = Files.createSymbolicLink(folder.resolve("link"), file);
     assertThatThrownBy(() -> open(link).close()).isInstanceOf(IOException.class);

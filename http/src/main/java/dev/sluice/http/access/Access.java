@@ -43,9 +43,9 @@ public final class Access {
     if (token == null) {
       return new Refusal(
           401,
-          "this takes a token that is in force: 'sluice token make NAME"
+          "this requires a valid token: 'sluice token create NAME"
               + (wanted == Right.CHANGE ? " --admin" : "")
-              + "' on the director makes one, and 'Authorization: Bearer TOKEN' shows it",
+              + "' on the director creates one; send it as 'Authorization: Bearer TOKEN'",
           Map.of("WWW-Authenticate", "Bearer realm=\"sluice\""));
     }
     return wanted == Right.CHANGE && token.role() != Token.Role.ADMIN
@@ -53,8 +53,8 @@ public final class Access {
             403,
             "the token "
                 + token.name()
-                + " may only read: 'sluice token make NAME --admin' makes one that may change"
-                + " things")
+                + " is read-only: 'sluice token create NAME --admin' creates one that may make"
+ + " changes")
         : null;
   }
 }

@@ -42,7 +42,7 @@ public final class Origins {
               + "' into the block api");
     }
     if (origin != null && !origin.equalsIgnoreCase(scheme + "://" + host)) {
-      return new Refusal(403, "pages of " + origin + " get nothing here");
+      return new Refusal(403, "requests from pages of " + origin + " are refused");
     }
     return null;
   }

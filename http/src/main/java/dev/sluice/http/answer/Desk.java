@@ -93,7 +93,7 @@ public final class Desk {
         exchange.getRequestMethod(),
         exchange.getRequestURI().getPath(),
         e);
-    return new Refusal(UNAVAILABLE, "the daemon did not answer: ask again; its log has the reason");
+    return new Refusal(UNAVAILABLE, "the daemon did not answer: try again; its log has the reason");
   }
 
   /** Cuts off clients that read too slowly; to be called now and then. */
@@ -138,7 +138,7 @@ public final class Desk {
       query = Query.of(exchange.getRequestURI().getRawQuery());
       resource = Resource.of(path, query, here);
     } catch (IllegalArgumentException e) {
-      return new Refusal(400, "the query makes no sense: " + e.getMessage());
+      return new Refusal(400, "invalid query: " + e.getMessage());
     }
     Order order = Order.at(path);
     if (resource == null && order == null) {
@@ -186,7 +186,7 @@ public final class Desk {
       HttpExchange exchange, Order order, Query query, String by, Reply reply) throws IOException {
     byte[] body = exchange.getRequestBody().readNBytes(LONGEST_BODY + 1);
     if (body.length > LONGEST_BODY) {
-      return new Refusal(413, "an order may have " + LONGEST_BODY + " bytes");
+      return new Refusal(413, "a request body may have at most " + LONGEST_BODY + " bytes");
     }
     List<String> match = exchange.getRequestHeaders().get("If-Match");
     Matcher generation = GENERATION.matcher(match == null ? "*" : String.join(",", match).strip());
@@ -212,7 +212,7 @@ public final class Desk {
             || (command instanceof Request.ChangeServices(var changes) && changes.dryRun());
     LOG.log(
         System.Logger.Level.INFO,
-        "the token {0} orders {1} by HTTP{2}",
+        "the token {0} requests {1} over HTTP{2}",
         by,
         exchange.getRequestURI().getPath(),
         dryRun ? " (dry run)" : "");
@@ -230,7 +230,7 @@ public final class Desk {
     if (!listeners.tryAcquire()) {
       return new Refusal(
           UNAVAILABLE,
-          LISTENERS + " clients wait for events or packets already: ask again when one has left",
+          LISTENERS + " clients are already waiting for events or packets: try again later",
           Map.of("Retry-After", "10"));
     }
     Supplier<@Nullable Refusal> forbidden =
@@ -289,7 +289,7 @@ public final class Desk {
       if (!places.tryAcquire(1, TimeUnit.SECONDS) && !acquiredInHurry()) {
         return new Refusal(
             UNAVAILABLE,
-            AT_ONCE + " answers are under way: ask again",
+            AT_ONCE + " requests are in progress: try again",
             Map.of("Retry-After", Long.toString(QUEUE_SECONDS)));
       }
     } catch (InterruptedException e) {

@@ -179,7 +179,7 @@ sealed interface Resource {
       if (parts.length == 2
           && !(parts[1].matches("\\d{1,3}") && Integer.parseInt(parts[1]) <= most)) {
         throw new IllegalArgumentException(
-            "'" + text + "': a network's length is a number from 0 to " + most);
+            "'" + text + "': the prefix length must be a number from 0 to " + most);
       }
     }
     return text;

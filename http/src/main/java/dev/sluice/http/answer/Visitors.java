@@ -63,7 +63,7 @@ final class Visitors {
     var headers = exchange.getRequestHeaders();
     return Access.shown(headers.getFirst("Authorization")) == null
             && headers.getFirst("Origin") == null
-        ? new Refusal(403, "an order by a browser's session has to come from this page")
+        ? new Refusal(403, "a command with a browser session must come from this page")
         : null;
   }
 
@@ -101,7 +101,7 @@ final class Visitors {
         token = shown(exchange);
         if (token == null) {
           return new Refusal(
-              403, "this token is not in force here: 'sluice token make NAME' makes one");
+              403, "this token is not valid here: 'sluice token create NAME' creates one");
         }
         String secret = sessions.begin(token, Instant.now());
         reply.header("Set-Cookie", Sessions.cookie(secret, port, tls));

@@ -290,7 +290,7 @@ class BeyondKeepalivedTest {
     assertThat(answers).as("it answered").hasSizeGreaterThanOrEqualTo(2);
     assertThat(Duration.ofNanos(answers.getLast().nanos() - bid))
         .isGreaterThan(Duration.ofSeconds(1));
-    pair.other.process().awaitLog("nopreempt_strict: we stay unless it goes on", Lab.PATIENCE);
+    pair.other.process().awaitLog("nopreempt_strict: we stay unless it persists", Lab.PATIENCE);
     pair.awaitAdverts(pair.preferred, WELL_PAST_DOWN);
     assertThat(pair.preferredAlone()).isTrue();
   }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 class RestartTest {
   private static final RouterConfig QUICK = RouterConfig.v3("1");
   private static final String SLOW = "20";
-  private static final String GOES_ON = "goes on where a killed predecessor was MASTER";
+  private static final String GOES_ON = "continues as MASTER after the previous daemon was killed";
 
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
   void aMasterThatIsBackInTimeGoesOn(Lab lab, Pairing pairing) {

@@ -68,7 +68,7 @@ public final class NamedPipe implements AutoCloseable {
       throws IOException {
     boolean created = make(path);
     if (!isPipe(path, LinkOption.NOFOLLOW_LINKS)) {
-      throw new IOException(path + " exists and is no named pipe: remove it, or name another");
+      throw new IOException(path + " exists and is not a named pipe: remove it, or name another");
     }
     int fd;
     try {

@@ -258,7 +258,7 @@ public final class StateFile {
             + path
             + ": "
             + why
-            + "; it is tried again each second";
+            + "; it is retried every second";
   }
 
   /** For the status: a sentence while the disk refuses the file, else none. */
@@ -312,7 +312,7 @@ public final class StateFile {
         refusal = reason;
         LOG.log(
             System.Logger.Level.WARNING,
-            "{0}: cannot write {1}: {2}; it is tried again each second",
+            "{0}: cannot write {1}: {2}; it is retried every second",
             loss,
             path,
             reason);

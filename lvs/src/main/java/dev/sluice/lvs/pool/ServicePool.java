@@ -373,7 +373,7 @@ public final class ServicePool {
     List<PoolEvent> events = new ArrayList<>();
     for (Member m : members) {
       if (m.alive()) {
-        events.add(up(m, "counts as alive until its checks say otherwise"));
+        events.add(up(m, "assumed to be up until its checks say otherwise"));
       }
     }
     return events;

@@ -30,7 +30,7 @@ final class IpvsTexts {
         refused.stream().filter(r -> r.errno() != Errno.ESRCH).toList();
     return "IPVS refused to "
         + some((causes.isEmpty() ? refused : causes).stream().map(IpvsTexts::refused).toList())
-        + "; all else is in force";
+        + "; everything else is active";
   }
 
   private static String refused(KernelIpvs.Refused r) {
@@ -58,9 +58,11 @@ final class IpvsTexts {
 
   /** Names entries that are not ours. */
   static String foreign(List<String> entries) {
-    return "IPVS has entries that others made, which stay as they are, without checks: "
+    return "IPVS has entries that other programs created, which are left unchanged and"
+ + " unchecked: "
         + some(entries)
-        + "; put them into the configuration, or remove them with the program that made them";
+        + "; put them into the configuration, or remove them with the program that"
+ + " created them";
   }
 
   private static String some(List<String> things) {

@@ -178,7 +178,7 @@ final class OwnEntries {
       }
     } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
       LOG.log(
-          System.Logger.Level.WARNING, "{0} has a line that counts for nothing: {1}", file, line);
+          System.Logger.Level.WARNING, "{0} has an invalid line, which is ignored: {1}", file, line);
     }
   }
 
@@ -271,7 +271,7 @@ final class OwnEntries {
       fault =
           "after a kill, our entries in IPVS would count as made by others: cannot write %s: %s;"
                   .formatted(file, FileError.reason(e))
-              + " it is tried again each second";
+              + " it is retried every second";
     }
     unwritten.setLength(0);
     unwritten.trimToSize();

@@ -227,19 +227,19 @@ final class Attachments implements AutoCloseable {
 
   private static @Nullable String unsuitable(List<String> only, Link link) {
     if (!only.isEmpty() && !only.contains(link.name())) {
-      return "not among the interfaces asked for";
+      return "not among the requested interfaces";
     }
     if (holdsAnnounced(link)) {
-      return "holds announced addresses, and gets no packet";
+      return "holds announced addresses, and receives no packets";
     }
     if (HeaderlessDevices.is(link)) {
-      return link.up() ? null : "down; gets the plane when it is up";
+      return link.up() ? null : "down; attached when it comes up";
     }
     if (link.loopback() || link.arpType() != Link.ETHERNET || link.mac() == null) {
-      return "neither an Ethernet device nor one whose packets begin with IP";
+      return "neither an Ethernet nor a layer 3 device";
     }
     if (link.masterIndex() != 0) {
-      return "belongs to the device with index " + link.masterIndex() + ", which has the plane";
+      return "belongs to the device with index " + link.masterIndex() + ", where the plane is attached";
     }
     return null;
   }

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class CapacityCheck {
   static final String SCHEDULES =
-      "the room for schedules is full: a service of mh or maglev takes 4,093 places of it, one of"
-          + " another scheduler at least as many as it has servers";
+      "the scheduler tables are full: an mh or maglev service uses 4,093 slots, any"
+ + " other at least one per server";
 
   private static final String AGAIN =
-      "; what was removed gives its place back two minutes after its last connection";
+      "; removed entries are freed two minutes after their last connection";
 
   private static final String FULL_NAT =
       "this plane has no room for the ports of lb_kind FNAT, and the log says why no other"

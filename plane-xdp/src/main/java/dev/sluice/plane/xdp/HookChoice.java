@@ -17,20 +17,20 @@ record HookChoice(Hook hook, String reason) {
    */
   static List<HookChoice> of(XdpMode mode, Link link, boolean trunk, BooleanSupplier redirects) {
     if (HeaderlessDevices.is(link)) {
-      return byTc("its packets have no Ethernet header: tc gives them one");
+      return byTc("it has no Ethernet header: tc adds one");
     }
     String asked =
         trunk
-            ? "asked for; it carries VLANs, so XDP needs 'ethtool -K "
+            ? "requested; it carries VLANs, so XDP needs 'ethtool -K "
                 + link.name()
                 + " rxvlan off'"
             : "asked for";
     return switch (mode) {
       case NATIVE -> {
         if (!redirects.getAsBoolean()) {
-          yield byTc(CANNOT_REDIRECT + ", which was asked for");
+          yield byTc(CANNOT_REDIRECT + ", as requested");
         }
-        String instead = "native XDP was asked for";
+        String instead = "native XDP was requested";
         yield List.of(
             new HookChoice(Hook.XDP_NATIVE, asked),
             new HookChoice(Hook.TCX, instead),
@@ -40,22 +40,22 @@ record HookChoice(Hook hook, String reason) {
       case TC ->
           List.of(
               new HookChoice(Hook.TCX, "asked for"),
-              new HookChoice(Hook.CLSACT, "asked for, without tcx"));
+              new HookChoice(Hook.CLSACT, "requested, without tcx"));
       case AUTO -> automatic(link, trunk, redirects);
     };
   }
 
   private static List<HookChoice> automatic(Link link, boolean trunk, BooleanSupplier redirects) {
     if (link.kind() != null) {
-      return byTc(link.kind() + " is virtual: tc keeps offloaded segments and checksums whole");
+      return byTc(link.kind() + " is a virtual device: tc preserves segmentation and checksum offloads");
     }
     if (trunk) {
-      return byTc("carries VLANs: drivers take off their tags before XDP, and tc still sees them");
+      return byTc("carries VLANs: drivers strip the tags before XDP, but tc still sees them");
     }
     if (!redirects.getAsBoolean()) {
       return byTc(CANNOT_REDIRECT);
     }
-    String refused = "the driver cannot carry XDP";
+    String refused = "the driver does not support XDP";
     return List.of(
         new HookChoice(Hook.XDP_NATIVE, "physical or virtio device: XDP in the driver"),
         new HookChoice(Hook.TCX, refused),

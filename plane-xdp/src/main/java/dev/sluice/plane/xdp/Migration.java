@@ -149,7 +149,7 @@ final class Migration {
     } catch (BpfException | SyscallException | IndexOutOfBoundsException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "connections of the plane before this one are forgotten: {0}",
+          "connections of the previous plane are lost: {0}",
           e instanceof IndexOutOfBoundsException ? "its tables cannot be read" : e.getMessage());
     }
   }
@@ -233,8 +233,8 @@ final class Migration {
     int homeless = all.entries.homeless() + all.entries.clashes().size();
     LOG.log(
         System.Logger.Level.INFO,
-        "another plane forwards now, with room for {0} connections, {1} services and {2} real"
-            + " servers: {3} connections go on, {4} found no room",
+        "the forwarding plane was replaced by one for {0} connections, {1} services"
+ + " and {2} real servers: {3} connections were kept, {4} did not fit",
         size.connections(),
         size.services(),
         size.reals(),

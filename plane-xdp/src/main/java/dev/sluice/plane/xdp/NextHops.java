@@ -586,13 +586,13 @@ final class NextHops implements AutoCloseable {
     Hop hop = hop(first);
     InetAddress gateway = hop.gateway;
     repaired.accept(
-        "the way to "
+        "the route to "
             + Addresses.text(first)
             + (moved.size() > 1 ? " and " + (moved.size() - 1) + " servers more" : "")
             + (gateway == null
                 ? " is gone"
-                : " leads to " + Addresses.text(gateway) + " on " + device(hop.ifindex))
-            + " now, of which no news came");
+                : " now leads to " + Addresses.text(gateway) + " on " + device(hop.ifindex))
+            + ", without a kernel notification");
   }
 
   private void refreshVia(InetAddress gateway) {

@@ -385,17 +385,17 @@ final class PlaneMaps implements AutoCloseable {
     }
     found.values().forEach(BpfMap::close);
     if (obstacle == null) {
-      LOG.log(System.Logger.Level.DEBUG, "the plane that runs here gives way to a larger one");
+      LOG.log(System.Logger.Level.DEBUG, "the running plane is replaced by a larger one");
     } else if (OldPlane.isReadable(fs, directory)) {
       LOG.log(
           System.Logger.Level.INFO,
-          "the plane that runs here is replaced with the first table: {0}",
+          "the running plane is replaced with the first table: {0}",
           obstacle);
     } else {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the plane that runs here cannot be taken over and is replaced: {0}; its connections are"
-              + " forgotten",
+          "the running plane cannot be adopted and is replaced: {0}; its connections are"
+ + " lost",
           obstacle);
     }
     return Map.of();

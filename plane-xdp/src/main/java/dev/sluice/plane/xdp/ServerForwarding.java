@@ -205,8 +205,8 @@ final class ServerForwarding {
     boolean loopback = key.address().isLoopbackAddress();
     boolean moved = key.port() != 0 && service.port() != 0 && key.port() != service.port();
     if (real.method().translates() && loopback && moved) {
-      return "the kernel lets nothing from outside through to a loopback's address; remedy: name"
-          + " another address of this machine, and let the server listen there";
+      return "the kernel does not deliver external packets to a loopback address; remedy:"
+ + " use another address of this machine, and let the server listen there";
     }
     if (service.mark() == 0 && service.address().isLoopbackAddress() && !loopback) {
       boolean here = hops.use(key.address()).local();

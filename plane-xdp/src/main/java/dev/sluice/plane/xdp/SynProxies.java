@@ -47,7 +47,7 @@ final class SynProxies {
       if (!why.equals(said.get(service))) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "syn_proxy of {0} is off, and its servers hear of each SYN: {1}",
+            "syn_proxy of {0} is off, and its servers receive every SYN: {1}",
             service,
             why);
       }

@@ -35,7 +35,7 @@ final class UnsupportedServices {
       return no(s, "a service of all ports needs persistence", "persistence_timeout SECONDS");
     }
     if (SchedulerKind.named(s.scheduler()).isEmpty()) {
-      return no(s, "the scheduler " + s.scheduler() + " is not carried yet", "another lb_algo");
+      return no(s, "the scheduler " + s.scheduler() + " is not supported yet", "another lb_algo");
     }
     if (s.reals().size() > MOST_SERVERS) {
       return no(
@@ -47,7 +47,8 @@ final class UnsupportedServices {
       if (r.method() == ForwardingMethod.FULLNAT && s.features().onePacket()) {
         return no(
             s,
-            "with ops nobody remembers whose answer comes to a local address",
+            "ops does not track connections, so replies to a local address cannot be"
+ + " matched to a client",
             "lb_kind FNAT without ops, or another lb_kind");
       }
       if (r.method() == ForwardingMethod.FULLNAT && key.protocol() == Protocol.SCTP) {

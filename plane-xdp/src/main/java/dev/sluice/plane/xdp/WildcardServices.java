@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WildcardServices {
   private static final String TOO_MANY_RULES =
-      "a plane holds " + Layout.RULES + " match rules of firewall marks, the first ones count";
+      "a plane holds " + Layout.RULES + " match rules of firewall marks, the first ones apply";
 
   private final PlaneMaps maps;
   private final RealServerRecords lines;

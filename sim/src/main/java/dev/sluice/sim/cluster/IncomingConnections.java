@@ -38,7 +38,7 @@ final class IncomingConnections {
   private long began;
   private int failures;
   private boolean tried;
-  private String reason = "it is being connected to";
+  private String reason = "connecting to it";
   private long taken;
   private long unknown;
   private @Nullable Long knownAt;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends a daemon's connections to one peer that has connected, by the real {@link SyncSender}. */
 final class OutgoingConnections {
-  static final Way NOBODY = new Way(Stage.APART, "it does not take our connections", 0, null);
+  static final Way NOBODY = new Way(Stage.APART, "it does not receive our connections", 0, null);
 
   final Machine to;
   private final SyncThread sync;

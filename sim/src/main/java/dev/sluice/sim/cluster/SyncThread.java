@@ -118,7 +118,7 @@ final class SyncThread {
     listens = false;
     incoming.values().forEach(IncomingConnections::close);
     incoming.clear();
-    List.copyOf(accepted).forEach(link -> link.end("synchronisation has ended here"));
+    List.copyOf(accepted).forEach(link -> link.end("synchronisation has stopped here"));
     outgoing.clear();
   }
 

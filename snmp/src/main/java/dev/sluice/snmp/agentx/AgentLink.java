@@ -96,8 +96,8 @@ public final class AgentLink implements AutoCloseable {
               + address
               + " cannot be used: "
               + message
-              + "; it is tried again each second; remedy: start snmpd with 'master agentx' in its"
-              + " configuration, or write its agentXSocket as snmp_socket");
+              + "; it is retried every second; remedy: start snmpd with 'master agentx' in its"
+ + " configuration, or write its agentXSocket as snmp_socket");
     }
   }
 
@@ -185,7 +185,7 @@ public final class AgentLink implements AutoCloseable {
               System.Logger.Level.WARNING,
               "SNMP: "
                   + dropped
-                  + " notifications were not sent: the agent was away or too slow for a minute");
+                  + " notifications were not sent: the agent was unreachable or too slow for a minute");
         }
         return;
       }

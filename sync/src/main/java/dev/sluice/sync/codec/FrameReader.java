@@ -62,7 +62,7 @@ public final class FrameReader {
     }
     bytes.flip();
     if (read < 0) {
-      throw new EOFException("it ended the connection");
+      throw new EOFException("it closed the connection");
     }
   }
 
@@ -96,7 +96,7 @@ public final class FrameReader {
     return switch (type) {
       case FrameFormat.HELLO -> {
         if (need(type, body, 16).getInt() != FrameFormat.MAGIC) {
-          throw new ProtocolException("it does not speak sluice's protocol for connections");
+          throw new ProtocolException("it does not speak sluice's sync protocol");
         }
         yield new Message.Hello(body.getShort() & 0xffff, body.getShort() & 0xffff, body.getLong());
       }
@@ -260,7 +260,7 @@ public final class FrameReader {
       int number = longServer ? body.getInt() : body.getShort() & 0xffff;
       int idle = longIdle ? body.getInt() : body.getShort() & 0xffff;
       if (number < 0 || number >= servers.size() || form > FrameFormat.FORMS) {
-        throw new ProtocolException("it sent a connection that makes no sense");
+        throw new ProtocolException("it sent an invalid connection entry");
       }
       long high = ipv6 ? body.getLong() : 0;
       long low = ipv6 ? body.getLong() : body.getInt() & 0xffff_ffffL;

@@ -181,7 +181,7 @@ final class ChangeScanner implements Runnable {
         left = change.awaitNanos(left);
       }
       if (closed) {
-        throw new IOException("synchronisation has ended here");
+        throw new IOException("synchronisation has stopped here");
       }
       return last == null || last.number() <= seen ? null : last;
     } finally {

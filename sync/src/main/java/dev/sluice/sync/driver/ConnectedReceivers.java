@@ -17,7 +17,7 @@ final class ConnectedReceivers {
 
   private static final int REMEMBERED = 4 * MOST;
   private static final DirectionStatus NOBODY =
-      new DirectionStatus("it does not take our connections", () -> {});
+      new DirectionStatus("it does not receive our connections", () -> {});
 
   /**
    * Connections by the number of the receiver's process: one that connects again has lost its old
@@ -107,7 +107,7 @@ final class ConnectedReceivers {
   void dropStalled() {
     for (PeerLink link : links()) {
       if (link.stalled(Timing.PATIENCE)) {
-        link.close("it took nothing for " + Timing.seconds(Timing.PATIENCE) + " s");
+        link.close("it read nothing for " + Timing.seconds(Timing.PATIENCE) + " s");
       }
     }
   }

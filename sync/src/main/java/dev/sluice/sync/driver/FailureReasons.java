@@ -16,9 +16,9 @@ final class FailureReasons {
 
   static String of(IOException e) {
     return switch (e) {
-      case SocketTimeoutException _ -> "it says nothing any more";
+      case SocketTimeoutException _ -> "it went silent";
       case SSLException _ -> "TLS with it failed: " + TlsError.reason(e);
-      case EOFException _ -> "it ended the connection";
+      case EOFException _ -> "it closed the connection";
       case SocketException _ -> "the connection to it broke: " + e.getMessage();
       default -> FileError.reason(e);
     };
@@ -34,7 +34,7 @@ final class FailureReasons {
               + port
               + ": does sluice run there, with connection_sync?";
       case NoRouteToHostException _ ->
-          "there is no way to it, or a firewall refuses TCP port " + port;
+          "there is no route to it, or a firewall rejects TCP port " + port;
       default -> "it cannot be reached: " + e.getMessage();
     };
   }

@@ -69,8 +69,8 @@ final class PeerAcceptor implements Runnable {
         ? holder
             + " has TCP port "
             + port
-            + ", so that peers cannot take connections from this director: stop that program, or"
-            + " choose another port in connection_sync on all directors"
+            + ", so that peers cannot receive connections from this director: stop that"
+ + " program, or choose another port in connection_sync on all directors"
         : "TCP port " + port + " cannot be opened for peers: " + e.getMessage();
   }
 

@@ -64,7 +64,7 @@ final class ReceiverDriver implements Runnable {
       boolean tried, @Nullable DirectorSummary summary, SyncSnapshot.@Nullable Absence absence) {}
 
   ReceiverDriver(DriverContext shared, InetAddress peer, int port) {
-    this.status = new DirectionStatus("it is being connected to", shared.changed);
+    this.status = new DirectionStatus("connecting to it", shared.changed);
     this.shared = shared;
     this.peer = peer;
     this.port = port;

@@ -79,7 +79,7 @@ final class SenderDriver implements Runnable {
     DirectionStatus status = shared.receivers.comes(from, theirs.director(), link);
     if (status == null) {
       link.end(
-          ConnectedReceivers.MOST + " directors take my connections already, which is the most");
+          ConnectedReceivers.MOST + " directors already receive our connections, which is the maximum");
       return;
     }
     shared.keys.check(link);

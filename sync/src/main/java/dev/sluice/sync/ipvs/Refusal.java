@@ -5,7 +5,7 @@ public enum Refusal {
   /** A message of another length than it says. */
   LENGTH("message of another length than it says"),
   /** A message of a machine that is not trusted. */
-  SENDER("message of a machine that is no VRRP peer"),
+  SENDER("message of a machine that is not a VRRP peer"),
   /** A message with another sync id. */
   SYNC_ID("message of another sync id"),
   /** The rest of a message, behind an entry that makes no sense. */

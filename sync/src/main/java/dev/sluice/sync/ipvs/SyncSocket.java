@@ -114,7 +114,7 @@ record SyncSocket<S>(S socket, int ifindex, Runnable end) implements AutoCloseab
         throw new NotReadyException(
             "there is no interface "
                 + settings.device()
-                + "; it begins by itself when there is one",
+                + "; it starts automatically when the interface appears",
             null);
       }
       return opening.apply(link.index());

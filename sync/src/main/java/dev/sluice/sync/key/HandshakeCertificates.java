@@ -47,9 +47,9 @@ final class HandshakeCertificates {
   }
 
   private String otherKey() {
-    return "it has another key than "
+    return "it has a different key from "
         + keys.file()
-        + ": copy the file of one director to all, and reload";
+        + ": copy one director's file to all, and reload";
   }
 
   /** The accepting side's choice: {@code names} are what the other side asks for. */
@@ -59,7 +59,7 @@ final class HandshakeCertificates {
     if (both == null) {
       // The other side gets an unknown key, so that its log can name the reason.
       refusal =
-          KeyNames.askFor(names) ? otherKey() : "it is no director: it does not ask for a key";
+          KeyNames.askFor(names) ? otherKey() : "it is not a director: it does not request a key";
       return keys.keys().getLast();
     }
     return both;

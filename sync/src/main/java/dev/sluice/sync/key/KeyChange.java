@@ -21,8 +21,8 @@ public final class KeyChange {
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new KeyFileException(
           file
-              + " is there already, and stays as it is; to change the key: --add puts a new one"
-              + " beside the old one, --drop-old removes the old one");
+              + " already exists and was not changed; to rotate the key, --add adds a new one,"
+ + " and --drop-old removes the old one");
     }
     KeyFile.write(file, List.of(NewKey.make(KeyFile.folder(file), 1)), null);
   }
@@ -33,8 +33,8 @@ public final class KeyChange {
     if (keys.size() >= KeyFile.MOST_KEYS) {
       throw new KeyFileException(
           file
-              + " has an old and a new key already, and stays as it is: when every director has"
-              + " this file, --drop-old removes the old one");
+              + " already has an old and a new key and was not changed: once every director"
+ + " has this file, --drop-old removes the old one");
     }
     List<ClusterKey> both = new ArrayList<>(keys);
     both.add(NewKey.make(KeyFile.folder(file), keys.getLast().number() + 1));
@@ -46,7 +46,7 @@ public final class KeyChange {
     List<ClusterKey> keys = KeyFile.read(file);
     if (keys.size() == 1) {
       throw new KeyFileException(
-          file + " has only one key, and stays as it is: --add puts a new one beside it");
+          file + " has only one key and was not changed: --add adds a new one");
     }
     replace(file, List.of(keys.getLast()));
   }

@@ -89,15 +89,15 @@ final class KeyFile {
           return in.readNBytes(MOST_BYTES);
         }
       }
-      remedy = "it is a folder; name a file in it";
+      remedy = "it is a directory; give a file in it";
     } catch (NoSuchFileException e) {
       remedy =
-          "there is no such file: copy that of another director; only where none has one yet,"
-              + " 'sluice sync-key "
+          "there is no such file: copy it from another director, or, if none has one"
+ + " yet, create it with 'sluice sync-key "
               + file
-              + "' makes it";
+              + "'";
     } catch (AccessDeniedException e) {
-      remedy = "this user may not; its owner may, and root";
+      remedy = "permission denied; run as its owner or as root";
     } catch (IOException e) {
       remedy = String.valueOf(e.getMessage());
     }
@@ -107,10 +107,10 @@ final class KeyFile {
   private static KeyFileException foreign(Path file) {
     return new KeyFileException(
         file
-            + " is damaged, or no key file: copy that of another director, or remove it and have"
-            + " 'sluice sync-key "
+            + " is damaged, or not a key file: copy it from another director, or remove it"
+ + " and create a new one for all with 'sluice sync-key "
             + file
-            + "' make a new one for all");
+            + "'");
   }
 
   /**
@@ -133,7 +133,7 @@ final class KeyFile {
           });
     } catch (IOException | GeneralSecurityException e) {
       throw new KeyFileException(
-          "cannot write " + file + ": " + why(e) + "; what was there is as it was");
+          "cannot write " + file + ": " + why(e) + "; the existing file is unchanged");
     }
   }
 
@@ -176,8 +176,8 @@ final class KeyFile {
   /** Says in words why a file operation failed: the exception's own message is only the path. */
   static String why(Exception e) {
     return switch (e) {
-      case AccessDeniedException _ -> "this user may not; root may";
-      case NoSuchFileException _ -> "the folder does not exist";
+      case AccessDeniedException _ -> "permission denied; run as root";
+      case NoSuchFileException _ -> "the directory does not exist";
       default -> String.valueOf(e.getMessage());
     };
   }

@@ -341,7 +341,7 @@ class SyncDriverTest {
     PeerLink _ = director(5);
     until("it gets the connections", () -> one.peer().giving().stage() == Stage.SNAPSHOT);
     until("given up", () -> one.peer().giving().stage() == Stage.APART);
-    assertThat(one.peer().giving().reason()).isEqualTo("it took nothing for 10 s");
+    assertThat(one.peer().giving().reason()).isEqualTo("it read nothing for 10 s");
 
     Node two = node(TWO, 1).with(key, port, ONE);
     until("others are served", () -> two.store.size() == 1_000_000);
@@ -354,7 +354,7 @@ class SyncDriverTest {
       PeerLink _ = director(i);
     }
     Node two = node(TWO, 1).with(key, port, ONE);
-    until("refused", () -> two.peer().taking().reason().contains("which is the most"));
+    until("refused", () -> two.peer().taking().reason().contains("which is the maximum"));
     assertThat(two.inStep()).isFalse();
     // A director that connects again takes its own place.
     assertThat(director(ConnectedReceivers.MOST).read(Timing.PATIENCE))

@@ -317,8 +317,8 @@ class IpvsSyncDaemonNetnsTest {
       Await.until("warnings", PATIENCE, () -> a.warnings.size() == 1 && b.warnings.size() == 1);
       assertThat(a.warnings.element())
           .isEqualTo(
-              "the master sync daemon waits: there is no interface eth0; it begins by"
-                  + " itself when there is one");
+              "the master sync daemon waits: there is no interface eth0; it starts"
+ + " automatically when the interface appears");
       Segment segment = lab.segment("lan");
       join(segment, b.host, 2);
       Await.until("the backup", PATIENCE, () -> heard(b.host, "224.0.0.81"));

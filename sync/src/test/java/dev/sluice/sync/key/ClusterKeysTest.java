@@ -97,9 +97,9 @@ final class ClusterKeysTest {
   }
 
   private static String otherKey(ClusterKeys keys) {
-    return "it has another key than "
+    return "it has a different key from "
         + keys.file()
-        + ": copy the file of one director to all, and reload";
+        + ": copy one director's file to all, and reload";
   }
 
   @Test
@@ -137,7 +137,7 @@ final class ClusterKeysTest {
     assertThat(stranger("TLSv1.2", List.of(), null))
         .isEqualTo("it does not speak TLS 1.3 as directors do: is another program on its port?");
     assertThat(stranger("TLSv1.3", List.of(), null))
-        .isEqualTo("it is no director: it does not ask for a key");
+        .isEqualTo("it is not a director: it does not request a key");
   }
 
   @Test

@@ -40,7 +40,7 @@ final class KeyFileTest {
     assertThatThrownBy(() -> KeyChange.make(file))
         .isInstanceOf(KeyFileException.class)
         .hasMessageContainingAll(file.toString(), "--add", "--drop-old");
-    assertThatThrownBy(() -> KeyChange.add(file)).hasMessageContaining("is damaged, or no key");
+    assertThatThrownBy(() -> KeyChange.add(file)).hasMessageContaining("is damaged, or not a key");
     assertThat(file).hasContent("mine");
     assertThat(folder.toFile().list()).containsExactly("sync.key");
   }
@@ -91,13 +91,13 @@ final class KeyFileTest {
     assertThatThrownBy(() -> ClusterKeys.read(file))
         .isInstanceOf(KeyFileException.class)
         .hasMessageContainingAll("there is no such file", "'sluice sync-key " + file + "'");
-    assertThatThrownBy(() -> ClusterKeys.read(folder)).hasMessageContaining("it is a folder");
+    assertThatThrownBy(() -> ClusterKeys.read(folder)).hasMessageContaining("it is a directory");
     assertThatThrownBy(() -> ClusterKeys.read(Path.of("/dev/zero")))
-        .hasMessageContaining("/dev/zero is damaged, or no key file");
+        .hasMessageContaining("/dev/zero is damaged, or not a key file");
     Files.createFile(file);
     assertThatThrownBy(() -> ClusterKeys.read(file)).hasMessageContaining("is damaged");
     assertThatThrownBy(() -> KeyChange.make(folder.resolve("none/sync.key")))
-        .hasMessageContaining("the folder does not exist");
+        .hasMessageContaining("the directory does not exist");
   }
 
   @Test

@@ -36,7 +36,7 @@ final class AdvertFaultText {
               + advert.hopLimit
               + " instead of 255: the packet crossed a router";
       case VERSION ->
-          "version " + advert.version() + ", but this instance speaks version " + demands.version;
+          "version " + advert.version() + ", but this instance uses version " + demands.version;
       case AUTH_INVALID_TYPE -> "authentication type " + advert.octet(4) + " does not exist";
       case AUTH_TYPE_MISMATCH ->
           "authentication "
@@ -49,7 +49,7 @@ final class AdvertFaultText {
       case HMAC_STALE -> "its auth_hmac time stamp is outside time_window: do both clocks agree?";
       case HMAC_UNKNOWN_KEY -> "its auth_hmac key is not configured here";
       case HMAC_BAD -> "its auth_hmac signature is wrong: the keys differ";
-      case HMAC_REPLAY -> "its auth_hmac number was heard before: a replay";
+      case HMAC_REPLAY -> "its auth_hmac sequence number was already seen: a replay";
       case ADVERT_INTERVAL, INTERVAL_LEARNED ->
           "advertisement interval "
               + seconds(advert.intervalCentis())
@@ -73,7 +73,7 @@ final class AdvertFaultText {
       case UNICAST_SOURCE -> {
         int index = check.peer();
         yield index < 0
-            ? "the sender is no unicast_peer"
+            ? "the sender is not a unicast_peer"
             : "TTL "
                 + advert.hopLimit
                 + " is not within "
@@ -90,12 +90,12 @@ final class AdvertFaultText {
     return check.carp()
         ? "it speaks CARP (as pfSense, OPNsense and OpenBSD do) with VHID "
             + id
-            + ", the number of our virtual_router_id, so both go on serving"
+            + ", the number of our virtual_router_id, so both keep serving"
         : "it serves "
             + words(advert.addresses())
             + ", none of which is ours: another group with virtual_router_id "
             + id
-            + ", so both go on serving";
+            + ", so both keep serving";
   }
 
   private String authenticationFault() {
@@ -107,8 +107,8 @@ final class AdvertFaultText {
     }
     AhAssociation ah = demands.ah;
     return ah != null && ah.sealed(advert.packet, advert.length, !advert.multicast())
-        ? "its AH sequence number was heard before: a replay"
-        : "its AH seal is wrong: the passwords differ";
+        ? "its AH sequence number was already seen: a replay"
+        : "its AH signature is wrong: the passwords differ";
   }
 
   private static String authenticationName(int type) {

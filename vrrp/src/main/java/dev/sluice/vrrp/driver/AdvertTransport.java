@@ -81,10 +81,10 @@ final class AdvertTransport {
         new VrrpEvent.Warning(
             "",
             Addresses.text(sender)
-                + " speaks for virtual router "
+                + " advertises virtual router "
                 + id
                 + (device == null ? "" : " on " + device)
-                + ", which no instance here is"));
+                + ", which is not configured here"));
   }
 
   /** Takes the keys of {@code auth_hmac}; instances get theirs when they are attached next. */
@@ -370,7 +370,7 @@ final class AdvertTransport {
               Addresses.text(sender)
                   + " computes checksums "
                   + check.checksum().words()
-                  + "; we do so from now on"));
+                  + "; we now do the same"));
     }
     if (priority == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_RECEIVED);

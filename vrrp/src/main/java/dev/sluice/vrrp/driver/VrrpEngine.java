@@ -460,8 +460,9 @@ final class VrrpEngine implements AutoCloseable {
         && instance.history().stream().anyMatch(change -> change.from() == VrrpState.BACKUP)) {
       String text =
           Addresses.text(advert.source())
-              + " was first heard right after this router's own first advert; if it was MASTER"
-              + " before, a firewall here may accept only established traffic: run 'sluice doctor'";
+              + " was first seen right after this router's own first advert; if it was MASTER"
+ + " before, a firewall here may accept only established traffic: run 'sluice"
+ + " doctor'";
       tell(new VrrpEvent.Warning(instance.name(), text));
     }
   }

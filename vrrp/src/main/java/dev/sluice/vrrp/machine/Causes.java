@@ -17,7 +17,7 @@ final class Causes {
     String master = Addresses.text(heard.address());
     Phase.BfdLoss loss = backup.bfdLoss();
     if (loss != null) {
-      return "BFD no longer hears master %s: MASTER after %d ms"
+      return "BFD lost contact with master %s: MASTER after %d ms"
           .formatted(Addresses.text(loss.master()), (now - loss.sinceNanos()) / 1_000_000);
     }
     if (heard.priority() == 0) {

@@ -52,7 +52,7 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
       case SOURCE_ADDRESS_TENTATIVE ->
           "source address "
               + subject
-              + " cannot be used yet: the kernel still looks for duplicates";
+              + " cannot be used yet: duplicate address detection is running";
       case SOURCE_ADDRESS_DUPLICATE ->
           "source address " + subject + " cannot be used: another machine on the link has it, too";
       case SOCKET_FAILED -> subject;
@@ -61,7 +61,7 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
       case SCRIPT_PENDING -> "script " + subject + " has not run yet";
       case PLANE_PENDING -> "the forwarding plane is being loaded";
       case PLANE_MISSING -> "no plane forwards for its addresses";
-      case TRACKED_FILE -> "track_file " + subject + " asks for a fault";
+      case TRACKED_FILE -> "track_file " + subject + " signals a fault";
       case TRACKED_PROCESS ->
           "vrrp_track_process " + subject + " does not find the wanted number of processes";
       case TRACKED_BFD -> "BFD session " + subject + " is down";

@@ -141,7 +141,7 @@ final class MasterRules {
           new Action.Warned(
               "this advert was due "
                   + words(now - master.advertAtNanos())
-                  + " ago, longer than Master_Down_Interval: listening before we speak"));
+                  + " ago, longer than Master_Down_Interval: listening for another master first"));
     }
     return master.listeningUntil(now + settings.advertIntervalNanos());
   }
@@ -180,7 +180,7 @@ final class MasterRules {
       long now,
       List<Action> out) {
     if (advert.source().equals(state.local())) {
-      out.add(new Action.Warned("heard our own advert: the network loops it back"));
+      out.add(new Action.Warned("received our own advert: the network loops it back"));
       return state;
     }
     Phase.Master master =
@@ -204,7 +204,7 @@ final class MasterRules {
           state,
           advert,
           false,
-          Addresses.text(advert.source()) + " took over while we slept, and nopreempt leaves it",
+          Addresses.text(advert.source()) + " took over while this daemon stalled, and stays because of nopreempt",
           now,
           out);
     }
@@ -331,7 +331,7 @@ final class MasterRules {
                 + advert.priority()
                 + ", ours is "
                 + ours
-                + "; nopreempt_strict: we stay unless it goes on"));
+                + "; nopreempt_strict: we stay unless it persists"));
     return new Bids(now, now + down(ours), now - settings.advertIntervalNanos());
   }
 

@@ -181,13 +181,13 @@ public sealed interface Phase {
     HIGHER("has the higher priority"),
     EQUAL("has our priority and was there first"),
     NOPREEMPT("has the lower priority, and stays because of nopreempt"),
-    ORDERED("has the lower priority, and stays because this router stands back (switchover)"),
+    ORDERED("has the lower priority, and stays because this router is on standby (switchover)"),
     BARRED("has the lower priority, and stays because "),
     DELAYED("has the lower priority: we take over after preempt_delay"),
     UNPREPARED(
-        "has the lower priority: we take over when all its connections are known here and dead"
-            + " servers have been tried again"),
-    LOWER("has the lower priority: we take over when the timer ends");
+        "has the lower priority: we take over once its connections are in sync and"
+ + " dead servers have been rechecked"),
+    LOWER("has the lower priority: we take over when the timer expires");
 
     final String words;
 

@@ -62,7 +62,7 @@ final class Transitions {
    * advert, and clients keep its address.
    */
   InstanceState resume(InstanceState state, long now, List<Action> out) {
-    String cause = "goes on where a killed predecessor was MASTER";
+    String cause = "continues as MASTER after the previous daemon was killed";
     long interval = settings.advertIntervalNanos();
     out.add(new Action.SendAdvert(state.priority().value()));
     out.add(new Action.AddAddresses());

@@ -374,7 +374,7 @@ class BetterThanTheOriginalTest {
           .extracting(Decision::text)
           .containsExactly(
               "started",
-              "10.77.0.1 has the lower priority: we take over when the timer ends",
+              "10.77.0.1 has the lower priority: we take over when the timer expires",
               "10.77.0.1 has the higher priority");
       assertThat(bench.state.decisions().getLast().priority()).isEqualTo(80);
     }

@@ -216,7 +216,7 @@ class VrrpMachineTest {
       assertThat(bench.untilDeadline()).isEqualTo(VrrpTimers.masterDownNanos(3, 150, SECOND, 3));
     }
     assertThat(bench.state.decisions().getLast().text())
-        .contains("when all its connections are known");
+        .contains("once its connections are in sync");
     bench.give(new MachineEvent.ConnectionsAwaited(0));
     long deadline = bench.deadline();
     bench.pass(SECOND).advert(100, LOWER);

@@ -161,7 +161,7 @@ final class GrowingPlane implements Plane {
   private static void tell(RuntimeException refusal) {
     LOG.log(
         System.Logger.Level.WARNING,
-        "the plane should become larger and stays as it is: {0}",
+        "the plane should grow, but could not: {0}",
         refusal.getMessage());
   }
 

@@ -180,7 +180,7 @@ public final class KernelRequestBuilder {
 
   /** The message about an object on a device that does not exist. */
   static String missing(String device) {
-    return "interface " + device + " does not exist; it is added when the interface comes";
+    return "interface " + device + " does not exist; it is added when the interface appears";
   }
 
   private static void metric(RouteRequest.Builder route, String word, String text) {
@@ -228,7 +228,7 @@ public final class KernelRequestBuilder {
     try {
       return Integer.decode(text);
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(what + " " + text + " is no number; names are unknown", e);
+      throw new IllegalArgumentException(what + " " + text + " is not a number; names are unknown", e);
     }
   }
 

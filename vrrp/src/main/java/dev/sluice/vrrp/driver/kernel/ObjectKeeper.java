@@ -225,13 +225,13 @@ public final class ObjectKeeper {
   /** Another router speaks for this instance: what was adopted goes. */
   public void otherHeard(String owner) {
     if (leftovers.waiting(owner)) {
-      release(owner, "left behind by a predecessor, and another router is master");
+      release(owner, "left behind by the previous daemon, and another router is master");
     }
   }
 
   /** Removes addresses with our mark that nobody has configured. */
   public void sweep(Collection<KernelObject> configured) {
-    Why why = new Why("left behind by a predecessor, no longer configured", false);
+    Why why = new Why("left behind by the previous daemon, no longer configured", false);
     leftovers.stale(configured).forEach(key -> dirty.replace(key, why));
   }
 
@@ -372,10 +372,10 @@ public final class ObjectKeeper {
               holding,
               object,
               device.isEmpty()
-                  ? "no interface: write dev NAME behind it"
+                  ? "no interface: write dev NAME after it"
                   : "interface "
                       + device
-                      + " does not exist; it is added when the interface comes");
+                      + " does not exist; it is added when the interface appears");
           return;
         }
         InterfaceAddress is =
@@ -486,7 +486,7 @@ public final class ObjectKeeper {
           holding,
           object,
           answer.ok()
-              ? "the kernel has one like it already, which stays; ours comes when that one goes"
+              ? "the kernel already has an equivalent one; ours is added when that one is removed"
               : answer.failure());
       holding.retryNanos =
           Math.min(RETRY_MOST_NANOS, Math.max(RETRY_LEAST_NANOS, holding.retryNanos * 2));
@@ -603,7 +603,7 @@ public final class ObjectKeeper {
       long until = nowNanos + owners.electionNanos(due.owner());
       later.add(new Later(until, null, due.owner(), waits));
     } else {
-      release(due.owner(), "left behind by a predecessor, and the election takes too long");
+      release(due.owner(), "left behind by the previous daemon, and the election takes too long");
     }
   }
 

@@ -45,8 +45,8 @@ final class PermanentAddresses {
           new VrrpEvent.Warning(
               holding.owner,
               address.words()
-                  + " is the machine's own: it stays here in every state; if it is to move, give"
-                  + " the interface another address to speak from"));
+                  + " is the machine's own address, and stays here in every state; to let it fail"
+ + " over, give the interface another source address"));
     }
   }
 }

@@ -192,7 +192,7 @@ public final class RecordedPaths {
       if (failure != null) {
         warn(left.owner(), String.valueOf(failure.getMessage()));
       } else if (!outcomes.get(i).already()) {
-        String cause = "left behind by a predecessor, no longer configured";
+        String cause = "left behind by the previous daemon, no longer configured";
         listener.on(new VrrpEvent.ObjectChanged(left.owner(), left.words(), false, cause));
       }
     }

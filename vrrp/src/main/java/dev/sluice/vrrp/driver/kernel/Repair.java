@@ -212,7 +212,7 @@ public final class Repair {
       return;
     }
     if (Leases.over(holding, nowNanos)) {
-      hand.gone(holding.owner, holding.object, "its lease ran out: we were held up");
+      hand.gone(holding.owner, holding.object, "its lease expired because the daemon stalled");
       hand.dirty(key, ObjectKeeper.REPAIR);
       return;
     }
@@ -244,8 +244,8 @@ public final class Repair {
           new VrrpEvent.Warning(
               holding.owner,
               holding.object.words()
-                  + " is removed by someone else again and again; it is put back at most once a"
-                  + " second: find out what else manages the interface"));
+                  + " is repeatedly removed by another program, and restored at most once a"
+ + " second: find out what else manages the interface"));
     }
     return at;
   }
