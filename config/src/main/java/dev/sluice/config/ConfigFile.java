@@ -139,7 +139,7 @@ public final class ConfigFile {
           null,
           "sluice failed to read this configuration: " + e,
           "nothing of it is used",
-          "this is a defect of sluice; please report it with the file");
+          "this is a bug in sluice; please report it with the file");
     }
     return new LoadResult(
         configuration,

@@ -160,7 +160,7 @@ public final class KeywordDocs {
   private static String note(Entry entry) {
     return switch (entry.status()) {
       case IN_FORCE -> "";
-      case NOT_YET -> "accepted, not yet acted on";
+      case NOT_YET -> "accepted, but not implemented yet";
       case NO_EFFECT -> "accepted, without effect";
     };
   }

@@ -81,7 +81,7 @@ class BfdAuthenticationTest {
     "auth_pass x, auth_pass without auth_type",
     "auth_type md5; auth_pass 12345678901234567, 'the password has 17 bytes, not 1 to 16'",
     "auth_type sha1; auth_pass 123456789012345678901, 'the password has 21 bytes, not 1 to 20'",
-    "auth_type sha1; auth_pass a 3; auth_pass b 3, key 3 is given a second time"
+    "auth_type sha1; auth_pass a 3; auth_pass b 3, key 3 is given twice"
   })
   void whatDoesNotFitLeavesTheSessionOut(String lines, String message) {
     LoadResult result = load(lines.replace(';', '\n'));

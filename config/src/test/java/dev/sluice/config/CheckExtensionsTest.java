@@ -154,13 +154,13 @@ final class CheckExtensionsTest {
         .singleElement()
         .satisfies(d -> {
           assertThat(d.code()).isEqualTo("through-vip");
-          assertThat(d.message()).contains("with NAT a server is asked at its own address");
+          assertThat(d.message()).contains("with NAT, clients also reach a server at its own address");
         });
     assertThat(load("lb_kind TUN\nthrough_vip", "TCP_CHECK {\n}").diagnostics())
         .extracting(Diagnostic::message)
         .singleElement()
         .asString()
-        .endsWith("a check is not put into a tunnel");
+        .endsWith("checks are not tunnelled");
     RealServer real = nat.configuration().virtualServers().getFirst().realServers().getFirst();
     assertThat(through(real.checkers().getFirst())).isEmpty();
   }

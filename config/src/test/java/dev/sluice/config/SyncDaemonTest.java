@@ -56,6 +56,6 @@ class SyncDaemonTest {
   @Test
   void followsAnInstanceThatThereIs() {
     assertThat(complaints("eth0 VI_2"))
-        .containsExactly("lvs_sync_daemon follows vrrp_instance VI_2, which there is not");
+        .containsExactly("lvs_sync_daemon follows vrrp_instance VI_2, which does not exist");
   }
 }

@@ -218,7 +218,7 @@ class SimulateTest {
       value = {
         "--kill|c@5s|there is no router 'c' (known: a, b)",
         "--kill|a|when? Add @5s",
-        "--kill|a@5|is no time: expected 5s",
+        "--kill|a@5|is not a duration: expected 5s",
         "--kill|a@1s..2s|this happens at a moment",
         "--freeze|a@4s..3s|it ends before it begins",
         "--partition|a@5s|name two routers or more",
@@ -226,7 +226,7 @@ class SimulateTest {
         "--priority|a:VI_2:-20@5s|a has no instance VI_2 (it has VI_1)",
         "--priority|a:VI_1:x@5s|'x' is no number",
         "--loss|5|is no share: expected 5%",
-        "--delay|1|is no time",
+        "--delay|1|is not a duration",
         "--address|c=192.0.2.9|expected ROUTER=ADDRESS",
         "--address|a=x|'x' is no address",
         "--seed|x|'x' is no number",

@@ -78,7 +78,7 @@ public record FileNumber(long value, String evidence) {
   public static FileNumber read(Path path) {
     if (Files.exists(path) && !Files.isRegularFile(path)) {
       // A pipe would be waited for.
-      return FileNumber.unreadable(path.toString(), "it is no regular file");
+      return FileNumber.unreadable(path.toString(), "it is not a regular file");
     }
     try (InputStream in = Files.newInputStream(path)) {
       return FileNumber.of(

@@ -66,6 +66,6 @@ public record SslProblem(
             e.file(),
             message,
             consequence,
-            "mend the file, or its path");
+            "fix the file, or its path");
   }
 }

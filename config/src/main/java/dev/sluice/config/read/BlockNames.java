@@ -49,7 +49,7 @@ public final class BlockNames {
           .lint(
               word.at(),
               "duplicate-name",
-              block + " '" + word.text() + "' is defined a second time",
+              block + " '" + word.text() + "' is defined twice",
               "only the first one is tracked",
               "give it a name of its own",
               Diagnostics.first(args.context().positions().get(block + " " + word.text())));
@@ -61,7 +61,7 @@ public final class BlockNames {
           .error(
               word.at(),
               "duplicate-name",
-              block + " '" + word.text() + "' is defined a second time",
+              block + " '" + word.text() + "' is defined twice",
               "the second one is skipped",
               block.equals("virtual_server_group")
                   ? "for its real servers: virtual_server group " + word.text() + " {"

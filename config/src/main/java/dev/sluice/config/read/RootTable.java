@@ -32,7 +32,7 @@ final class RootTable {
     TABLE
         .row("net_namespace", Types.text("NAME"), (b, v) -> b.networkNamespace = v)
         .absentIsError()
-        .meaning("Network namespace to run in, as made by ip netns; a reload cannot change it.");
+        .meaning("Network namespace to run in, as created by ip netns; a reload cannot change it.");
     TABLE
         .row(
             "net_namespace_ipvs",
@@ -40,7 +40,7 @@ final class RootTable {
             (b, v) -> b.ipvsNamespace = v)
         .notYet()
         .standard("net_namespace")
-        .meaning("Namespace of IPVS; no name: the original one.");
+        .meaning("Namespace of IPVS; without a name, the original one.");
     TABLE
         .flag("namespace_with_ipsets", b -> b.namespaceWithIpsets = true)
         .noEffect()
@@ -48,11 +48,11 @@ final class RootTable {
     TABLE
         .row("instance", Types.text("NAME"), (b, v) -> b.instanceName = v)
         .absentIsError()
-        .meaning("Tells several daemons on one machine apart in the names of dump files.");
+        .meaning("Distinguishes several daemons on one machine in the names of dump files.");
     TABLE
         .flag("use_pid_dir", b -> b.usePidDirectory = true)
         .noEffect()
-        .meaning("PID files in a directory of their own; sluice has its runtime directory.");
+        .meaning("Keeps PID files in a separate directory; sluice uses its runtime directory.");
     TABLE
         .row("child_wait_time", Types.seconds(), (b, v) -> b.childWaitTime = v)
         .noEffect()
@@ -60,15 +60,15 @@ final class RootTable {
         .meaning("Seconds that child processes have to end; sluice has none.");
     TABLE
         .flag("linkbeat_use_polling", b -> b.linkbeatPolling = true)
-        .meaning("Ask drivers for carriers once a second, and do not rely on the kernel's word.");
+        .meaning("Poll the link state once a second instead of relying on kernel notifications.");
     TABLE
         .lines("linkbeat_interfaces", "INTERFACE [MII|ETHTOOL|IOCTL]", _ -> {}, RootTable::polled)
-        .meaning("Poll the carriers of these only.");
+        .meaning("Poll the link state of these interfaces only.");
     TABLE
         .lines("interface_up_down_delays", "INTERFACE DOWN [UP]", _ -> {}, RootTable::delay)
         .meaning(
-            "Seconds (0..255) that a carrier must be steady before it counts; UP is 0 when left"
-                + " out.");
+            "Seconds (0..255) for which a link state must be stable before it applies; UP"
+ + " defaults to 0.");
   }
 
   private static void polled(ConfigurationBuilder b, Args args) {
@@ -120,7 +120,7 @@ final class RootTable {
                 b.staticAddresses.add(parsed.address());
               }
             })
-        .meaning("Addresses that are always there.");
+        .meaning("Addresses that are present in every state.");
     TABLE
         .lines(
             "static_routes",
@@ -133,7 +133,7 @@ final class RootTable {
                 b.staticRoutes.add(parsed.route());
               }
             })
-        .meaning("Routes that are always there.");
+        .meaning("Routes that are present in every state.");
     TABLE
         .lines(
             "static_rules",
@@ -146,7 +146,7 @@ final class RootTable {
                 b.staticRules.add(parsed.rule());
               }
             })
-        .meaning("Routing rules that are always there.");
+        .meaning("Routing rules that are present in every state.");
     Block<List<String>> group = Block.named("track_group");
     group
         .lines(
@@ -173,12 +173,12 @@ final class RootTable {
                 b.trackGroups.put(
                     child.get(0), new TrackGroup(child.get(0), child.subList(1, child.size()))))
         .meaning(
-            "The instances that the loss of a static object concerns; sluice puts it back at once,"
-                + " so that none suffers.");
+            "Instances affected by the loss of a static object; sluice restores the object"
+ + " immediately instead.");
   }
 
   private static void dialects() {
-    String text = "a block of Alibaba's LVS and of DPVS; sluice leaves it out as keepalived does";
+    String text = "a block of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
     for (String keyword : List.of("blklst_address_group", "whtlst_address_group")) {
       TABLE.flag(keyword, b -> {}).dialect(text);
     }
@@ -188,7 +188,7 @@ final class RootTable {
     TABLE
         .block(
             "global_defs", "", GlobalTable.TABLE, (b, args) -> b.global, (b, child, context) -> {})
-        .meaning("What holds for everything.");
+        .meaning("Global settings.");
     processes();
     statics();
     TrackerDefinitions.add(TABLE);

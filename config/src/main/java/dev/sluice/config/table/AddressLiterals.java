@@ -105,7 +105,7 @@ public final class AddressLiterals {
         args.invalid(
             word,
             "not-an-address",
-            "'" + word.text() + "' is no IP address",
+            "'" + word.text() + "' is not an IP address",
             "write an IPv4 or IPv6 address, not a name");
       }
       return address;

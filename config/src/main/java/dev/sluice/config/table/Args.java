@@ -101,7 +101,7 @@ public final class Args {
           .error(
               end(),
               "missing-parameter",
-              end(words) + " lacks what follows it: " + what,
+              end(words) + " is missing its value: " + what,
               ignored(),
               remedy);
       return;
@@ -113,7 +113,7 @@ public final class Args {
             Diagnostics.Effect.MISSING_PARAMETER,
             "missing-parameter",
             end(),
-            "'" + subject + "' lacks its parameter: " + what,
+            "'" + subject + "' is missing its parameter: " + what,
             "the daemon does not start",
             remedy);
   }

@@ -89,7 +89,7 @@ public final class Context {
   public void notYet(TextSpan at, String what) {
     notes++;
     if (announced.add(what)) {
-      diagnostics.info(at, "not-yet", what + " is accepted, not yet acted on", "", "");
+      diagnostics.info(at, "not-yet", what + " is accepted, but not implemented yet", "", "");
     }
   }
 

@@ -235,7 +235,7 @@ public final class Parser {
           word.at(),
           "deprecated",
           "'" + word.text() + "' is an old name",
-          "it is understood",
+          "it is accepted",
           "write '" + row.name() + "'");
     }
     if (!row.deprecation().isEmpty()) {
@@ -243,7 +243,7 @@ public final class Parser {
           word.at(),
           "deprecated",
           "'" + word.text() + "' is deprecated",
-          "it is understood",
+          "it is accepted",
           row.deprecation());
     }
     if (row.built() == Keyword.Built.UNSUPPORTED) {
@@ -269,7 +269,7 @@ public final class Parser {
       diagnostics.error(
           words.get(0).at(),
           "missing-parameter",
-          "'" + row.name() + "' lacks its parameter: " + type.syntax(),
+          "'" + row.name() + "' is missing its parameter: " + type.syntax(),
           "ignored",
           "");
       return;
@@ -288,15 +288,15 @@ public final class Parser {
         diagnostics.lint(
             surplus.at(),
             "extra-words",
-            "'" + row.name() + "' reads one word, and there are more",
-            "they are passed over",
+            "'" + row.name() + "' takes one word, but there are more",
+            "they are ignored",
             row.name() + " \"all of them in quotes\"");
       } else if (surplus != null) {
         diagnostics.lint(
             surplus.at(),
             "extra-words",
-            "'" + row.name() + "' does not read '" + surplus.text() + "'",
-            "it is passed over",
+            "'" + row.name() + "' does not accept '" + surplus.text() + "'",
+            "it is ignored",
             type.escaped()
                 ? row.name() + " \"" + String.join(" ", texts(words.subList(1, words.size()))) + '"'
                 : type.syntax().isEmpty() ? "" : row.name() + " " + type.syntax());
@@ -320,7 +320,7 @@ public final class Parser {
           surplus.at(),
           "extra-words",
           "block '" + row.name() + "' takes no parameter '" + surplus.text() + "'",
-          "it is passed over",
+          "it is ignored",
           "");
     }
     lines.begin().accept(builder);
@@ -447,8 +447,8 @@ public final class Parser {
       diagnostics.lint(
           surplus.at(),
           "extra-words",
-          "'" + header.get(0).text() + "' does not read '" + surplus.text() + "'",
-          "it is passed over",
+          "'" + header.get(0).text() + "' does not accept '" + surplus.text() + "'",
+          "it is ignored",
           "");
     }
     if (!opened) {

@@ -56,7 +56,7 @@ public final class ShellSyntax {
         "no shell runs this command: '" + found + "' is an argument of " + command.shownProgram(),
         check
             ? "it always succeeds or always fails, whatever it looks at"
-            : "it does something else than what is written",
+            : "it does not do what is written",
         remedy(command.word(), text));
   }
 

@@ -103,7 +103,7 @@ record TimeType(long leastMicros, long mostMicros, int decimals, int secondShift
           .error(
               word.at(),
               "not-a-number",
-              "'" + text + "' is no time: a number alone is expected",
+              "'" + text + "' is not a time: a number alone is expected",
               marked.group(1) + unit() + " is used",
               "write " + marked.group(1));
       return Duration.ofNanos(meant.movePointRight(secondShift).longValue() * 1000);
@@ -112,7 +112,7 @@ record TimeType(long leastMicros, long mostMicros, int decimals, int secondShift
     args.invalid(
         word,
         "not-a-number",
-        "'" + text + "' is no time" + (negative ? ": it is negative" : ""),
+        "'" + text + "' is not a time" + (negative ? ": it is negative" : ""),
         "write" + unit().replace(" s", " seconds") + " without a unit: " + syntax());
     return null;
   }

@@ -207,7 +207,7 @@ public final class Types {
         .error(
             word.at(),
             "not-a-number",
-            "'" + word.text() + "' is no whole number",
+            "'" + word.text() + "' is not a whole number",
             begun + " is used",
             "write " + begun);
     return begun;
@@ -219,7 +219,7 @@ public final class Types {
       args.invalid(
           word,
           "not-a-number",
-          "'" + word.text() + "' is no whole number",
+          "'" + word.text() + "' is not a whole number",
           word.text().startsWith("$")
               ? "nothing is defined under this name: $NAME=value, before this line"
               : "a number from " + least + " to " + most + " is expected");
@@ -307,7 +307,7 @@ public final class Types {
                 word.at(),
                 "too-long",
                 "'" + word.text() + "' is longer than " + longest + " characters",
-                "it is cut",
+                "it is truncated",
                 "");
         return word.text().substring(0, longest);
       }

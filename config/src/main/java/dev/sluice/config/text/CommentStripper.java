@@ -59,7 +59,7 @@ final class CommentStripper {
           "line-too-long",
           "the line is longer than " + ExpansionLimits.LINE_BYTES + " bytes",
           "it is ignored",
-          "cut it, for example with a definition: $NAME=value");
+          "shorten it, for example with a definition: $NAME=value");
       return TracedText.inLine("", source, 0);
     }
     int nul = characters.indexOf('\0', start, end);

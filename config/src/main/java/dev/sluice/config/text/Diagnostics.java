@@ -336,7 +336,7 @@ public final class Diagnostics {
             null,
             dropped + " more messages are not shown",
             "",
-            "mend the first ones and check again",
+            "fix the first ones and check again",
             worstDropped.compareTo(Severity.ERROR) >= 0,
             List.of()));
     return all;

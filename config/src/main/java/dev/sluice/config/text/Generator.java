@@ -113,7 +113,7 @@ final class Generator {
       try {
         numbers[i - 1] = Long.decode(parts[i].strip());
       } catch (NumberFormatException e) {
-        return malformed(line, diagnostics, "'" + parts[i].strip() + "' is no number");
+        return malformed(line, diagnostics, "'" + parts[i].strip() + "' is not a number");
       }
       if (Math.abs(numbers[i - 1]) > (1L << 40)) {
         return malformed(line, diagnostics, "'" + parts[i].strip() + "' is too far away");

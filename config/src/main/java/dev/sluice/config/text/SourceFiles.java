@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Reports what cannot be read, and keeps the limits on their number, depth and size.
  */
 final class SourceFiles {
-  private static final String CIRCLE = "break the circle";
+  private static final String CIRCLE = "remove the circular include";
 
   private final StringPool pool;
   private final Diagnostics diagnostics;
@@ -93,7 +93,7 @@ final class SourceFiles {
         saved.loneReturns()
             ? "the lines of this file end with CR alone"
             : "this file is saved as " + saved.form().words(),
-        "it is read all the same; keepalived does not understand it",
+        "it is read anyway; keepalived does not understand it",
         "sluice fmt -w " + source.name() + " saves it as plain UTF-8");
   }
 

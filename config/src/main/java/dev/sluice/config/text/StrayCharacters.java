@@ -243,14 +243,14 @@ enum StrayCharacters {
    */
   String message(String text) {
     return switch (this) {
-      case BLANK -> "this is no blank but " + name(text.charAt(0));
-      case INVISIBLE -> "an invisible character stands here: " + name(text.charAt(0));
+      case BLANK -> "this is not a space but " + name(text.charAt(0));
+      case INVISIBLE -> "there is an invisible character here: " + name(text.charAt(0));
       case DASH, QUOTE, FULL_WIDTH, LETTER -> {
         String plain = plain(this, text.charAt(0));
         String quote = plain.equals("'") ? "\"" : "'";
-        yield "this is no " + quote + plain + quote + " but " + name(text.charAt(0));
+        yield "this is not " + quote + plain + quote + " but " + name(text.charAt(0));
       }
-      case MERGE -> "a merge conflict was never resolved: this is one of its marks";
+      case MERGE -> "this is a marker of an unresolved merge conflict";
       case TEMPLATE -> "a placeholder was never filled in: " + text;
       case UNDEFINED -> "nothing defines " + text + " here";
       case UNBRACED -> text + " is not replaced where text follows at once";

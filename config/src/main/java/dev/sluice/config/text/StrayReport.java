@@ -46,7 +46,7 @@ final class StrayReport {
         first.position(),
         first.sourceLine(),
         first.message() + lines(),
-        consequence.isEmpty() ? "it is taken as it stands" : consequence,
+        consequence.isEmpty() ? "it is taken literally" : consequence,
         first.remedy(),
         counted,
         first.notes());

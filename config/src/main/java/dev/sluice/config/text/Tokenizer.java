@@ -59,7 +59,7 @@ public final class Tokenizer {
             new TextSpan(line, i, text.length()),
             "unmatched-quote",
             "a quote is opened and not closed on this line",
-            "everything behind it is dropped",
+            "everything after it is dropped",
             "close it with another \"");
         return null;
       }

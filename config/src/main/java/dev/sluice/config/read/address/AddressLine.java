@@ -43,7 +43,7 @@ public final class AddressLine {
           .error(
               word.at(),
               "not-an-address",
-              "'" + text + "' is no IP address",
+              "'" + text + "' is not an IP address",
               "the line is skipped",
               "write ADDRESS/LENGTH, for example 192.0.2.10/24");
       skip(args);
@@ -92,11 +92,11 @@ public final class AddressLine {
     while ((option = args.poll()) != null) {
       switch (option.text()) {
         case "dev" -> {
-          Word value = args.require("an interface behind dev");
+          Word value = args.require("an interface after dev");
           if (value != null && device != null) {
             args.diagnostics()
                 .error(
-                    value.at(), "given-twice", "dev is given a second time", "it is ignored", "");
+                    value.at(), "given-twice", "dev is given twice", "it is ignored", "");
             disputed = true;
           } else if (value == null) {
             disputed = true;
@@ -132,7 +132,7 @@ public final class AddressLine {
           disputed |= value == null;
         }
         case "peer" -> {
-          Word value = args.require("an address behind peer");
+          Word value = args.require("an address after peer");
           disputed |= value == null;
           peer = value == null ? null : RouteLine.prefix(args, value);
           if (value != null && peer == null) {
@@ -140,7 +140,7 @@ public final class AddressLine {
                 .error(
                     value.at(),
                     "not-an-address",
-                    "peer '" + value.text() + "' is no IP address",
+                    "peer '" + value.text() + "' is not an IP address",
                     "it is ignored",
                     "");
           }
@@ -222,7 +222,7 @@ public final class AddressLine {
           .error(
               word.at(),
               "scope-ipv6",
-              "an IPv6 address has the scope it has",
+              "the scope of an IPv6 address cannot be set",
               "the scope is ignored",
               "leave it out");
       return null;
@@ -268,7 +268,7 @@ public final class AddressLine {
     }
     InetAddress given = AddressLiterals.parse(word.text());
     if (!(given instanceof Inet4Address)) {
-      args.invalid(word, "not-an-address", "'" + word.text() + "' is no IPv4 address", "");
+      args.invalid(word, "not-an-address", "'" + word.text() + "' is not an IPv4 address", "");
       return null;
     }
     return given;

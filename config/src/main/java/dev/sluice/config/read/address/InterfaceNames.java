@@ -20,7 +20,7 @@ public final class InterfaceNames {
               name.at(),
               "no-such-interface",
               "there is no interface '" + name.text() + "' yet",
-              "what needs it begins when it comes",
+              "whatever needs it starts when it appears",
               "");
       return true;
     }

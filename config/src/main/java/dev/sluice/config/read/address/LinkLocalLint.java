@@ -27,8 +27,7 @@ public final class LinkLocalLint {
           at,
           "link-local",
           what + " " + Addresses.text(address) + " is a link-local address",
-          "it is never reached: every link has such addresses, and nothing says which link is"
-              + " meant",
+          "it is unreachable: a link-local address does not identify its link",
           "write an address of that machine that 'ip -6 address show scope global' shows there");
     }
   }

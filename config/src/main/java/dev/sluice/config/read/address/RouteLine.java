@@ -227,8 +227,8 @@ public final class RouteLine {
         .warning(
             word.at(),
             "deprecated",
-            "'" + word.text() + "' is an old word of a route",
-            "it is understood",
+            "'" + word.text() + "' is a deprecated route option",
+            "it is accepted",
             "write '" + better + "'");
   }
 
@@ -300,7 +300,7 @@ public final class RouteLine {
 
   private @Nullable InetAddress viaAddress() {
     boolean forced = args.take("inet") || args.take("inet6");
-    Word word = args.require("an address behind via");
+    Word word = args.require("an address after via");
     if (word == null) {
       return null;
     }
@@ -320,7 +320,7 @@ public final class RouteLine {
         .error(
             word.at(),
             "not-an-address",
-            "'" + word.text() + "' is no IP address",
+            "'" + word.text() + "' is not an IP address",
             "the route is ignored",
             "");
   }
@@ -389,7 +389,7 @@ public final class RouteLine {
           .error(
               word.at(),
               "unknown-option",
-              "'" + text + "' is neither an address nor a word of a route",
+              "'" + text + "' is neither an address nor a route option",
               "the route is ignored",
               "DESTINATION via ADDRESS dev INTERFACE …");
       return;
@@ -427,7 +427,7 @@ public final class RouteLine {
               .error(
                   word.at(),
                   "unknown-option",
-                  "unknown word '" + word.text() + "' behind nexthop",
+                  "unknown word '" + word.text() + "' after nexthop",
                   "the route is ignored",
                   "via, dev, weight, onlink, realms, encap");
           broken = true;

@@ -82,7 +82,7 @@ public final class RuleLine {
               "no-preference",
               "the rule has no preference",
               number + " is used",
-              "preference NUMBER, so that its place among the others is yours");
+              "preference NUMBER, to fix its position among the other rules");
     } else {
       number = preference;
     }
@@ -192,7 +192,7 @@ public final class RuleLine {
           .error(
               word.at(),
               "not-a-number",
-              "'" + word.text() + "' is no preference",
+              "'" + word.text() + "' is not a preference",
               "the rule is ignored",
               "a number from 0 to 4294967295 is expected");
     }
@@ -214,7 +214,7 @@ public final class RuleLine {
           .error(
               word.at(),
               "not-a-number",
-              "'" + word.text() + "' is no mark",
+              "'" + word.text() + "' is not a mark",
               "the rule is ignored",
               "fwmark NUMBER[/MASK]");
     }
@@ -244,7 +244,7 @@ public final class RuleLine {
           .error(
               word.at(),
               "not-an-address",
-              "'" + word.text() + "' is no IP address",
+              "'" + word.text() + "' is not an IP address",
               "the rule is ignored",
               "");
       return null;

@@ -65,8 +65,8 @@ public final class AnnounceBuilder {
             (b, child, context) -> {})
         .since("sluice")
         .meaning(
-            "Virtual addresses that BIRD or FRR announce to the routers, so that several directors"
-                + " carry them at once.");
+            "Virtual addresses that BIRD or FRR announces to the routers, so that several"
+ + " directors serve them at the same time.");
   }
 
   /** What it says; null, with a warning, when it has no address. */
@@ -120,7 +120,7 @@ public final class AnnounceBuilder {
             line.at,
             "announced-nat",
             "virtual_server " + service.key() + " has lb_kind NAT, and its address is announced",
-            "a server answers through one director, whichever the client came through",
+            "a server replies through one director, no matter which one the client used",
             "lb_kind DR or TUN; FNAT where connections may end with their director");
       }
     }
@@ -193,13 +193,13 @@ public final class AnnounceBuilder {
       args.invalid(
           word,
           "not-an-address",
-          "'" + word.text() + "' is no address that routers could be told of",
+          "'" + word.text() + "' cannot be announced to routers",
           "the address of a virtual_server, such as 192.0.2.10");
     } else if (parts.length == 2 && !parts[1].equals(String.valueOf(Addresses.width(address)))) {
       args.invalid(
           word,
           "announced-network",
-          "'" + word.text() + "' has a network's length, and addresses are announced one by one",
+          "'" + word.text() + "' has a prefix length, but only single addresses are announced",
           "write " + Addresses.text(address));
     } else if (!rest.isEmpty()) {
       args.invalid(
@@ -235,26 +235,29 @@ public final class AnnounceBuilder {
         .since("sluice")
         .standard("bird")
         .meaning(
-            "Who speaks BGP or OSPF; sluice announce-config prints its part of the configuration.");
+            "The BGP or OSPF daemon; sluice announce-config prints its part of the"
+ + " configuration.");
     TABLE
         .row("control_socket", Types.text("FILE", LONGEST_SOCKET), (b, v) -> b.socket = Path.of(v))
         .absentIsError()
         .since("sluice")
         .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
-        .meaning("Where the routing daemon is asked what it exports; it gets no orders.");
+        .meaning("Socket on which sluice asks the routing daemon what it exports; it sends no"
+ + " commands.");
     TABLE
         .row("hold_up", Types.seconds("0", "3600"), (b, v) -> b.holdUp = v)
         .absentIsError()
         .since("sluice")
         .standard("3")
         .meaning(
-            "Seconds for which plane, table and quorum must have held before an announcement.");
+            "Seconds for which forwarding and quorum must be stable before an address is"
+ + " announced.");
     TABLE
         .row("vip_lease", Types.integer(3, 3600), (b, v) -> b.lease = v.intValue())
         .absentIsError()
         .since("sluice")
         .standard("10")
-        .meaning("Seconds after which the kernel takes back the addresses of a dead daemon.");
+        .meaning("Seconds after which the kernel removes the addresses of a dead daemon.");
     TABLE
         .row(
             "quorum_of",
@@ -263,6 +266,6 @@ public final class AnnounceBuilder {
         .absentIsError()
         .since("sluice")
         .standard("any")
-        .meaning("Whether one service of an address must have its quorum, or each of them.");
+        .meaning("Whether one service of an address must have its quorum, or all of them.");
   }
 }

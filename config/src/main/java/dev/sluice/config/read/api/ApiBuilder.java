@@ -41,8 +41,8 @@ public final class ApiBuilder {
             (b, child, context) -> b.apis.add(child))
         .since("sluice")
         .meaning(
-            "Answers health, metrics and the JSON API by HTTP. Several blocks may stand side by"
-                + " side, each with its own certificate.");
+            "Serves health, metrics and the JSON API over HTTP. There may be several"
+ + " blocks, each with its own certificate.");
   }
 
   /** What all blocks say together; null: nothing. */
@@ -60,7 +60,7 @@ public final class ApiBuilder {
               at,
               "no-listen",
               "api" + context.hasNo(this, "listen"),
-              "nothing is answered by HTTP",
+              "no HTTP is served",
               "listen 127.0.0.1:9180");
     }
     judgeFiles(context);
@@ -89,7 +89,7 @@ public final class ApiBuilder {
                 "api: another block has "
                     + Addresses.endpoint(endpoint.address(), endpoint.port())
                     + ", too",
-                "the first one counts",
+                "the first one applies",
                 "leave one of them out");
       }
     });
@@ -114,15 +114,15 @@ public final class ApiBuilder {
                     certificateAt,
                     "api-certificate",
                     fault,
-                    "addresses outside loopback are not opened before it is mended",
-                    "mend the file, or its path"));
+                    "addresses outside loopback stay closed until this is fixed",
+                    "fix the file, or its path"));
     if (plain) {
       context
           .diagnostics()
           .lint(
               at,
               "plain-with-certificate",
-              "api has plain beside a certificate",
+              "api has both plain and a certificate",
               "its addresses outside loopback speak TLS only",
               "a block api of its own for the addresses without TLS");
     }
@@ -136,7 +136,8 @@ public final class ApiBuilder {
             (b, v, a) -> b.listen.putIfAbsent(v, a.words().get(1).at()))
         .absentIsError()
         .since("sluice")
-        .meaning("Where to answer; may be repeated. Outside loopback only with TLS, or plain.");
+        .meaning("Address to listen on; may be repeated. Outside loopback it requires TLS or"
+ + " plain.");
     TABLE
         .rowAt(
             "certificate",
@@ -148,8 +149,8 @@ public final class ApiBuilder {
         .absentIsError()
         .since("sluice")
         .meaning(
-            "PEM file with the certificate and those of the authorities between, as certbot's"
-                + " fullchain.pem. Read again when it changes.");
+            "PEM file with the certificate and its intermediates, like certbot's"
+ + " fullchain.pem. Reread when it changes.");
     TABLE
         .row("key", Types.text("FILE"), (b, v) -> b.key = v)
         .absentIsError()
@@ -159,7 +160,7 @@ public final class ApiBuilder {
     TABLE
         .flag("plain", b -> b.plain = true)
         .since("sluice")
-        .meaning("Open health and metrics, and nothing else, outside loopback without TLS.");
+        .meaning("Serve only health and metrics without TLS outside loopback.");
     TABLE
         .flag("exporter_metrics", b -> b.exporterMetrics = true)
         .since("sluice")
@@ -171,6 +172,6 @@ public final class ApiBuilder {
         .absentIsError()
         .since("sluice")
         .standard("this machine's, and those of the certificate")
-        .meaning("A host name by which clients may ask, besides addresses; may be repeated.");
+        .meaning("A host name that clients may use instead of an address; may be repeated.");
   }
 }

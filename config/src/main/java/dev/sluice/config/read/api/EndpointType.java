@@ -50,7 +50,7 @@ record EndpointType() implements ValueType<EndpointType.Endpoint> {
       args.invalid(
           word,
           "not-an-endpoint",
-          "'" + word.text() + "' is no address with a port",
+          "'" + word.text() + "' is not an address with a port",
           Types.isNumber(word.text())
               ? "listen 127.0.0.1:" + word.text()
               : "as 127.0.0.1:9180 or [::1]:9180");

@@ -148,7 +148,7 @@ public final class CheckSettings {
         .row("retry", retry, (b, v) -> of.apply(b).retry = v)
         .standard(usual.retry())
         .fromOutside()
-        .meaning("Further tries after the first failure.");
+        .meaning("Retries after the first failure.");
     table
         .row(
             "delay_before_retry",
@@ -156,29 +156,29 @@ public final class CheckSettings {
             (b, v) -> of.apply(b).delayBeforeRetry = v)
         .standard(usual.delayBeforeRetry())
         .fromOutside()
-        .meaning("Seconds between tries.");
+        .meaning("Seconds between retries.");
     table
         .row("warmup", Types.secondsUpToAYear("0"), (b, v) -> of.apply(b).warmup = v)
         .standard(usual.warmup())
         .fromOutside()
-        .meaning("The first round starts at a random moment within it.");
+        .meaning("The first check starts at a random time within this many seconds.");
     table
         .row("rise", Types.integer(1, 1_000_000), (b, v) -> of.apply(b).rise = v.intValue())
         .since("sluice")
         .standard("1")
         .fromOutside()
-        .meaning("Successes in a row that bring a server that is down back.");
+        .meaning("Consecutive successes that bring a server back up.");
     table
         .row("fall", Types.integer(1, 1_000_000), (b, v) -> of.apply(b).retry = v.intValue() - 1)
         .since("sluice")
         .fromOutside()
-        .meaning("Failures in a row that take a server out: one more than retry.");
+        .meaning("Consecutive failures that take a server down; equals retry + 1.");
     table
         .row("delay_rising", Types.secondsFrom("0.000001"), (b, v) -> of.apply(b).delayRising = v)
         .since("sluice")
         .standard("delay_loop")
         .fromOutside()
-        .meaning("Seconds between the successes of rise.");
+        .meaning("Seconds between checks while a server is rising.");
     table
         .row("delay_down", Types.secondsFrom("0.000001"), (b, v) -> of.apply(b).delayDown = v)
         .since("sluice")
@@ -193,7 +193,7 @@ public final class CheckSettings {
    */
   private static ValueType<Integer> outerRetry() {
     return Types.fromOne(
-        "no further try; keepalived passes over it here", "write it into each check");
+        "no retry; keepalived ignores it here", "write it into each check");
   }
 
   /** For checks that connect, and for each {@code host} of an SMTP_CHECK. */
@@ -205,7 +205,7 @@ public final class CheckSettings {
             (b, v) -> of.apply(b).connectTimeout = v)
         .standard(standard)
         .fromOutside()
-        .meaning("Seconds a check waits for its connection.");
+        .meaning("Connect timeout of checks, in seconds.");
   }
 
   /** For checks over HTTP. */

@@ -148,9 +148,10 @@ public final class CheckerCompletion {
       diagnostics.info(
           c.at,
           "mysql-without-user",
-          "MYSQL_CHECK names no user, so it asks as sluice, and a refusal counts as success",
+          "MYSQL_CHECK has no user, so it logs in as sluice, and a refused login counts"
+ + " as success",
           "MariaDB writes each refusal into its error log",
-          "on the servers: CREATE USER sluice; he needs no password and no rights");
+          "on the servers: CREATE USER sluice; it needs no password and no privileges");
     }
     return c.kind.application == null
         ? null
@@ -276,13 +277,13 @@ public final class CheckerCompletion {
 
   private static String whyNotThrough(@Nullable InetAddress vip, ForwardingMethod method) {
     if (vip == null) {
-      return "a firewall mark has no one address that a check could carry";
+      return "a firewall mark has no single address to check";
     }
     return switch (method) {
       case DR -> "the server is of another address family than the virtual one";
-      case TUN -> "a check is not put into a tunnel";
-      case NAT -> "with NAT a server is asked at its own address by clients, too";
-      case FULLNAT -> "with FNAT a server is asked at its own address by clients, too";
+      case TUN -> "checks are not tunnelled";
+      case NAT -> "with NAT, clients also reach a server at its own address";
+      case FULLNAT -> "with FNAT, clients also reach a server at its own address";
     };
   }
 
@@ -302,7 +303,7 @@ public final class CheckerCompletion {
               + " and the checked address "
               + Addresses.text(to)
               + " are not of one IP version",
-          "bindto is passed over",
+          "bindto is ignored",
           "");
       c.bindAddress = null;
     }
@@ -396,9 +397,9 @@ public final class CheckerCompletion {
       diagnostics.error(
           u.at,
           "not-a-regex",
-          "the regex '" + u.regex + "' cannot be understood: " + e.getDescription(),
+          "the regex '" + u.regex + "' is invalid: " + e.getDescription(),
           "the url is checked without it",
-          "a regular expression as Perl has them, without recursion and \\K");
+          "a Perl-style regular expression, without recursion and \\K");
       return null;
     }
   }

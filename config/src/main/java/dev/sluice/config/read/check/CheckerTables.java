@@ -14,24 +14,25 @@ public final class CheckerTables {
 
   public static void rows(Block<RealServerBuilder> table) {
     HttpCheckTable.url();
-    checker(table, Kind.TCP, "A connection can be made.");
-    checker(table, Kind.HTTP, "Every URL answers as it should.");
-    checker(table, Kind.SSL, "Every URL answers as it should, over TLS.");
-    checker(table, Kind.MISC, "A command ends with status 0.");
-    checker(table, Kind.SMTP, "A mail server greets.");
-    checker(table, Kind.DNS, "A name server answers.");
+    checker(table, Kind.TCP, "Checks that a TCP connection can be opened.");
+    checker(table, Kind.HTTP, "Checks that every URL returns the expected response.");
+    checker(table, Kind.SSL, "Checks that every URL returns the expected response over TLS.");
+    checker(table, Kind.MISC, "Checks that a command exits with status 0.");
+    checker(table, Kind.SMTP, "Checks that a mail server sends its greeting.");
+    checker(table, Kind.DNS, "Checks that a name server responds.");
     checker(
-        table, Kind.UDP, "It answers ARP and no ICMP error comes back, or a fitting reply comes.");
-    checker(table, Kind.PING, "An echo comes back.");
-    checker(table, Kind.FILE, "A number in a file moves the weight.");
-    checker(table, Kind.BFD, "A BFD session is up.");
-    own(table, Kind.MYSQL, "MySQL or MariaDB answers a login.");
-    own(table, Kind.POSTGRESQL, "PostgreSQL accepts connections.");
-    own(table, Kind.REDIS, "Redis answers PING.");
-    own(table, Kind.LDAP, "An LDAP server accepts an anonymous bind.");
-    own(table, Kind.MEMCACHED, "memcached tells its version.");
-    own(table, Kind.SSH, "An SSH server of version 2 identifies itself.");
-    own(table, Kind.GRPC, "gRPC's health protocol says SERVING.");
+        table, Kind.UDP, "Checks that the server answers ARP and returns no ICMP error, or sends the"
+ + " expected reply.");
+    checker(table, Kind.PING, "Checks that the server answers a ping.");
+    checker(table, Kind.FILE, "Adjusts the weight by a number in a file.");
+    checker(table, Kind.BFD, "Checks that a BFD session is up.");
+    own(table, Kind.MYSQL, "Checks that MySQL or MariaDB responds to a login.");
+    own(table, Kind.POSTGRESQL, "Checks that PostgreSQL accepts connections.");
+    own(table, Kind.REDIS, "Checks that Redis answers PING.");
+    own(table, Kind.LDAP, "Checks that an LDAP server accepts an anonymous bind.");
+    own(table, Kind.MEMCACHED, "Checks that memcached reports its version.");
+    own(table, Kind.SSH, "Checks that an SSH-2 server sends its banner.");
+    own(table, Kind.GRPC, "Checks that the gRPC health service reports SERVING.");
   }
 
   private static void own(Block<RealServerBuilder> table, Kind kind, String meaning) {
@@ -69,7 +70,7 @@ public final class CheckerTables {
           .row("log_all_failures", Types.optionalBool(), (b, v) -> b.logAllFailures = v)
           .standard("checker_log_all_failures")
           .fromOutside()
-          .meaning("Log every failed try.");
+          .meaning("Log every failed attempt.");
     }
     Keyword<RealServerBuilder> row =
         table

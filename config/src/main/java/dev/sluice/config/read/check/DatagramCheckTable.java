@@ -35,7 +35,7 @@ final class DatagramCheckTable {
                 a.invalid(
                     a.words().get(1),
                     "not-a-name",
-                    "'" + v + "' is no domain name",
+                    "'" + v + "' is not a domain name",
                     "an empty label, or longer than 253");
               } else {
                 b.details().dnsName = v;
@@ -53,7 +53,7 @@ final class DatagramCheckTable {
         .standard("a text")
         .fromOutside()
         .secret(Secrecy.VALUE)
-        .meaning("What is sent, in hexadecimal.");
+        .meaning("Payload to send, in hexadecimal.");
     table
         .row(
             "require_reply",
@@ -64,7 +64,7 @@ final class DatagramCheckTable {
             })
         .fromOutside()
         .meaning(
-            "A reply must come, one that begins so as far as it goes; X stands for any digit.");
+            "Require a reply that starts with these bytes; X matches any digit.");
     table
         .row(
             "min_reply_length",
@@ -72,7 +72,7 @@ final class DatagramCheckTable {
             (b, v) -> b.details().minReplyLength = v.intValue())
         .standard("0")
         .fromOutside()
-        .meaning("Bytes the reply must have, where require_reply says how it begins.");
+        .meaning("Minimum length of the reply in bytes, if require_reply has a pattern.");
     table
         .row(
             "max_reply_length",
@@ -80,7 +80,7 @@ final class DatagramCheckTable {
             (b, v) -> b.details().maxReplyLength = v.intValue())
         .standard("255")
         .fromOutside()
-        .meaning("Bytes the reply may have, where require_reply says how it begins.");
+        .meaning("Maximum length of the reply in bytes, if require_reply has a pattern.");
   }
 
   /** Hexadecimal digits, blanks between bytes allowed. */
@@ -113,7 +113,7 @@ final class DatagramCheckTable {
         args.invalid(
             first,
             "not-hex",
-            (wildcards ? "'" + text + "'" : "the payload") + " is no hexadecimal string",
+            (wildcards ? "'" + text + "'" : "the payload") + " is not a hexadecimal string",
             "two digits per byte");
       }
       return good ? new Checker.Bytes(text.replace('x', 'X')) : null;

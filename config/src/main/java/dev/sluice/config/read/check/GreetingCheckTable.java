@@ -15,7 +15,7 @@ final class GreetingCheckTable {
         .absentIsError()
         .standard("smtpchecker.keepalived.org")
         .fromOutside()
-        .meaning("Name in the greeting.");
+        .meaning("Name to send in HELO.");
     Block<CheckerBuilder> host = Block.named("host");
     CheckerTables.connection(host);
     table
@@ -26,7 +26,7 @@ final class GreetingCheckTable {
             (b, args) -> new CheckerBuilder(Kind.SMTP, args.at()),
             (b, child, context) -> b.details().hosts.add(child))
         .fromOutside()
-        .meaning("Another place to connect to; the old way.");
+        .meaning("Another address to connect to; deprecated.");
   }
 
   /** Keywords of these checks besides connection and pace. */
@@ -37,7 +37,7 @@ final class GreetingCheckTable {
           .row("tls", Types.optionalBool(), (b, v) -> b.details().tls = v)
           .standard("off")
           .fromOutside()
-          .meaning("Speak TLS from the first byte; the server's certificate is not verified.");
+          .meaning("Use TLS from the first byte; the server's certificate is not verified.");
       table
           .row("server_name", Types.text("NAME"), (b, v) -> b.details().serverName = v)
           .absentIsError()
@@ -55,10 +55,12 @@ final class GreetingCheckTable {
           .meaning(
               switch (kind) {
                 case MYSQL ->
-                    "Log in as this user, who has no password; without one as sluice, and a refusal counts as success.";
+                    "Log in as this user, without a password. The default is sluice, and then a"
+ + " refused login counts as success.";
                 case POSTGRESQL ->
-                    "Log in as this user, as far as the question for a password; without one a refusal of the user counts as success.";
-                default -> "User of the password.";
+                    "Log in as this user, up to the password request. Without a user, a refused"
+ + " login counts as success.";
+                default -> "User name for the password.";
               });
     }
     if (kind == Kind.REDIS) {
@@ -75,7 +77,7 @@ final class GreetingCheckTable {
           .absentIsError()
           .standard("the user's name")
           .fromOutside()
-          .meaning("Database to ask for.");
+          .meaning("Database to connect to.");
     }
     if (kind == Kind.GRPC) {
       table
@@ -83,7 +85,7 @@ final class GreetingCheckTable {
           .absentIsError()
           .standard("the server as a whole")
           .fromOutside()
-          .meaning("Service whose health is asked for.");
+          .meaning("Service whose health is queried.");
     }
   }
 }

@@ -63,14 +63,14 @@ final class HttpCheckTable {
         .row("fast_recovery", Types.optionalBool(), (b, v) -> b.details().fastRecovery = v)
         .standard("off")
         .fromOutside()
-        .meaning("After a failure, check all URLs at once and not one per round.");
+        .meaning("After a failure, check all URLs immediately instead of one per round.");
     if (kind == Kind.SSL) {
       table
           .row("tls_compliant", Types.optionalBool(), (b, v) -> b.details().tlsCompliant = v)
           .since("2.3")
           .standard("off")
           .fromOutside()
-          .meaning("Insist on an orderly end of TLS.");
+          .meaning("Require a clean TLS shutdown.");
       verify(table);
     }
     table
@@ -94,7 +94,7 @@ final class HttpCheckTable {
               }
             })
         .fromOutside()
-        .meaning("One page that must answer.");
+        .meaning("A URL to check.");
   }
 
   static void url() {
@@ -104,7 +104,7 @@ final class HttpCheckTable {
     URL.row("path", Types.text("PATH"), (b, v) -> b.path = v)
         .fromOutside()
         .secret(Secrecy.QUERY)
-        .meaning("What to ask for. Required.");
+        .meaning("The path to request. Required.");
     URL.row("digest", DIGEST, (b, v) -> b.digest = v).fromOutside().meaning("MD5 of the body.");
     URL.row(
             "status_code",
@@ -122,10 +122,10 @@ final class HttpCheckTable {
         .meaning("Host header.");
     URL.row("regex", REGEX, (b, v) -> b.regex = v)
         .fromOutside()
-        .meaning("The answer must match; as with keepalived, it begins with its status line.");
+        .meaning("The response must match; as in keepalived, it starts with the status line.");
     URL.flag("regex_no_match", b -> b.regexNoMatch = true)
         .fromOutside()
-        .meaning("The answer must not match.");
+        .meaning("The response must not match.");
     URL.rowAt(
             "regex_options",
             Types.text("OPTION …"),
@@ -141,14 +141,14 @@ final class HttpCheckTable {
             (b, v) -> b.regexMinOffset = v.intValue())
         .standard("0")
         .fromOutside()
-        .meaning("Where the match may begin, counted from the status line on.");
+        .meaning("Earliest offset of the match, counted from the status line.");
     URL.row(
             "regex_max_offset",
             Types.integer(1, Integer.MAX_VALUE),
             (b, v) -> b.regexMaxOffset = v.intValue())
         .standard("unlimited")
         .fromOutside()
-        .meaning("Where the match must have begun, counted from the status line on.");
+        .meaning("Latest offset at which the match may start, counted from the status line.");
     URL.rowAt("regex_stack", Types.text("START MAX"), (b, v, a) -> a.rest())
         .noEffect()
         .fromOutside()
@@ -157,7 +157,7 @@ final class HttpCheckTable {
         .since("2.3")
         .standard("the checker's")
         .fromOutside()
-        .meaning("Insist on an orderly end of TLS.");
+        .meaning("Require a clean TLS shutdown.");
     request(URL);
   }
 
@@ -177,7 +177,8 @@ final class HttpCheckTable {
         .standard("off")
         .fromOutside()
         .meaning(
-            "The server's certificate must be valid: signed by an authority of SSL's ca, else by one that Java knows, and for the name that enable_sni or sni_name sends.");
+            "Verify the server's certificate against the ca of the SSL block, or else"
+ + " Java's trust store, and against the name that enable_sni or sni_name sends.");
   }
 
   /** The request, and further conditions for the answer. */
@@ -194,23 +195,25 @@ final class HttpCheckTable {
         .fromOutside()
         .secret(Secrecy.HEADER_VALUE)
         .meaning(
-            "A header of the request, quoted; as often as needed. Replaces ours of that name.");
+            "A request header, in quotes; may be repeated. Replaces a default header of"
+ + " that name.");
     table
         .row("body", Types.text("TEXT"), (b, v) -> b.body = v)
         .since(OWN)
         .fromOutside()
         .secret(Secrecy.VALUE)
-        .meaning("What the request carries.");
+        .meaning("The request body.");
     table
         .row("contains", Types.text("TEXT"), (b, v) -> b.contains = v)
         .since(OWN)
         .fromOutside()
-        .meaning("The answer's first 256 kB must hold this text.");
+        .meaning("The first 256 kB of the response must contain this text.");
     table
         .row("json_match", JSON, (b, v) -> b.json = v)
         .since(OWN)
         .fromOutside()
-        .meaning("The answer must be JSON with this value there, as in $.checks[0].status UP.");
+        .meaning("The response must be JSON with this value at this path, as in"
+ + " $.checks[0].status UP.");
     table
         .row("redirects", Types.integer(0, 20), (b, v) -> b.redirects = v.intValue())
         .since(OWN)
@@ -243,7 +246,7 @@ final class HttpCheckTable {
               .lint(
                   more.at(),
                   "extra-words",
-                  "a regular expression with blanks stands in quotes",
+                  "put a regular expression with spaces in quotes",
                   "the url is checked without it, as by keepalived",
                   "regex \"" + word.line().text().substring(word.from()).replace("\"", "") + "\"");
           return null;
@@ -267,7 +270,7 @@ final class HttpCheckTable {
             args.invalid(
                 word,
                 "not-a-digest",
-                "'" + word.text() + "' is no MD5",
+                "'" + word.text() + "' is not an MD5",
                 "32 hexadecimal digits are expected");
             return null;
           }
@@ -313,7 +316,7 @@ final class HttpCheckTable {
               args.invalid(
                   word,
                   "out-of-range",
-                  "'" + word.text() + "' is no status code",
+                  "'" + word.text() + "' is not a status code",
                   "a code from 100 to 599, or FROM-TO");
             }
           }
@@ -349,7 +352,7 @@ final class HttpCheckTable {
             args.invalid(
                 word,
                 "not-a-method",
-                "'" + word.text() + "' is no method",
+                "'" + word.text() + "' is not a method",
                 "HEAD, POST, OPTIONS …");
             return null;
           }

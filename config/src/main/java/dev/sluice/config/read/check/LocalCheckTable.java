@@ -19,7 +19,7 @@ final class LocalCheckTable {
             Types.seconds(),
             (b, v) -> b.details().miscTimeout = v.isZero() ? null : v)
         .standard("delay_loop")
-        .meaning("Seconds after which the command is ended and counts as failed.");
+        .meaning("Seconds after which the command is killed and counts as failed.");
     table
         .row("misc_dynamic", Types.optionalBool(), (b, v) -> b.details().miscDynamic = v)
         .standard("off")
@@ -32,7 +32,7 @@ final class LocalCheckTable {
               b.details().miscUser = v;
               b.details().userFaulty = v.equals(Scripts.NO_USER);
             })
-        .faultMeans("the check is left out, so the real server counts as alive")
+        .faultMeans("the check is skipped, so the real server is assumed to be up")
         .standard("script_user")
         .meaning("The user that the command runs as.");
   }
@@ -51,7 +51,8 @@ final class LocalCheckTable {
               b.details().reverse = v.reverse();
             })
         .standard("the track_file's")
-        .meaning("What the number is multiplied with; 0: any number but 0 takes the server down.");
+        .meaning("Multiplier for the number; with 0, any number other than 0 takes the server"
+ + " down.");
   }
 
   static void bfd(Block<CheckerBuilder> table) {

@@ -49,7 +49,7 @@ public final class SslBuilder {
     TABLE
         .row("password", Types.text("PASSWORD"), (b, v) -> b.password = v)
         .secret(Secrecy.VALUE)
-        .meaning("Of the key.");
+        .meaning("Password of the key.");
     TABLE
         .rowAt(
             "ca",
@@ -58,7 +58,7 @@ public final class SslBuilder {
               b.authority = v;
               b.files.put(v, a.words().get(1).at());
             })
-        .meaning("Certificates of authorities, for verify.");
+        .meaning("CA certificates, for verify.");
     TABLE
         .rowAt(
             "certificate",
@@ -67,7 +67,7 @@ public final class SslBuilder {
               b.certificate = v;
               b.files.put(v, a.words().get(1).at());
             })
-        .meaning("Our certificate, and those of the authorities between.");
+        .meaning("The client certificate and its intermediates.");
     TABLE
         .rowAt(
             "key",

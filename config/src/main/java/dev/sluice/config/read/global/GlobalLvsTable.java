@@ -28,7 +28,7 @@ final class GlobalLvsTable {
         .row("umask", new Umask(), (b, v) -> b.umask = v)
         .notYet()
         .standard("0177")
-        .meaning("Mode mask of files that are written.");
+        .meaning("File mode creation mask.");
     for (String name : List.of("vrrp", "checker", "bfd")) {
       // VRRP's thread has the real-time class anyway, and is never killed for what it uses.
       boolean vrrp = name.equals("vrrp");
@@ -90,7 +90,8 @@ final class GlobalLvsTable {
             (b, v) -> b.maxAutoPriority = v.intValue())
         .noEffect()
         .standard("0")
-        .meaning("Real-time priority that lateness may lead to; -1: do not even speak of it.");
+        .meaning("Highest real-time priority to switch to when timers run late; -1 also"
+ + " disables the log message.");
     table
         .row(
             "min_auto_priority_delay",
@@ -98,7 +99,7 @@ final class GlobalLvsTable {
             (b, v) -> b.minAutoPriorityDelay = Duration.ofNanos(v * 1000))
         .noEffect()
         .standard("1000000")
-        .meaning("Lateness that counts, in microseconds.");
+        .meaning("Timer delay that triggers this, in microseconds.");
     table
         .rowAt(
             "random_seed",
@@ -117,7 +118,7 @@ final class GlobalLvsTable {
                 List.of("", "+match -read", "+ read match", "brace_match"),
                 List.of("readable")),
             GlobalLvsTable::includeCheck)
-        .meaning("What a plain include insists on; alone: on everything.");
+        .meaning("Which errors a plain include reports; without arguments, all.");
     files(table);
   }
 
@@ -160,7 +161,7 @@ final class GlobalLvsTable {
     table
         .row("tmp_config_directory", Types.text("DIRECTORY"), (b, v) -> b.temporaryDirectory = v)
         .notYet()
-        .meaning("Where the copy lies while it is read.");
+        .meaning("Where the copy is stored while it is read.");
     table
         .row("data_use_instance", Types.optionalBool(), (b, v) -> b.dataUseInstance = v)
         .standard("off")
@@ -169,11 +170,11 @@ final class GlobalLvsTable {
         .row("json_version", Types.integer(1, 2), (b, v) -> b.jsonVersion = v.intValue())
         .since("2.3")
         .standard("1")
-        .meaning("Form of the JSON dump.");
+        .meaning("Format of the JSON dump.");
     table
         .row("state_dump_file", Types.text("FILE"), (b, v) -> b.stateDump = v)
         .since("2.3")
-        .meaning("Where the data dump goes.");
+        .meaning("File for the data dump.");
     table
         .row("stats_dump_file", Types.text("FILE"), (b, v) -> b.statisticsDump = v)
         .since("2.3")
@@ -188,12 +189,12 @@ final class GlobalLvsTable {
         .row("iproute_usr_dir", Types.text("DIRECTORY"), (b, v) -> b.iprouteUsr = v)
         .since("2.3")
         .notYet()
-        .meaning("Where rt_tables and its like are.");
+        .meaning("Directory of rt_tables and similar files.");
     table
         .row("iproute_etc_dir", Types.text("DIRECTORY"), (b, v) -> b.iprouteEtc = v)
         .since("2.3")
         .notYet()
-        .meaning("Where rt_tables and its like are.");
+        .meaning("Directory of rt_tables and similar files.");
     table
         .row(
             "reload_check_config",
@@ -217,8 +218,8 @@ final class GlobalLvsTable {
         .flag("allow_empty_reload", b -> b.allowEmptyReload = true)
         .since("sluice")
         .meaning(
-            "A reload may leave nothing of what runs; without this line it is refused, as the file"
-                + " may be half written.");
+            "Allow a reload that removes everything. Without this line it is refused,"
+ + " because the file may be half written.");
   }
 
   static void lvs(Block<GlobalBuilder> table) {
@@ -232,9 +233,9 @@ final class GlobalLvsTable {
         .since("sluice")
         .standard("auto")
         .meaning(
-            "What forwards: sluice's own programs, or the kernel's IPVS; auto takes IPVS where BPF"
-                + " is missing, too old or forbidden. A plane that forwards stays until the next"
-                + " start; --plane comes first.");
+            "The forwarding plane: sluice's eBPF programs or the kernel's IPVS; auto uses"
+ + " IPVS if BPF is missing, too old or forbidden. A change takes effect at the"
+ + " next start; --plane overrides it.");
     table
         .rowAt(
             "lvs_timeouts",
@@ -246,12 +247,12 @@ final class GlobalLvsTable {
         .standard("the kernel's")
         .absentIsError()
         .meaning(
-            "Idle times after which connections are forgotten, in seconds; timeout_tcp and its"
-                + " like in lvs_settings come first.");
+            "Idle timeouts of connections, in seconds; timeout_tcp and similar lines in"
+ + " lvs_settings take precedence.");
     table
         .flag("lvs_flush", b -> b.flush = true)
         .notYet()
-        .meaning("Clear the whole table at the start.");
+        .meaning("Flush the whole table at startup.");
     table
         .row(
             "lvs_flush_on_stop",
@@ -260,7 +261,7 @@ final class GlobalLvsTable {
         .alias("lvs_flush_onstop")
         .notYet()
         .standard("off")
-        .meaning("Clear the table at stop; VS: delete virtual servers whole.");
+        .meaning("Flush the table on shutdown; with VS, delete whole virtual servers.");
     table
         .rowAt(
             "lvs_sync_daemon",
@@ -268,8 +269,8 @@ final class GlobalLvsTable {
             GlobalLvsTable::syncDaemon)
         .absentIsError()
         .meaning(
-            "Share connections in the protocol of the kernel's IPVS: for pairs of which a director"
-                + " forwards by IPVS. Among directors with XDP use connection_sync.");
+            "Share connections with the kernel's IPVS sync protocol, for pairs in which a"
+ + " director forwards with IPVS. Between XDP directors use connection_sync.");
     table
         .row(
             "nftables_ipvs",
@@ -368,7 +369,7 @@ final class GlobalLvsTable {
           InetAddress parsed = address == null ? null : AddressLiterals.host(args, address);
           if (address != null && (parsed == null || !parsed.isMulticastAddress())) {
             args.invalid(
-                address, "not-multicast", "'" + address.text() + "' is no multicast address", "");
+                address, "not-multicast", "'" + address.text() + "' is not a multicast address", "");
           } else {
             group = parsed;
           }
@@ -399,8 +400,8 @@ final class GlobalLvsTable {
         .warning(
             word.at(),
             "deprecated",
-            "a number alone is an old way to give the id",
-            "it is understood",
+            "a bare number is the deprecated way to give the id",
+            "it is accepted",
             "id " + word.text());
     Long value = Types.integer(args, word, 0, 255);
     return value == null ? null : value.intValue();
@@ -474,7 +475,7 @@ final class GlobalLvsTable {
         args.invalid(
             word,
             "not-a-mask",
-            "'" + word.text() + "' is no mode mask",
+            "'" + word.text() + "' is not a mode mask",
             "three octal digits, or IRUSR|IWUSR …");
         return null;
       }

@@ -30,7 +30,7 @@ public final class GlobalTable {
     TABLE
         .flag("process_names", b -> b.processNames = true)
         .noEffect()
-        .meaning("Rename the processes; sluice is one, and its threads have names.");
+        .meaning("Renames the processes; sluice is a single process with named threads.");
     TABLE
         .row("process_name", Types.text("NAME", 15), (b, v) -> b.processName = v)
         .standard("java")
@@ -58,7 +58,7 @@ public final class GlobalTable {
             _ -> {},
             (b, args) -> args.rest().forEach(word -> b.mailTo.add(word.text())))
         .atLeastOneLine()
-        .meaning("Who gets mail.");
+        .meaning("Recipients of alert mails.");
     TABLE
         .row("notification_email_from", Types.text("ADDRESS"), (b, v) -> b.mailFrom = v)
         .absentIsError()
@@ -67,14 +67,14 @@ public final class GlobalTable {
     TABLE
         .rowAt("smtp_server", Types.text("ADDRESS|NAME [PORT]"), GlobalTable::smtpServer)
         .standard("none")
-        .meaning("Where mails are handed in; port 25.");
+        .meaning("The SMTP server; the port defaults to 25.");
     TABLE
         .row(
             "smtp_helo_name",
             Types.optional(Types.text("NAME"), ""),
             (b, v) -> b.heloName = v.isEmpty() ? null : v)
         .standard("the host name")
-        .meaning("Name in the mail greeting.");
+        .meaning("Name to send in HELO.");
     TABLE
         .row(
             "smtp_connect_timeout",
@@ -124,8 +124,8 @@ public final class GlobalTable {
               args.words().get(1).at(),
               "unknown-host",
               "the mail server '" + host + "' cannot be found",
-              "each mail looks for it again",
-              "write its address, or mend the name service");
+              "it is resolved again for each mail",
+              "write its address, or fix the name service");
     }
     b.mailServer = host;
     b.mailPort = number == null ? 25 : number.intValue();
@@ -163,13 +163,13 @@ public final class GlobalTable {
             "The user that scripts run as. With :GROUP, or : alone, they also get its supplementary groups.");
     TABLE
         .flag("enable_script_security", b -> b.enableScriptSecurity = true)
-        .meaning("Root runs no script that others may change.");
+        .meaning("Do not run scripts as root that other users can modify.");
     TABLE
         .row("use_symlink_paths", Types.optionalBool(), (b, v) -> b.useSymlinkPaths = v)
         .since("2.3")
         .noEffect()
         .standard("off")
-        .meaning("Scripts always run under the given name; both paths are held to be safe.");
+        .meaning("Scripts always run under the given name; both paths are checked for safety.");
     TABLE
         .row("set_supplementary_groups", Types.optionalBool(), (b, v) -> b.supplementaryGroups = v)
         .since("2.3")
@@ -179,7 +179,7 @@ public final class GlobalTable {
         .row("notify_timeout", Types.seconds(), (b, v) -> b.notifyTimeout = v)
         .since("sluice")
         .standard("0")
-        .meaning("Seconds after which a notify script is ended; 0: never.");
+        .meaning("Seconds after which a notify script is killed; 0: never.");
   }
 
   private static void vrrp() {
@@ -190,7 +190,7 @@ public final class GlobalTable {
     TABLE
         .row("vrrp_strict", Types.optionalBool(), (b, v) -> b.strict = v)
         .standard("off")
-        .meaning("The letter of the RFC for all instances.");
+        .meaning("Enforce strict RFC compliance for all instances.");
     TABLE
         .row("default_interface", Types.text("INTERFACE"), (b, v) -> b.defaultInterface = v)
         .standard("eth0")
@@ -208,7 +208,8 @@ public final class GlobalTable {
               b.allowInterfaceChanges = v;
             })
         .meaning(
-            "Interfaces may be absent at the start; they may always go, come back and change.");
+            "Interfaces may be missing at startup; at runtime they may always disappear,"
+ + " return and change.");
     group("vrrp_mcast_group4", "224.0.0.18", true);
     group("vrrp_mcast_group6", "ff02::12", false);
     garp();
@@ -229,7 +230,7 @@ public final class GlobalTable {
             Types.integer(1, 100),
             (b, v) -> b.downTimerAdverts = v.intValue())
         .standard("3")
-        .meaning("Adverts that may be missing before the MASTER counts as gone.");
+        .meaning("Missed adverts after which the MASTER is declared down.");
     TABLE
         .flag("vrrp_check_unicast_src", b -> b.checkUnicastSource = true)
         .meaning("Accept adverts from listed peers only.");
@@ -249,12 +250,12 @@ public final class GlobalTable {
     TABLE
         .row("vrrp_startup_delay", Types.secondsFrom("0.001"), (b, v) -> b.startupDelay = v)
         .standard("0")
-        .meaning("Seconds in which no instance moves after the start.");
+        .meaning("Seconds after startup during which no instance changes state.");
     TABLE
         .row("vrrp_delay_after_boot", Types.seconds(), (b, v) -> b.delayAfterBoot = v)
         .since("2.3")
         .standard("0")
-        .meaning("The same, counted from boot; the longer one counts.");
+        .meaning("The same, counted from boot; the longer one applies.");
     TABLE
         .row(
             "vrrp_notify_priority_changes",
@@ -264,7 +265,7 @@ public final class GlobalTable {
         .meaning("Notify pipes get changes of the effective priority, too.");
     TABLE
         .flag("log_unknown_vrids", b -> b.logUnknownVrids = true)
-        .meaning("Log, once each, virtual routers that are not ours.");
+        .meaning("Log each unknown virtual router ID once.");
   }
 
   private static void group(String keyword, String standard, boolean v4) {
@@ -346,15 +347,15 @@ public final class GlobalTable {
         .old("vrrp_vmac_garp_intvl")
         .standard("0")
         .meaning(
-            "Announce addresses on VMACs that carry no adverts so often, in seconds; all: on every"
-                + " VMAC.");
+            "Interval in seconds of gratuitous ARP for addresses on VMACs without adverts;"
+ + " all: on every VMAC.");
     TABLE
         .row("vip_lease", Types.integer(0, 86400), (b, v) -> b.vipLease = v.intValue())
         .since("sluice")
         .standard("10 s; 0: for ever")
         .meaning(
-            "How long the kernel keeps a virtual address that the daemon, killed or hung, does not"
-                + " renew; it runs once another router of the group was heard.");
+            "How long the kernel keeps a virtual address that a killed or hung daemon no"
+ + " longer renews. It applies once another router of the group has been seen.");
   }
 
   private static void machinery() {
@@ -409,7 +410,7 @@ public final class GlobalTable {
             (b, v) -> b.rxMultiplier = v.intValue())
         .noEffect()
         .standard("3")
-        .meaning("How many adverts fit.");
+        .meaning("Number of adverts that the buffer holds.");
     buffer("vrrp_netlink_cmd", Keyword.Built.NO_EFFECT, b -> b.vrrpCommand);
     buffer("vrrp_netlink_monitor", Keyword.Built.YES, b -> b.vrrpMonitor);
     buffer("lvs_netlink_cmd", Keyword.Built.NO_EFFECT, b -> b.lvsCommand);
@@ -449,7 +450,7 @@ public final class GlobalTable {
         .row(prefix + "_rcv_bufs_force", Types.optionalBool(), (b, v) -> of.apply(b).forced = v)
         .as(built)
         .standard("off")
-        .meaning("Also beyond the system's limit.");
+        .meaning("Set it even above the system's limit.");
   }
 
   private static void pipe(String prefix, Function<GlobalBuilder, GlobalBuilder.Pipe> of) {

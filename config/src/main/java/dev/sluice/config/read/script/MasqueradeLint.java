@@ -45,8 +45,8 @@ final class MasqueradeLint {
             command.shownProgram()
                 + " masquerades"
                 + (inArguments ? "" : ": '" + rule.group().strip() + "'"),
-            "packets to real servers pass no rule of netfilter here, so servers see the clients"
-                + " and must answer through this director",
+            "packets to real servers bypass netfilter here, so servers see the clients'"
+ + " addresses and must reply through this director",
             "lb_kind FNAT instead of NAT: servers see an address of this director, as with the"
                 + " rule");
         return;

@@ -49,7 +49,7 @@ final class ProcessSearchLint {
         command.word().at(),
         "own-process",
         tool + " never finds " + name + ": the program of this daemon is java",
-        "the script always fails; without a weight that is a FAULT for ever",
+        "the script always fails; without a weight that is a permanent FAULT",
         String.join(", and ", remedy));
   }
 }

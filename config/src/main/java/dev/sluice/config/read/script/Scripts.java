@@ -113,7 +113,7 @@ public final class Scripts {
   /** The command of a check of a real server. Null: it cannot run, which is said. */
   public @Nullable Script check(ScriptCommand command) {
     ShellSyntax.warn(command, true, diagnostics);
-    Script script = run(command, "the check is left out, so the real server counts as alive");
+    Script script = run(command, "the check is skipped, so the real server is assumed to be up");
     if (script != null) {
       warnOfDefect(command, LoadResult.DEFECTIVE_SCRIPT, "the check fails each time");
     }
@@ -138,7 +138,7 @@ public final class Scripts {
               "script-absent",
               "there is no script " + command.shownProgram(),
               consequence,
-              "create it, or mend the path");
+              "create it, or fix the path");
       case NOT_EXECUTABLE ->
           diagnostics.lint(
               command.word().at(),
@@ -175,7 +175,7 @@ public final class Scripts {
               "script-absent",
               "there is no script " + command.shownProgram(),
               consequence,
-              "create it, or mend the path");
+              "create it, or fix the path");
       case NOT_EXECUTABLE ->
           diagnostics.lint(
               command.word().at(),
@@ -241,7 +241,7 @@ public final class Scripts {
             "unsafe-script",
             "root would run " + look.path() + ", and " + look.reason(),
             "the script is disabled",
-            "let root own every part of the path and nobody else write to it, or name a script_user");
+            "make every part of the path owned and writable only by root, or set script_user");
       }
     }
     return look.finding();
@@ -349,7 +349,7 @@ public final class Scripts {
       for (Path part = current; part != null && behind == null; part = part.getParent()) {
         ConfigEnvironment.Link link = environment.link(part).orElse(null);
         if (link != null && !link.ownerRoot()) {
-          return part + " is a link that somebody else than root has made";
+          return part + " is a symbolic link that is not owned by root";
         }
         Path folder = part.getParent();
         if (link != null && folder != null) {
@@ -368,7 +368,7 @@ public final class Scripts {
     for (Path part = path; part != null; part = part.getParent()) {
       FileFacts facts = environment.file(part);
       if (facts.exists() && (facts.writableByOthers() || !facts.ownerRoot())) {
-        return part + " can be changed by others than root";
+        return part + " can be modified by users other than root";
       }
     }
     return null;

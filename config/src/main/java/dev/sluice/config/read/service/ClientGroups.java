@@ -74,7 +74,7 @@ public final class ClientGroups {
             ClientGroups::line,
             (b, group, context) -> groups.apply(b).put(group.name, group))
         .since("sluice")
-        .meaning("Clients for " + user + ", as DPVS has them.");
+        .meaning("Clients for " + user + ", as in DPVS.");
   }
 
   /** The keywords of a virtual_server that name them. */
@@ -111,7 +111,7 @@ public final class ClientGroups {
                     ? "sluice does not read the ipsets of DPVS"
                     : "'"
                         + word.text()
-                        + "' is no address, network or range of up to 255 addresses",
+                        + "' is not an address, network or range of up to 255 addresses",
                 "these clients are not in the group " + group.name,
                 "one per line: 192.0.2.5, 192.0.2.8-11, 198.51.100.0/24");
       }

@@ -69,7 +69,7 @@ public final class ConnectionSyncBuilder {
               "connection_sync"
                   + context.hasNo(this, "peer")
                   + ", and no VRRP instance has a unicast_peer",
-              "no other director hears of connections",
+              "no other director receives connections",
               "peer ADDRESS, for each of the other directors");
     } else if (others.stream().allMatch(context.environment()::isOwn)) {
       // With other peers it is left out: one file may serve all directors.
@@ -95,7 +95,7 @@ public final class ConnectionSyncBuilder {
           .lint(
               keyAt,
               "no-sync-key",
-              facts.exists() ? file + " is no file" : "there is no key file " + file,
+              facts.exists() ? file + " is not a file" : "there is no key file " + file,
               "no connection is shared",
               "on one director: sluice sync-key " + file + "; then copy it to the others");
     } else if (machine.othersMayRead(file)) {

@@ -36,7 +36,7 @@ final class FailOpenLine implements ValueType<PoolPolicy.FailOpen> {
           second,
           "out-of-range",
           until + " is less than " + below,
-          "it ends no sooner than it begins");
+          "the end threshold must not be below the start threshold");
       return null;
     }
     return new PoolPolicy.FailOpen(below, until);
@@ -51,7 +51,7 @@ final class FailOpenLine implements ValueType<PoolPolicy.FailOpen> {
       args.invalid(
           word,
           "out-of-range",
-          "'" + word.text() + "' is no number of servers",
+          "'" + word.text() + "' is not a number of servers",
           "a number from 1 on, or 1% to 100%");
       return null;
     }

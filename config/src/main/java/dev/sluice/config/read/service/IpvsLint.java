@@ -92,7 +92,7 @@ public final class IpvsLint {
         Diagnostics.Effect.NONE,
         LoadResult.UNSERVED_BY_IPVS,
         b.at,
-        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS has not",
+        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS does not support",
         "nobody is served",
         remedy + OR_XDP);
   }
@@ -123,8 +123,8 @@ public final class IpvsLint {
   private void ignored(VirtualServerBuilder b, String what, String remedy) {
     ignored(
         b.at,
-        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS has not",
-        "the service runs without",
+        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS does not support",
+        "the service runs without it",
         remedy + OR_XDP);
   }
 

@@ -37,7 +37,7 @@ final class LbKind implements ValueType<LbKind.Value> {
               surplus.at(),
               "unknown-option",
               word.text() + " does not take '" + surplus.text() + "'",
-              "it is passed over; " + word.text() + " is used",
+              "it is ignored; " + word.text() + " is used",
               "only TUN has options");
     }
     return switch (word.text()) {
@@ -92,7 +92,7 @@ final class LbKind implements ValueType<LbKind.Value> {
                 args,
                 number == null ? word.at() : number.at(),
                 "out-of-range",
-                number == null ? "a port is missing" : "'" + number + "' is no port",
+                number == null ? "a port is missing" : "'" + number + "' is not a port",
                 "a number from 1 to 65535 is expected");
           }
           port = value.intValue();

@@ -31,8 +31,8 @@ final class LocalAddresses implements ValueType<List<InetAddress>> {
         .standard("a virtual address on the way to the server, else the director's own")
         .fromOutside()
         .meaning(
-            "With lb_kind FNAT: the addresses of this machine from which servers get their"
-                + " packets; may be repeated. Each takes some 36,000 connections to a server.");
+            "With lb_kind FNAT: the source addresses of packets to the servers; may be"
+ + " repeated. Each supports about 36,000 connections per server.");
     table
         .rowAt(
             "laddr_group_name",
@@ -83,7 +83,7 @@ final class LocalAddresses implements ValueType<List<InetAddress>> {
       args.invalid(
           word,
           "not-an-address",
-          "'" + text + "' is no address that this machine can have",
+          "'" + text + "' is not an address that this machine can have",
           "ADDRESS or ADDRESS-LAST: 192.0.2.5, 192.0.2.8-11");
       return null;
     }
@@ -94,7 +94,7 @@ final class LocalAddresses implements ValueType<List<InetAddress>> {
       args.invalid(
           word,
           "not-a-range",
-          "'" + text + "' is no range of up to " + MOST + " addresses",
+          "'" + text + "' is not a range of up to " + MOST + " addresses",
           "192.0.2.8-11 or 192.0.2.8-192.0.2.11; 2001:db8::8-b");
     }
     return all;

@@ -15,7 +15,7 @@ final class LvsSettings {
 
   static final int MONTH = 2_678_400;
 
-  private static final String SYNC = "other directors hear of every change at once";
+  private static final String SYNC = "other directors receive every change immediately";
   private static final String FIXED = "tables have a fixed size: 'connections'";
 
   private static final List<Known> KNOWN =
@@ -55,9 +55,9 @@ final class LvsSettings {
       List.of(
           new Inert("backup_only", "0", "there is no separate backup daemon"),
           new Inert("conntrack", "0", "the plane's packets do not pass nf_conntrack"),
-          new Inert("ignore_tunneled", "0", "tunnelled packets are not looked into"),
+          new Inert("ignore_tunneled", "0", "tunnelled packets are not inspected"),
           new Inert("run_estimation", "1", "counters are always live"),
-          new Inert("snat_reroute", "1", "answers leave by the route of their new source"),
+          new Inert("snat_reroute", "1", "replies are routed by their new source address"),
           new Inert("sync_version", "", SYNC),
           new Inert("sync_threshold", "", SYNC),
           new Inert("sync_refresh_period", "", SYNC),
@@ -118,7 +118,7 @@ final class LvsSettings {
     args.invalid(
         name,
         "unknown-setting",
-        "'" + name.text() + "' is no setting of the forwarding plane",
+        "'" + name.text() + "' is not a setting of the forwarding plane",
         ClosestWord.of(name.text(), KNOWN.stream().map(Known::name).toList())
             .map(near -> "did you mean '" + near + "'?")
             .orElse("see docs/reference/configuration.md, lvs_settings"));

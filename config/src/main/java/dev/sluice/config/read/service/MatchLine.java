@@ -28,7 +28,7 @@ final class MatchLine {
     table
         .row("match", new Syntax(), (b, v) -> b.matches.add(v))
         .since("sluice")
-        .meaning("Packets that count as having the service's firewall mark.");
+        .meaning("Packets that are treated as having the service's firewall mark.");
   }
 
   /** As documented; every line is read by an object of its own. */

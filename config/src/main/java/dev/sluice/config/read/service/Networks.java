@@ -26,7 +26,7 @@ final class Networks implements ValueType<List<Net>> {
         args.invalid(
             word,
             "not-a-network",
-            "'" + word.text() + "' is no network",
+            "'" + word.text() + "' is not a network",
             "ADDRESS or ADDRESS/LENGTH: 198.51.100.0/24");
         args.rest();
         return null;

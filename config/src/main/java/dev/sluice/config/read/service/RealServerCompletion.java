@@ -73,7 +73,7 @@ final class RealServerCompletion {
                 + Addresses.text(real.address())
                 + " "
                 + real.port()
-                + " is given a second time",
+                + " is given twice",
             "the second one is left out",
             "",
             Diagnostics.first(Diagnostics.position(first.at)));
@@ -92,7 +92,7 @@ final class RealServerCompletion {
           r.at,
           "no-server-file",
           "there is no file " + origin.name(),
-          "its servers come when it does",
+          "its servers are added when it appears",
           "correct the path, or start the program that writes it");
     }
     if (!template.bfdChecks().isEmpty()
@@ -100,7 +100,7 @@ final class RealServerCompletion {
       diagnostics.error(
           r.at,
           "source-check",
-          "MISC_CHECK and BFD_CHECK know one server, and real_server "
+          "MISC_CHECK and BFD_CHECK are specific to one server, but real_server "
               + origin.label()
               + " has many",
           "they are left out",

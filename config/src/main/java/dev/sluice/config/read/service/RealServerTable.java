@@ -22,7 +22,7 @@ final class RealServerTable {
         .row("weight", Types.integer(0, Integer.MAX_VALUE), (b, v) -> b.weight = v.intValue())
         .standard("1")
         .fromOutside()
-        .meaning("Its share; 0: no new connections.");
+        .meaning("Its share of new connections; 0: none.");
     TABLE
         .rowAt(
             "lvs_method",
@@ -32,9 +32,9 @@ final class RealServerTable {
               b.details().tunnel = v.tunnel();
             })
         .standard("lb_kind")
-        .faultMeans("the lb_kind of the virtual_server holds for it, too")
+        .faultMeans("the lb_kind of the virtual_server applies")
         .fromOutside()
-        .meaning("How packets reach it.");
+        .meaning("The forwarding method for this server.");
     TABLE
         .row("inhibit_on_failure", Types.optionalBool(), (b, v) -> b.inhibitOnFailure = v)
         .standard("the virtual server's")

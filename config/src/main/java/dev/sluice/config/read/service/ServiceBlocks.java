@@ -62,8 +62,8 @@ public final class ServiceBlocks {
             (b, child, context) -> b.localAddressGroups.put(child.name, child))
         .since("sluice")
         .meaning(
-            "Addresses for laddr_group_name, as Alibaba's LVS and DPVS have them. Where a device"
-                + " is named, sluice puts the address there.");
+            "Addresses for laddr_group_name, as in Alibaba's LVS and DPVS. If a device is"
+ + " given, sluice adds the address to it.");
     ClientGroups.blocks(root);
     root.block(
             "SSL",
@@ -72,8 +72,8 @@ public final class ServiceBlocks {
             (b, args) -> new SslBuilder(args.at()),
             (b, child, context) -> b.certificate = child.build(context))
         .meaning(
-            "The client certificate of SSL_GET; the server's is verified only where verify is"
-                + " written.");
+            "The client certificate for SSL_GET; the server's certificate is only verified"
+ + " with verify.");
     root.block(
             "connection_sync",
             "",
@@ -87,6 +87,6 @@ public final class ServiceBlocks {
             (b, child, context) -> {})
         .since("sluice")
         .meaning(
-            "Directors tell each other of their connections, so that these survive a takeover.");
+            "Synchronizes connections between directors, so that they survive a failover.");
   }
 }

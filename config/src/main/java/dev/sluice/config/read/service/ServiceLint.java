@@ -100,7 +100,7 @@ public final class ServiceLint {
             real.at,
             "real-is-sorry",
             "real_server " + Addresses.text(real.address) + " is the sorry server, too",
-            "when all others are gone it is asked, whether it lives or not",
+            "it gets all traffic when the others are down, even if it is down itself",
             "name another machine as sorry_server");
       }
     }
@@ -120,8 +120,8 @@ public final class ServiceLint {
           b.at,
           "ops-nat",
           "answers of virtual_server " + b.label() + " come from the servers' own addresses",
-          "with ops nobody remembers for whom they are; clients that wait for the service's address"
-              + " get none",
+          "ops does not track connections, so replies are not translated and clients"
+ + " discard them",
           "lb_kind DR, or no ops");
     }
     return !b.reals.isEmpty() && !checked;
@@ -138,7 +138,7 @@ public final class ServiceLint {
           b.at,
           "hash-refuses",
           "a real server of virtual_server " + b.label() + " has weight 0",
-          "clients that " + scheduler + " leads to it are refused",
+          "clients that " + scheduler + " hashes to it are refused",
           scheduler + "-fallback");
     }
   }
@@ -180,7 +180,7 @@ public final class ServiceLint {
               places.get(server.key().toString()),
               "real-is-service",
               "virtual_server " + server.key() + " names itself as real_server",
-              "packets go round in a circle",
+              "packets would loop",
               "name the machines behind it");
         }
       }

@@ -40,7 +40,7 @@ public final class SiteBuilder {
             "site", "NAME", TABLE, SiteBuilder::open, (b, child, context) -> b.site = child.build())
         .since("sluice")
         .meaning(
-            "The data centre of this director: its own servers, and when other sites help out.");
+            "The data centre of this director: its own servers, and when to use other sites.");
   }
 
   private static @Nullable SiteBuilder open(ConfigurationBuilder config, Args args) {
@@ -53,7 +53,7 @@ public final class SiteBuilder {
           .error(
               name.at(),
               "site-name",
-              "'" + name.text() + "' is no name of a site",
+              "'" + name.text() + "' is not a name of a site",
               "the block is skipped",
               "up to " + Site.LONGEST_NAME + " letters, digits, dots, dashes and underscores");
       return null;
@@ -101,7 +101,7 @@ public final class SiteBuilder {
         diagnostics.lint(
             config.siteAt,
             "site-network",
-            "network " + network + " of site " + site.name() + " has bits set behind its length",
+            "network " + network + " of site " + site.name() + " has host bits set",
             "only the first " + network.bits() + " bits count",
             "correct the length, or write the network's first address");
       }
@@ -192,7 +192,7 @@ public final class SiteBuilder {
         args.invalid(
             word,
             "health-file",
-            "'" + word.text() + "' is no absolute path of a file",
+            "'" + word.text() + "' is not an absolute path of a file",
             "health_file /run/sluice-health");
         return null;
       }
@@ -216,18 +216,20 @@ public final class SiteBuilder {
         .since("sluice")
         .standard("all servers")
         .meaning(
-            "Real servers in these networks are the site's own, the others wait in reserve; may be repeated.");
+            "Real servers in these networks are the site's own; the others are in reserve."
+ + " May be repeated.");
     TABLE
         .row("quorum", new Servers(), (b, v) -> b.quorum = v)
         .since("sluice")
         .standard("1")
         .meaning(
-            "With fewer own servers in a service, clients shall go to another site: the address gets the class drain, and is down for DNS.");
+            "If a service has fewer own servers, clients should go to another site: the"
+ + " address is announced as drain and reported down to DNS.");
     TABLE
         .row("borrow_below", new Servers(), (b, v) -> b.borrowBelow = v)
         .since("sluice")
         .standard("the site's quorum")
-        .meaning("With fewer own servers in a service, those of other sites get clients, too.");
+        .meaning("If a service has fewer own servers, servers of other sites also get clients.");
     TABLE
         .flag("backup", b -> b.backup = true)
         .since("sluice")

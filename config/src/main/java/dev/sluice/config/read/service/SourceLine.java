@@ -38,7 +38,7 @@ final class SourceLine {
       return skipped(
           args,
           first,
-          "a service by fwmark or group cannot look its servers up",
+          "a service by fwmark or group cannot use server discovery",
           "virtual_server ADDRESS PORT, or real_server ADDRESS");
     }
     Word name = args.poll();
@@ -48,12 +48,12 @@ final class SourceLine {
     if (kind == Kind.FILE
         ? !name.text().matches("/\\P{Cc}+")
         : !DNS_NAME.matcher(name.text()).matches()) {
-      String what = kind == Kind.FILE ? "no absolute path" : "no name of DNS";
+      String what = kind == Kind.FILE ? "not an absolute path" : "not a DNS name";
       return skipped(args, name, "'" + name.text() + "' is " + what, example(kind));
     }
     if (kind != Kind.FILE && AddressLiterals.parse(name.text()) != null) {
       String remedy = "real_server " + name.text() + " PORT";
-      return skipped(args, name, "'" + name.text() + "' is an address, and no name", remedy);
+      return skipped(args, name, "'" + name.text() + "' is an address, not a name", remedy);
     }
     Long port = port(args, 0);
     InetAddress nameserver = null;
@@ -65,7 +65,7 @@ final class SourceLine {
         Word at = args.peek();
         if (at != null && AddressLiterals.host(at.text()) == null) {
           return skipped(
-              args, at, "'" + at.text() + "' is no IP address", "nameserver ADDRESS [PORT]");
+              args, at, "'" + at.text() + "' is not an IP address", "nameserver ADDRESS [PORT]");
         }
         nameserver = Types.address().read(args);
         nameserverPort = port(args, DNS_PORT);

@@ -35,9 +35,9 @@ final class SynProxies {
         .standard("off")
         .fromOutside()
         .meaning(
-            "With lb_kind NAT or FNAT and TCP: the director answers a client's SYN with a cookie,"
-                + " and a server hears of the client when it has answered that. auto: only while"
-                + " more than RATE connections a second (1000) stay half open.");
+            "With lb_kind NAT or FNAT and TCP: the director answers SYNs with cookies, and"
+ + " contacts a server only after the client completes the handshake. auto: only"
+ + " while more than RATE connections a second (1000) stay half open.");
   }
 
   /** {@code on}, {@code off}, or {@code auto [RATE]}. */
@@ -124,7 +124,7 @@ final class SynProxies {
             + Addresses.text(server)
             + " has "
             + (answers ? "the other" : way.method()),
-        "it stays off: servers hear of each SYN",
+        "it stays off: servers receive every SYN",
         answers
             ? "an address of the same version, or remove the line"
             : "lb_kind NAT or FNAT, or remove the line");

@@ -76,15 +76,15 @@ public final class VirtualServerCompletion {
         diagnostics.lint(
             b.at,
             "duplicate-service",
-            "virtual_server " + server.key() + " is defined a second time",
-            "its real servers join the first one",
+            "virtual_server " + server.key() + " is defined twice",
+            "its real servers are merged into the first one",
             "put all real servers into one block",
             Diagnostics.first(context.positions().get("virtual_server " + server.key())));
         if (b.reals.stream().anyMatch(r -> r.written().origin != null)) {
           diagnostics.error(
               b.at,
               "server-source",
-              "only the first block of virtual_server " + server.key() + " can look servers up",
+              "only the first block of virtual_server " + server.key() + " can use server discovery",
               "those of this one are left out",
               "put all real servers into one block");
         }
@@ -362,7 +362,7 @@ public final class VirtualServerCompletion {
       diagnostics.lint(
           b.at,
           "slow-start-unweighted",
-          "slow_start moves weights, and lb_algo " + b.scheduler + " does not look at them",
+          "slow_start changes weights, but lb_algo " + b.scheduler + " ignores weights",
           "recovered servers get their whole share at once",
           "lb_algo wrr, wlc, or another one with weights");
     }
@@ -371,7 +371,8 @@ public final class VirtualServerCompletion {
           b.at,
           "fail-open-and-sorry",
           "fail_open and sorry_server both say where traffic goes when servers are down",
-          "fail_open comes first; the sorry server waits for a quorum lost without it",
+          "fail_open takes precedence; the sorry server is only used if the quorum is"
+ + " lost without it",
           "keep one of them");
     }
     Site.Tiers tiers = config.site == null ? null : config.site.tiers();

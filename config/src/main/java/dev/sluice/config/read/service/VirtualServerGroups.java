@@ -86,7 +86,7 @@ public final class VirtualServerGroups {
       return dropped(
           args,
           word,
-          "'" + text + "' is no address or range of a virtual_server_group",
+          "'" + text + "' is not an address or range of a virtual_server_group",
           VirtualServerTable.TABLE.find(text) != null
               ? "'" + text + "' belongs into: virtual_server group " + group.name + " {"
               : "ADDRESS, ADDRESS-LAST or ADDRESS/LENGTH, then a port; or fwmark NUMBER");
@@ -100,7 +100,7 @@ public final class VirtualServerGroups {
         return dropped(
             args,
             word,
-            "the end of the range '" + text + "' is not behind its first address",
+            "the end of the range '" + text + "' is not after its first address",
             first instanceof Inet4Address
                 ? "10.0.0.1-5 or 10.0.0.1-10.0.1.5"
                 : "2001:db8::1-ff or 2001:db8::1-2001:db8::ff");

@@ -45,7 +45,7 @@ public final class VirtualServerTable {
             .error(
                 word.at(),
                 "not-an-address",
-                "'" + word.text() + "' is no IP address",
+                "'" + word.text() + "' is not an IP address",
                 "the whole virtual_server is skipped",
                 "virtual_server ADDRESS PORT, fwmark N, or group NAME");
         args.rest();
@@ -70,7 +70,7 @@ public final class VirtualServerTable {
           .error(
               word.at(),
               "out-of-range",
-              "'" + word.text() + "' is no port",
+              "'" + word.text() + "' is not a port",
               port == null ? consequence : port + " is used",
               port == null ? "a number from 1 to 65535 is expected" : "write " + port);
     }
@@ -101,7 +101,7 @@ public final class VirtualServerTable {
           .error(
               word.at(),
               "not-an-address",
-              "'" + word.text() + "' is no IP address",
+              "'" + word.text() + "' is not an IP address",
               "the whole real_server is skipped",
               SourceLine.remedy(word.text()));
       args.rest();
@@ -132,7 +132,7 @@ public final class VirtualServerTable {
         .standard("NAT")
         .faultMeans("NAT is used")
         .fromOutside()
-        .meaning("How packets reach the real servers.");
+        .meaning("The forwarding method.");
     LocalAddresses.rows(TABLE);
     ClientAddresses.rows(TABLE);
     TABLE
@@ -168,7 +168,7 @@ public final class VirtualServerTable {
             VirtualServerTable::granularity)
         .standard("one host")
         .fromOutside()
-        .meaning("Which clients count as one.");
+        .meaning("Netmask of the clients that are treated as one for persistence.");
     TABLE
         .row("persistence_engine", Types.text("NAME"), (b, v) -> b.persistenceEngine = v)
         .fromOutside()
@@ -184,7 +184,7 @@ public final class VirtualServerTable {
               b.opsAt = a.at();
             })
         .fromOutside()
-        .meaning("Each UDP packet is scheduled on its own.");
+        .meaning("Schedule each UDP packet separately.");
     for (String flag : List.of("flag-1", "flag-2")) {
       TABLE
           .flag(flag, b -> b.schedulerFlags.add(flag))
@@ -223,8 +223,8 @@ public final class VirtualServerTable {
             })
         .fromOutside()
         .meaning(
-            "No checks while no device but the loopback has the address; servers keep their"
-                + " state.");
+            "Pause checks while no interface except loopback has the address; servers keep"
+ + " their state.");
   }
 
   private static void schedulerFlag(String scheduler, String end) {
@@ -240,8 +240,8 @@ public final class VirtualServerTable {
                     .warning(
                         a.at(),
                         "scheduler-flag",
-                        flag + " is for lb_algo " + scheduler + ", which does not stand above it",
-                        "keepalived passes over the line",
+                        flag + " is for lb_algo " + scheduler + ", which is not set above it",
+                        "keepalived ignores the line",
                         "write it below 'lb_algo " + scheduler + "', or remove it");
               }
             })
@@ -265,7 +265,7 @@ public final class VirtualServerTable {
     args.invalid(
         args.words().get(1),
         "not-a-mask",
-        "'" + text + "' is no mask",
+        "'" + text + "' is not a mask",
         "a dotted mask for IPv4, 255.255.255.0; a length for IPv6, 64");
   }
 
@@ -277,7 +277,7 @@ public final class VirtualServerTable {
     TABLE
         .row("omega", ANY_WORDS, (b, v) -> b.omega = true)
         .fromOutside()
-        .meaning("Quorum and real-server scripts run at stop, too.");
+        .meaning("Also run quorum and real-server scripts on shutdown.");
     TABLE
         .rowAt(
             "quorum",
@@ -288,7 +288,7 @@ public final class VirtualServerTable {
             })
         .standard("1")
         .fromOutside()
-        .meaning("The least sum of alive weights that keeps the service up.");
+        .meaning("The minimum total weight of healthy servers that keeps the service up.");
     TABLE
         .row(
             "hysteresis",
@@ -328,8 +328,8 @@ public final class VirtualServerTable {
                     .warning(
                         a.at(),
                         "no-sorry-server",
-                        "no sorry_server stands above this line",
-                        "keepalived passes over it",
+                        "there is no sorry_server above this line",
+                        "keepalived ignores it",
                         "write it below the line 'sorry_server ADDRESS PORT'");
               }
             })
@@ -344,9 +344,9 @@ public final class VirtualServerTable {
               b.sorryTunnel = v.tunnel();
             })
         .standard("lb_kind")
-        .faultMeans("lb_kind holds for it, too")
+        .faultMeans("lb_kind applies")
         .fromOutside()
-        .meaning("How packets reach the sorry server.");
+        .meaning("The forwarding method for the sorry server.");
   }
 
   /** keepalived does not look at what follows alpha and omega here. */
@@ -411,32 +411,32 @@ public final class VirtualServerTable {
         .standard("off")
         .fromOutside()
         .meaning(
-            "Checks over TCP connect to the virtual address at each real server, as forwarded"
-                + " packets do: proves that it has the address; with lb_kind DR.");
+            "With lb_kind DR: TCP-based checks connect to the virtual address on each real"
+ + " server, as forwarded packets do, which proves that it has the address.");
     TABLE
         .row("slow_start", Types.seconds(), (b, v) -> b.slowStart = v)
         .since("sluice")
         .standard("0")
         .fromOutside()
         .meaning(
-            "Seconds over which the weight of a recovered server grows to what it should be, in ten"
-                + " steps; not when the daemon starts.");
+            "Seconds over which a recovered server's weight ramps up, in ten steps; not at"
+ + " daemon startup.");
     TABLE
         .rowAt("fail_open", FailOpenLine.TYPE, (b, v, a) -> b.failOpen = v)
         .since("sluice")
         .standard("off")
         .fromOutside()
         .meaning(
-            "With fewer servers alive than this, all of them get traffic, until the second number"
-                + " is reached.");
+            "If fewer servers than this are up, all servers get traffic until the second"
+ + " number is reached.");
     TABLE
         .row("passive_check", Types.integer(0, 1_000_000), (b, v) -> b.passive = v.intValue())
         .since("sluice")
         .standard("0")
         .fromOutside()
         .meaning(
-            "A server gets no new connections for a while when none is established where so many"
-                + " would be at the others; 0: never.");
+            "Temporarily stop new connections to a server that establishes none while the"
+ + " others would have established this many; 0: never.");
   }
 
   /** Beyond keepalived. */
@@ -464,10 +464,10 @@ public final class VirtualServerTable {
         .standard("lvs_settings' expire_nodest_conn")
         .fromOutside()
         .meaning(
-            "What becomes of connections whose server was removed or died: packets are dropped"
-                + " until the entry expires; the client is reset; or another server is chosen."
-                + " Without this line nobody is reset while all servers are down: they may come"
-                + " back.");
+            "What happens to connections whose server was removed or died: packets are"
+ + " dropped until the entry expires, the client is reset, or another server is"
+ + " chosen. By default no client is reset while all servers are down, because"
+ + " they may come back.");
     TABLE
         .row(
             "max_new_connections",
@@ -477,8 +477,8 @@ public final class VirtualServerTable {
         .standard("no limit")
         .fromOutside()
         .meaning(
-            "The most new connections that the service takes in a second; what comes beyond is"
-                + " dropped, and its clients try again. Open connections do not notice.");
+            "Maximum new connections per second; the excess is dropped, and those clients"
+ + " retry. Existing connections are not affected.");
     SynProxies.rows(TABLE);
     DrainKeywords.rows(TABLE);
     TABLE
@@ -492,8 +492,8 @@ public final class VirtualServerTable {
         .since("sluice")
         .fromOutside()
         .meaning(
-            "Clients in these networks may not; of allow and deny the longest prefix that fits"
-                + " decides.");
+            "Clients in these networks may not open connections; the longest matching"
+ + " prefix of allow and deny decides.");
     ClientGroups.rows(TABLE);
   }
 
@@ -504,12 +504,12 @@ public final class VirtualServerTable {
         .since("sluice")
         .standard("lvs_settings' " + keyword)
         .fromOutside()
-        .meaning("Seconds for which an idle " + what + " of this service is remembered.");
+        .meaning("Timeout in seconds for an idle " + what + " of this service.");
   }
 
   private static void dialects() {
     String alibaba =
-        "a keyword of Alibaba's LVS and of DPVS; sluice leaves it out as keepalived does";
+        "a keyword of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
     for (String keyword :
         List.of(
             "vip_bind_dev",
@@ -542,7 +542,9 @@ public final class VirtualServerTable {
             (b, child, context) -> b.reals.add(child))
         .fromOutside()
         .meaning(
-            "A machine that serves. Or all that are looked up: dns NAME [PORT], srv NAME [PORT] or file PATH [PORT], then nameserver ADDRESS [PORT] and interval SECONDS if wanted.");
+            "A backend server. To discover servers, write dns NAME [PORT], srv NAME [PORT]"
+ + " or file PATH [PORT], optionally followed by nameserver ADDRESS [PORT] and"
+ + " interval SECONDS.");
     defaults();
     own();
     ours();

@@ -40,8 +40,8 @@ final class BfdAuthenticationLines {
             })
         .since("sluice")
         .meaning(
-            "How packets prove their sender, as the other end has it; simple sends the password in"
-                + " clear. Needs auth_pass.");
+            "The authentication type, which must match the other end; simple sends the"
+ + " password in clear text. Needs auth_pass.");
     TrackerTables.BFD
         .rowAt(
             "auth_pass",
@@ -53,8 +53,8 @@ final class BfdAuthenticationLines {
         .since("sluice")
         .secret(Secrecy.VALUE)
         .meaning(
-            "PASSWORD [KEY_ID], the ID 1 unless given: 16 bytes at most, with SHA1 20. Several"
-                + " lines to change it: the first is sent, each accepted.");
+            "PASSWORD [KEY_ID]; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
+ + " To rotate it, give several lines: the first is sent, and all are accepted.");
   }
 
   private void password(String password, Args args) {
@@ -104,7 +104,7 @@ final class BfdAuthenticationLines {
             diagnostics,
             key.at(),
             session,
-            "key " + id + " is given a second time",
+            "key " + id + " is given twice",
             "auth_pass PASSWORD KEY_ID");
         return false;
       }

@@ -25,7 +25,7 @@ final class ScriptTable {
     TABLE
         .row("timeout", Types.seconds(), (b, v) -> b.timeout = v)
         .standard("the interval")
-        .meaning("Seconds after which a run is ended and counts as failed.");
+        .meaning("Seconds after which a run is killed and counts as failed.");
     TABLE
         .row(
             "weight",
@@ -41,11 +41,11 @@ final class ScriptTable {
     TABLE
         .row("rise", Types.integer(1, Integer.MAX_VALUE), (b, v) -> b.rise = v.intValue())
         .standard("1")
-        .meaning("Successes in a row until it counts as up.");
+        .meaning("Consecutive successes until it is up.");
     TABLE
         .row("fall", Types.integer(1, Integer.MAX_VALUE), (b, v) -> b.fall = v.intValue())
         .standard("1")
-        .meaning("Failures in a row until it counts as down.");
+        .meaning("Consecutive failures until it is down.");
     TABLE
         .row(
             "user",

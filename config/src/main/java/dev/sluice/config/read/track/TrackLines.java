@@ -65,7 +65,7 @@ final class TrackLines {
     String otherwise =
         what.equals("interface")
             ? "its failure is a FAULT"
-            : "the weight of the " + what + " holds";
+            : "the weight of the " + what + " applies";
     Args named = new Args(args.context(), subject, otherwise, args.words(), 0);
     Long value = Types.integer(named, word, -254, 254);
     if (value == null) {

@@ -33,7 +33,7 @@ public final class TrackRows {
                 script.used = true;
               }
             })
-        .meaning("vrrp_scripts whose failure is a FAULT, or moves the priority.");
+        .meaning("vrrp_scripts whose failure is a FAULT, or changes the priority.");
     table
         .lines(
             "track_file",
@@ -47,7 +47,7 @@ public final class TrackRows {
                 file.used = true;
               }
             })
-        .meaning("track_files whose number moves the priority.");
+        .meaning("track_files whose number changes the priority.");
     table
         .lines(
             "track_process",
@@ -68,7 +68,7 @@ public final class TrackRows {
                 process.used = true;
               }
             })
-        .meaning("vrrp_track_processes whose absence is a FAULT, or moves the priority.");
+        .meaning("vrrp_track_processes whose absence is a FAULT, or changes the priority.");
     table
         .lines(
             "track_bfd",
@@ -83,8 +83,9 @@ public final class TrackRows {
               }
             })
         .meaning(
-            "bfd_instances whose failure is a FAULT, or moves the priority; fused (sluice only): when"
-                + " the one with the master times out, a BACKUP takes over at once.");
+            "bfd_instances whose failure is a FAULT, or changes the priority. With fused"
+ + " (sluice only), a BACKUP takes over immediately when the session with the"
+ + " master times out.");
   }
 
   private static void interfaceLine(Trackers trackers, Args args) {
@@ -119,7 +120,7 @@ public final class TrackRows {
               args.context().thereIsNo(kind, name, " above this line"),
               "ignored",
               args.context().leftOut(kind, name)
-                  ? "mend that block"
+                  ? "fix that block"
                   : ClosestWord.of(name, defined)
                       .map(near -> "did you mean '" + near + "'?")
                       .orElse("a tracker must be defined before the block that names it"));
@@ -144,7 +145,7 @@ public final class TrackRows {
         .error(
             line.name().at(),
             "duplicate",
-            kind + " '" + line.name().text() + "' is tracked a second time",
+            kind + " '" + line.name().text() + "' is tracked twice",
             "ignored",
             "");
     return true;

@@ -101,7 +101,7 @@ public final class TrackerCompletion {
             tracked.at(),
             "tracks-itself",
             trackers.owner + " tracks its own interface " + own,
-            "ignored: that is always watched",
+            "ignored: that interface is always tracked",
             "remove the line");
         continue;
       }
@@ -208,7 +208,7 @@ public final class TrackerCompletion {
         "weight-ignored",
         rule == Rule.OWNER
             ? "an address owner, priority 255, has no weights"
-            : "members of a sync group move together, so their own weights do not count",
+            : "members of a sync group fail over together, so their own weights are ignored",
         !stays
             ? what + " is not tracked"
             : kind == Kind.FILE
@@ -219,7 +219,7 @@ public final class TrackerCompletion {
   }
 
   private static String remedy(Rule rule, boolean stays) {
-    String meant = stays ? "write weight 0 if that is meant" : "";
+    String meant = stays ? "write weight 0 if that is intended" : "";
     if (rule == Rule.OWNER) {
       return meant;
     }

@@ -22,7 +22,7 @@ public final class TrackerDefinitions {
               return name == null ? null : new ScriptBuilder(name.text(), name.at());
             },
             TrackerDefinitions::closeScript)
-        .meaning("A command whose result moves priorities.");
+        .meaning("A command whose result changes priorities.");
     root.block(
             "vrrp_track_process",
             "NAME",
@@ -39,7 +39,7 @@ public final class TrackerDefinitions {
                 b.trackProcesses.put(child.name, child);
               }
             })
-        .meaning("Processes whose presence moves priorities.");
+        .meaning("Processes whose presence changes priorities.");
     root.block(
             "track_file",
             "NAME",
@@ -56,7 +56,7 @@ public final class TrackerDefinitions {
               }
             })
         .alias("vrrp_track_file")
-        .meaning("A file whose number moves priorities.");
+        .meaning("A file whose number changes priorities.");
     root.block(
             "bfd_instance",
             "NAME",

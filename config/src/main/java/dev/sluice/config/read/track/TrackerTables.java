@@ -27,7 +27,7 @@ final class TrackerTables {
               b.reverse = v.reverse();
             })
         .standard("1")
-        .meaning("What the number is multiplied with; 0: any number but 0 is a failure.");
+        .meaning("Multiplier for the number; with 0, any number other than 0 is a failure.");
     FILE.rowAt("init_file", Types.flag(), TrackerTables::initFile)
         .meaning("[VALUE] [overwrite]: the file is created at the start.");
   }
@@ -68,8 +68,8 @@ final class TrackerTables {
             (b, v) -> b.match = v)
         .standard("exact, when parameters are given,")
         .meaning(
-            "partial: the process may have more parameters behind these; initial: the last one may"
-                + " go on, too. Without a word: exactly these, also none.");
+            "partial: the process may have further parameters; initial: the last one may"
+ + " also be longer. Without a value: exactly these parameters, or none.");
     PROCESS
         .flag("full_command", b -> b.fullCommand = true)
         .meaning("Compare the whole command, not the process's short name.");
@@ -86,11 +86,11 @@ final class TrackerTables {
     PROCESS
         .row("quorum", Types.integer(1, 65535), (b, v) -> b.quorum = v.intValue())
         .standard("1")
-        .meaning("The least number of processes.");
+        .meaning("The minimum number of processes.");
     PROCESS
         .row("quorum_max", Types.integer(0, 65535), (b, v) -> b.quorumMax = v.intValue())
         .standard("unlimited")
-        .meaning("The largest number of processes.");
+        .meaning("The maximum number of processes.");
     PROCESS
         .row(
             "delay",
@@ -100,21 +100,21 @@ final class TrackerTables {
               b.forkDelay = v;
             })
         .standard("0")
-        .meaning("Seconds before a change counts.");
+        .meaning("Seconds before a change takes effect.");
     PROCESS
         .row("terminate_delay", Types.seconds("0.000001", "3600"), (b, v) -> b.terminateDelay = v)
         .standard("0")
-        .meaning("Seconds before an end counts.");
+        .meaning("Seconds before a process exit takes effect.");
     PROCESS
         .row("fork_delay", Types.seconds("0.000001", "3600"), (b, v) -> b.forkDelay = v)
         .standard("0")
-        .meaning("Seconds before a start counts.");
+        .meaning("Seconds before a process start takes effect.");
   }
 
   private static void bfd() {
     BFD.row("neighbor_ip", Types.address(), (b, v) -> b.neighbour = v)
         .alias("neighbour_ip")
-        .meaning("The other end. Required.");
+        .meaning("The neighbour's address. Required.");
     BFD.rowAt(
             "source_ip",
             Types.address(),
@@ -126,28 +126,28 @@ final class TrackerTables {
         .meaning("Our address, of the same family.");
     BFD.row("min_rx", Types.milliseconds(1, 4294967), (b, v) -> b.minRx = v)
         .standard("10")
-        .meaning("Least milliseconds between packets we can take.");
+        .meaning("Minimum receive interval, in milliseconds.");
     BFD.row("min_tx", Types.milliseconds(1, 4294967), (b, v) -> b.minTx = v)
         .standard("10")
-        .meaning("Least milliseconds between packets we send.");
+        .meaning("Minimum transmit interval, in milliseconds.");
     BFD.row("idle_tx", Types.milliseconds(1000, 4294967), (b, v) -> b.idleTx = v)
         .standard("1000")
         .meaning("Milliseconds between packets while the session is not up.");
     BFD.row("multiplier", Types.integer(1, 255), (b, v) -> b.multiplier = v.intValue())
         .standard("5")
-        .meaning("Packets that may be missing.");
-    BFD.flag("passive", b -> b.passive = true).meaning("Wait for the other end to begin.");
+        .meaning("Missed packets after which the session is down.");
+    BFD.flag("passive", b -> b.passive = true).meaning("Wait for the neighbour to start the session.");
     BFD.row("ttl", Types.integer(1, 255), (b, v) -> b.ttl = v.intValue())
         .alias("hoplimit")
         .standard("255")
-        .meaning("TTL of what is sent.");
+        .meaning("TTL of sent packets.");
     BFD.row("max_hops", Types.integer(-1, 255), (b, v) -> b.maxHops = v.intValue())
         .standard("0")
         .meaning("Hops that a packet may have taken; 255: not checked.");
     BFD.row("multihop", Types.optionalBool(), (b, v) -> b.multihop = v)
         .since("2.4")
         .standard("off")
-        .meaning("Port 4784 and not 3784.");
+        .meaning("Use port 4784 instead of 3784.");
     BfdAuthenticationLines.declare();
     BFD.row(
             "weight",
@@ -158,8 +158,8 @@ final class TrackerTables {
             })
         .standard("0")
         .meaning("Added to the priority; 0: a FAULT.");
-    BFD.flag("vrrp", b -> b.vrrp = true).meaning("VRRP hears of the session.");
-    BFD.flag("checker", b -> b.checker = true).meaning("Checkers hear of the session.");
+    BFD.flag("vrrp", b -> b.vrrp = true).meaning("Report the session's state to VRRP.");
+    BFD.flag("checker", b -> b.checker = true).meaning("Report the session's state to checkers.");
   }
 
   static {

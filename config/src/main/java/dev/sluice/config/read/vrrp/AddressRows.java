@@ -23,8 +23,8 @@ final class AddressRows {
             _ -> {},
             (b, args) -> address(b, args, false))
         .meaning(
-            "The addresses the MASTER holds; they stand in the adverts. Where one names another"
-                + " device, the failure of that is a FAULT, but for no_track.");
+            "The addresses that the MASTER holds and advertises. If one names another"
+ + " device, that device's failure is a FAULT, unless it has no_track.");
     table
         .lines(
             "virtual_ipaddress_excluded",
@@ -35,7 +35,7 @@ final class AddressRows {
     table
         .flag("no_virtual_ipaddress", b -> b.noVirtualAddress = true)
         .since("2.4")
-        .meaning("Having no address is meant.");
+        .meaning("The instance intentionally has no address.");
     table
         .lines(
             "virtual_routes",
@@ -64,7 +64,8 @@ final class AddressRows {
         .meaning("Routing rules that exist while MASTER.");
     table
         .flag("promote_secondaries", b -> b.promoteSecondaries = true)
-        .meaning("Set the interface's sysctl, so that the next address takes over when one goes.");
+        .meaning("Set the interface's sysctl, so that a secondary address is promoted when the"
+ + " primary is removed.");
   }
 
   private static void address(InstanceBuilder b, Args args, boolean excluded) {
@@ -110,7 +111,7 @@ final class AddressRows {
   private static void repeated(
       InstanceBuilder b, Args args, AddressLine.Parsed parsed, boolean excluded) {
     VirtualAddress again = parsed.address();
-    String what = parsed.word().text() + " is given a second time";
+    String what = parsed.word().text() + " is given twice";
     if (Stream.concat(b.addresses.stream(), b.excluded.stream())
         .anyMatch(a ->
             a.address().equals(again.address()) && Objects.equals(a.device(), again.device()))) {

@@ -55,13 +55,13 @@ final class AnnouncementRows {
         .old("vmac_garp_intvl")
         .standard("vrrp_garp_extra_if")
         .meaning(
-            "Announce addresses on VMACs that carry no adverts so often, in seconds; all: on every"
-                + " VMAC of the daemon.");
+            "Interval in seconds of gratuitous ARP for addresses on VMACs without adverts;"
+ + " all: on every VMAC of the daemon.");
     table
         .row("vip_lease", Types.integer(0, 86400), (b, v) -> b.vipLease = v.intValue())
         .since("sluice")
         .standard("the global vip_lease")
         .meaning(
-            "How long the kernel keeps an address that the daemon does not renew; 0: for ever.");
+            "How long the kernel keeps an address that the daemon does not renew; 0: forever.");
   }
 }

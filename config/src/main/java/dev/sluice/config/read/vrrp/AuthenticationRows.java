@@ -34,7 +34,7 @@ final class AuthenticationRows {
         .meaning("The password, eight bytes at most.");
     table
         .block("authentication", "", authentication, (b, args) -> b, (b, child, context) -> {})
-        .meaning("What version 2 adverts carry; version 3 has none.");
+        .meaning("Authentication of version 2 adverts; version 3 has none.");
   }
 
   private static void password(InstanceBuilder b, String value, Args args) {
@@ -46,7 +46,7 @@ final class AuthenticationRows {
               args.end(),
               "password-too-long",
               "auth_pass is longer than 8 bytes",
-              "only the first 8 count",
+              "only the first 8 are used",
               "the other routers cut it, too; a shorter one shows what is really compared");
       b.authPassword = ByteText.of(Arrays.copyOf(bytes, 8));
     }

@@ -201,7 +201,7 @@ final class ElectionLint {
               + " to "
               + after,
           "the router with the failure wins the election",
-          "leave out reverse, unless a success of " + name + " is what means trouble");
+          "remove reverse, unless a success of " + name + " indicates a problem");
     } else if (after < before && elected.stream().noneMatch(i -> i.election().preempt())) {
       diagnostics.lint(
           term.at(),
@@ -257,17 +257,17 @@ final class ElectionLint {
         "weight-too-small",
         "a failure of "
             + term.name()
-            + " takes "
+            + " lowers "
             + m.name()
             + " from "
             + before
             + " to "
             + after
-            + "; another router with a lower priority than "
+            + "; a healthy router with a priority below "
             + m.election().priority()
-            + ", the same trackers and all well has "
+            + " and the same trackers has at most "
             + clamp(m.election().priority() - 1 + sum)
-            + " at most",
+            + "",
         "it does not take over, or only by the higher address",
         "choose a weight larger than the distance between the priorities of the routers");
   }
@@ -302,7 +302,7 @@ final class ElectionLint {
             + (names.size() == 1 ? "" : " they have 100"),
         "if another router of the group leaves it out, too, the higher address wins"
             + (names.size() == 1 ? winner(first) : ""),
-        "priority 1..254, another on every router");
+        "priority 1..254, different on every router");
   }
 
   /** With unicast the addresses are known, and who wins. */

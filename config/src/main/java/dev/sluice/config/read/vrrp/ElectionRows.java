@@ -16,10 +16,10 @@ final class ElectionRows {
               b.nopreempt = true;
               b.nopreemptAt = a.at();
             })
-        .meaning("Leave a MASTER of lower priority alone.");
+        .meaning("Do not preempt a MASTER with a lower priority.");
     table
         .flag("preempt", b -> b.nopreempt = false)
-        .meaning("Take over from a MASTER of lower priority: the default.");
+        .meaning("Preempt a MASTER with a lower priority (the default).");
     table
         .rowAt(
             "preempt_delay",
@@ -29,14 +29,14 @@ final class ElectionRows {
               b.preemptDelayAt = a.line();
             })
         .standard("0")
-        .meaning("Seconds to wait before taking over.");
+        .meaning("Seconds to wait before preempting.");
     table
         .row(
             "down_timer_adverts",
             Types.integer(1, 100),
             (b, v) -> b.downTimerAdverts = v.intValue())
         .standard("vrrp_down_timer_adverts")
-        .meaning("Adverts that may be missing before the MASTER counts as gone.");
+        .meaning("Missed adverts after which the MASTER is declared down.");
     table
         .rowAt(
             "timer_expired_backup",
@@ -50,7 +50,7 @@ final class ElectionRows {
         .meaning("Become BACKUP when our own timer was very late; needs nopreempt.");
     table
         .flag("accept", b -> b.accept = true)
-        .meaning("Take packets to the addresses while MASTER: the default without strict mode.");
+        .meaning("Accept packets to the addresses while MASTER (the default without strict mode).");
     table
         .flag("no_accept", b -> b.accept = false)
         .meaning("Drop packets to the addresses unless owner.");
@@ -67,15 +67,15 @@ final class ElectionRows {
         .since("sluice")
         .standard("on with exactly one unicast_peer")
         .meaning(
-            "Take over at once, without skew, when the MASTER says that it leaves; for pairs."
-                + " Written out, also when the MASTER's priority falls below ours.");
+            "Take over immediately, without skew time, when the MASTER resigns; for pairs."
+ + " If set explicitly, also when the MASTER's priority falls below ours.");
     table
         .row("fast_failover", Types.optionalBool(), (b, v) -> b.fastFailover = v)
         .since("sluice")
         .standard("off")
         .meaning(
-            "BFD sessions with the other routers that have it, too: a BACKUP takes over after"
-                + " 0.2 s, whatever advert_int is. Not across a router.");
+            "Run BFD with the other routers that also set it: a BACKUP takes over after"
+ + " 0.2 s, regardless of advert_int. Works only on the same link.");
     table
         .row("track_quorum", Types.optionalBool(), (b, v) -> b.trackQuorum = v)
         .since("sluice")
@@ -85,7 +85,8 @@ final class ElectionRows {
     table
         .flag("nopreempt_strict", b -> b.nopreemptStrict = true)
         .since("sluice")
-        .meaning("nopreempt, and as MASTER outlast a newcomer's higher bid for three adverts.");
+        .meaning("Like nopreempt; in addition, a MASTER ignores a new router's higher priority"
+ + " for three adverts.");
     table
         .rowAt(
             "owner_ignore_adverts",
@@ -104,9 +105,9 @@ final class ElectionRows {
     table
         .row("strict_mode", Types.optionalBool(), (b, v) -> b.strict = v)
         .standard("vrrp_strict")
-        .meaning("The letter of the RFC: no authentication, no unicast, no ping unless owner.");
+        .meaning("Strict RFC compliance: no authentication, no unicast, no ping unless owner.");
     table
         .flag("dont_track_primary", b -> b.trackPrimary = false)
-        .meaning("A failure of the own interface is no FAULT.");
+        .meaning("A failure of the instance's own interface does not cause a FAULT.");
   }
 }

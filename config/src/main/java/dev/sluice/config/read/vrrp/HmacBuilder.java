@@ -53,7 +53,7 @@ final class HmacBuilder {
       return;
     }
     if (b.keys.stream().anyMatch(key -> key.id() == id)) {
-      args.invalid(word, "duplicate", "key " + id + " is given a second time", "");
+      args.invalid(word, "duplicate", "key " + id + " is given twice", "");
       return;
     }
     b.keys.add(new HmacAuthentication.Key(id.intValue(), word.text()));
@@ -95,14 +95,14 @@ final class HmacBuilder {
     TABLE
         .row("time_window", Types.integer(1, 300), (b, v) -> b.timeWindow = Duration.ofSeconds(v))
         .standard("3 × advert_int, at least 5,")
-        .meaning("Seconds a clock may differ.");
+        .meaning("Allowed clock difference, in seconds.");
     TABLE
         .row(
             "anti_replay",
             Types.oneOf(ordered("time", true, "monotonic", false)),
             (b, v) -> b.byTime = v)
         .standard("time")
-        .meaning("How repeated adverts are recognised.");
+        .meaning("How replayed adverts are detected.");
     Map<String, Mode> modes = ordered("enforce", Mode.ENFORCE, "permissive", Mode.PERMISSIVE);
     modes.put("receive-only", Mode.RECEIVE_ONLY);
     TABLE

@@ -89,7 +89,8 @@ final class InstanceCompletion {
       diagnostics.error(
           b.stateAt,
           "ah-master",
-          "state MASTER does not go with auth_type AH: the sequence number must be heard first",
+          "state MASTER cannot be combined with auth_type AH: the sequence number must"
+ + " be learned first",
           "BACKUP is used",
           "write state BACKUP");
       master = false;
@@ -105,7 +106,7 @@ final class InstanceCompletion {
       corrected(
           b.at,
           "strict",
-          "down_timer_adverts " + adverts + " does not go with strict mode",
+          "down_timer_adverts " + adverts + " cannot be combined with strict mode",
           "3 is used");
       adverts = 3;
     }
@@ -279,7 +280,7 @@ final class InstanceCompletion {
         diagnostics.error(
             word.at(),
             "duplicate",
-            "peer " + word.text() + " is given a second time",
+            "peer " + word.text() + " is given twice",
             "it is ignored",
             "");
       } else {
@@ -319,7 +320,7 @@ final class InstanceCompletion {
       diagnostics.error(
           b.nopreemptAt,
           "nopreempt-owner",
-          "nopreempt does not go with priority 255",
+          "nopreempt cannot be combined with priority 255",
           "nopreempt is cleared",
           "");
       return false;
@@ -350,7 +351,7 @@ final class InstanceCompletion {
     corrected(
         b.preemptDelayAt,
         "preempt-delay",
-        "preempt_delay does not go with " + reason,
+        "preempt_delay cannot be combined with " + reason,
         "it is cleared");
     return Duration.ZERO;
   }
@@ -359,7 +360,7 @@ final class InstanceCompletion {
     boolean accept = b.accept != null ? b.accept : priority == 255 || !strict;
     if (accept && priority != 255 && strict && version == 2) {
       corrected(
-          b.at, "strict", "accept does not go with version 2 in strict mode", "it is cleared");
+          b.at, "strict", "accept cannot be combined with version 2 in strict mode", "it is cleared");
       accept = false;
     }
     if (!accept && b.accept == null && InstanceTable.noAcceptIsNotBuilt()) {
@@ -412,7 +413,7 @@ final class InstanceCompletion {
       corrected(
           b.transmitOnBaseAt,
           "strict",
-          "vmac_xmit_base does not go with strict mode",
+          "vmac_xmit_base cannot be combined with strict mode",
           "it is cleared");
       onBase = false;
     }
@@ -430,7 +431,7 @@ final class InstanceCompletion {
       corrected(
           b.at,
           "strict",
-          "a MAC address of one's own does not go with strict mode",
+          "a MAC address of one's own cannot be combined with strict mode",
           "the group's is used");
       mac = null;
     }
@@ -440,7 +441,7 @@ final class InstanceCompletion {
           b.vmacAt,
           "own-interface",
           "'" + name + "' is the interface itself, and the device on it needs another name",
-          "a name is made up");
+          "a name is generated");
       name = null;
     }
     String other = name == null ? null : devices.putIfAbsent(name, b.name);
@@ -449,7 +450,7 @@ final class InstanceCompletion {
           b.vmacAt,
           "duplicate",
           "vrrp_instance " + other + " has the interface name '" + name + "' already",
-          "a name of its own is made up for " + b.name);
+          "a separate name is generated for " + b.name);
       name = null;
     }
     return new VirtualMac(

@@ -68,7 +68,7 @@ final class InstanceLint {
       diagnostics.lint(
           instance.at(),
           "unknown-instance",
-          "lvs_sync_daemon follows vrrp_instance " + instance.text() + ", which there is not",
+          "lvs_sync_daemon follows vrrp_instance " + instance.text() + ", which does not exist",
           "connections are not synchronised",
           "name one of this file");
     }
@@ -97,10 +97,10 @@ final class InstanceLint {
       diagnostics.lint(
           at,
           "unauthenticated",
-          "connections are taken from every machine on " + device,
+          "connections are accepted from any machine on " + device,
           "no vrrp_instance speaks "
               + (ipv6 ? "IPv6" : "IPv4")
-              + " there and tells who the other director is, so anybody can fill the table",
+              + " there to identify the other director, so anybody can fill the table",
           "use the interface of a vrrp_instance, or let a firewall pass lvs_sync_daemon's UDP port"
               + " only from the other director");
     }

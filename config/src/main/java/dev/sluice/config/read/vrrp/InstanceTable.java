@@ -35,7 +35,7 @@ final class InstanceTable {
               b.interfaceName = word;
               b.trackers.config.unknownDevice |= InterfaceNames.missing(a.context(), word);
             })
-        .meaning("Where adverts are sent, and the home of the addresses.");
+        .meaning("The interface for adverts, and the default interface of the addresses.");
     TABLE
         .rowAt(
             "virtual_router_id",
@@ -49,7 +49,7 @@ final class InstanceTable {
               b.virtualRouterIdAt = a.end();
             })
         .faultMeans("the daemon does not start without it")
-        .meaning("Tells the groups of one segment apart. Required.");
+        .meaning("Identifies the group on its network segment. Required.");
     TABLE
         .rowAt(
             "state",
@@ -60,7 +60,7 @@ final class InstanceTable {
                     .error(
                         a.line(),
                         "duplicate",
-                        "'state MASTER' stands above this line",
+                        "'state MASTER' is set above this line",
                         "MASTER is used",
                         "keep one of the two");
                 return;
@@ -69,7 +69,7 @@ final class InstanceTable {
               b.stateAt = a.line();
             })
         .standard("BACKUP")
-        .meaning("Which state to try first; only a hint for the first seconds.");
+        .meaning("The initial state; only a hint for the first seconds.");
     TABLE
         .row(
             "priority",
@@ -98,7 +98,7 @@ final class InstanceTable {
     TABLE
         .row("vrf", Types.text("NAME"), (b, v) -> b.vrf = v)
         .notYet()
-        .meaning("VRF that a unicast instance without interface lives in.");
+        .meaning("VRF of a unicast instance without an interface.");
     TABLE
         .flag(
             "native_ipv6",
@@ -106,7 +106,7 @@ final class InstanceTable {
               b.nativeIpv6 = true;
               b.version = 3;
             })
-        .meaning("IPv6, where no address tells.");
+        .meaning("Use IPv6 if no address determines the family.");
   }
 
   /** MASTER or BACKUP; anything else is BACKUP, and reported. */

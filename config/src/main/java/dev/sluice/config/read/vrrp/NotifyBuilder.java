@@ -47,8 +47,8 @@ final class NotifyBuilder {
         .error(
             args.at(),
             "duplicate",
-            "'" + args.subject() + "' is given a second time",
-            "the first one counts",
+            "'" + args.subject() + "' is given twice",
+            "the first one applies",
             "call both from one script");
   }
 

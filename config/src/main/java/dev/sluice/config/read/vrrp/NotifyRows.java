@@ -24,8 +24,9 @@ final class NotifyRows {
             (b, v, a) -> b.notify.deleted(v, a))
         .secret(Secrecy.ARGUMENTS)
         .meaning(
-            "Run when the interface is deleted, or a reload removes the instance. Also without a"
-                + " command: notify and the pipes hear DELETED then, and not FAULT.");
+            "Run when the interface is deleted, or a reload removes the instance. Even"
+ + " without a command, it makes notify and the pipes report DELETED instead of"
+ + " FAULT.");
     notify(
         table,
         "notify",
@@ -35,7 +36,7 @@ final class NotifyRows {
         table,
         "notify_master_rx_lower_pri",
         NotifyBuilder.Kind.MASTER_RX_LOWER_PRI,
-        "Run when a MASTER hears an advert of lower priority.");
+        "Run when a MASTER receives an advert with a lower priority.");
     table
         .row("notify_priority_changes", Types.optionalBool(), (b, v) -> b.notifyPriorityChanges = v)
         .standard("vrrp_notify_priority_changes")

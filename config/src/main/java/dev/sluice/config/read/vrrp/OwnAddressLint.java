@@ -48,7 +48,7 @@ final class OwnAddressLint {
                 "own-address",
                 "the virtual address " + address + " is the machine's own on " + device,
                 "it stays here in every state, so two routers may answer for it",
-                "give " + device + " another address to speak from, and leave this one to VRRP");
+                "give " + device + " another source address, and leave this one to VRRP");
       }
     }
   }

@@ -56,7 +56,7 @@ final class PeerLint {
             builder.at,
             "own-peer",
             "unicast_peer " + Addresses.text(peer.address()) + " is this machine's own address",
-            "a router that is not listed hears nothing, and becomes MASTER, too",
+            "a router that is not listed receives no adverts, and also becomes MASTER",
             "list the other machines, on each of them");
       }
     }
@@ -78,9 +78,9 @@ final class PeerLint {
               + Addresses.text(source)
               + " is on lo, and with 'interface "
               + device
-              + "' only adverts that arrive there are heard",
+              + "' only adverts that arrive there are received",
           "where they come by another interface, both routers are MASTER",
-          "leave 'interface' out, and write 'dev' behind the virtual addresses");
+          "leave 'interface' out, and write 'dev' after the virtual addresses");
     }
   }
 

@@ -20,11 +20,11 @@ final class SyncGroupTable {
                 b.members.add(word);
               }
             })
-        .meaning("The instances that move together.");
+        .meaning("The instances that fail over together.");
     TrackRows.rows(TABLE, b -> b.trackers);
     TABLE
         .flag("sync_group_tracking_weight", b -> b.trackingWeight = true)
-        .meaning("Weighted trackers of the members stay in force.");
+        .meaning("Weighted trackers of the members still apply.");
     TABLE
         .rowAt(
             "notify_master",

@@ -46,7 +46,7 @@ final class UnicastRows {
                 a.invalid(
                     a.words().get(1),
                     "not-multicast",
-                    Addresses.text(v) + " is no multicast address",
+                    Addresses.text(v) + " is not a multicast address",
                     "");
               }
             })
@@ -86,7 +86,7 @@ final class UnicastRows {
         .row("v3_checksum_as_v2", Types.optionalBool(), (b, v) -> b.checksumAsV2 = v)
         .since("2.3")
         .standard("the global one")
-        .meaning("Version 3 checksum without pseudo header, as RFC 9568 and Cisco have it.");
+        .meaning("Version 3 checksum without pseudo header, as in RFC 9568 and on Cisco routers.");
   }
 
   private static void peer(InstanceBuilder b, Args args) {
@@ -102,7 +102,7 @@ final class UnicastRows {
           .error(
               word.at(),
               "not-an-address",
-              "unicast peer '" + word.text() + "' is no IP address",
+              "unicast peer '" + word.text() + "' is not an IP address",
               "it is skipped",
               "");
       return;

@@ -72,7 +72,7 @@ final class VmacLine implements ValueType<VmacLine.Value> {
         args.invalid(
             word,
             text.length() > 15 ? "too-long" : "unknown-option",
-            "'" + text + "' is no name of an interface",
+            "'" + text + "' is not a name of an interface",
             "an interface name has 15 characters at most, and no ':' or '/': " + syntax());
       }
     }

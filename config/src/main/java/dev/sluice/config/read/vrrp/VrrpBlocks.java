@@ -29,7 +29,7 @@ public final class VrrpBlocks {
               return name == null ? null : new SyncGroupBuilder(b, name.text(), name.at());
             },
             (b, child, context) -> b.syncGroups.add(child))
-        .meaning("Instances that move together.");
+        .meaning("Instances that fail over together.");
     root.block(
             "vrrp_instance",
             "NAME",

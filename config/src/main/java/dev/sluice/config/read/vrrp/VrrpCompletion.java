@@ -57,7 +57,7 @@ public final class VrrpCompletion {
             b.at,
             "unused-script",
             late
-                ? "vrrp_script " + b.name + " stands below the block that tracks it"
+                ? "vrrp_script " + b.name + " is defined below the block that tracks it"
                 : "nothing tracks vrrp_script " + b.name,
             "it is never run",
             late ? "move it above that block" : "name it in a track_script block, or remove it");
@@ -149,7 +149,7 @@ public final class VrrpCompletion {
                 + " has one member only"
                 + (b.members.size() > 1 ? " that runs" : ""),
             "it is kept",
-            "a group is for instances that move together");
+            "a group is for instances that fail over together");
       }
       result.add(
           new VrrpSyncGroup(
