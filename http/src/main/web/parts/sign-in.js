@@ -34,6 +34,6 @@ function Form() {
     ${error && html`<p class="bad" role="alert">${error}</p>`}
     <div class="buttons"><button class="main">Sign in</button></div>
     <p class="quiet">On this director, as root; with <code>--admin</code> it may change things, too:</p>
-    <${Command} text="sluice token make NAME" />
+    <${Command} text="sluice token create NAME" />
   </form>`;
 }

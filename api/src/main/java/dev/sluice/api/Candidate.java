@@ -18,7 +18,7 @@ public record Candidate(String content, String name) {
    */
   public Candidate {
     if (content == null || name == null || !content.matches("candidate-[0-9a-z]+")) {
-      throw new IllegalArgumentException("'" + content + "' is no name of a candidate");
+      throw new IllegalArgumentException("'" + content + "' is not a name of a candidate");
     }
   }
 }

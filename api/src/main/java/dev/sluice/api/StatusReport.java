@@ -739,14 +739,14 @@ public record StatusReport(
   public record ConnectionTable(long entries, long places, boolean full) {
     /** The consequence for clients when the table is full. */
     public String fact() {
-      return ("the connection table is full (%,d of %,d places taken): new connections take the"
-              + " places of closing, brief and long idle ones")
+      return ("the connection table is full (%,d of %,d entries used): new connections evict"
+ + " closing, short-lived and long idle ones")
           .formatted(entries, places);
     }
 
     /** The remedy for a full table. */
     public String remedy() {
-      return "write 'connections %d' into lvs_settings and reload: twice the room"
+      return "write 'connections %d' into lvs_settings and reload, which doubles the table"
           .formatted(places);
     }
   }

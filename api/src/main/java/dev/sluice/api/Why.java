@@ -148,7 +148,7 @@ public record Why(
       }
       if (i.faults().isEmpty()) {
         if (start) {
-          add("start", true, "it has not started yet: the start-up delay runs");
+          add("start", true, "it has not started yet: the startup delay is running");
         } else {
           add("fault", false, "none");
         }
@@ -182,11 +182,12 @@ public record Why(
         add(
             "switchover",
             false,
-            "it stands back on an operator's order since "
+            "it is on standby since "
                 + i.standsBackSince()
-                + ", and leaves a living master in place; 'sluice switchover "
+                + " after a switchover or drain, and does not preempt; to end that: 'sluice"
+ + " switchover "
                 + i.name()
-                + " --back' ends that, or 'sluice undrain director' for all instances");
+                + " --back', or 'sluice undrain director' for all instances");
       }
     }
 
@@ -203,7 +204,7 @@ public record Why(
         }
       }
       if (i.effectivePriority() == 255) {
-        text.append(", the owner's: no tracker moves it");
+        text.append(", as address owner: trackers do not change it");
       }
       add("priority", false, text.toString());
     }
@@ -228,7 +229,7 @@ public record Why(
     }
 
     private void preempt() {
-      add("preempt", false, i.preempt() ? "on" : "off: a living master is left alone (nopreempt)");
+      add("preempt", false, i.preempt() ? "on" : "off: a running master is not preempted (nopreempt)");
       Long delay = i.preemptDelayMs();
       if (delay != null && delay > 0) {
         add("preempt_delay", false, seconds(delay) + " are left before we take over");
@@ -254,7 +255,7 @@ public record Why(
               + " is "
               + group.state()
               + (others.isEmpty() ? "" : ": " + String.join(", ", others))
-              + (i.waitsForGroup() ? "; our timer ended, and we wait for all of them" : ""));
+              + (i.waitsForGroup() ? "; our timer has expired, and we are waiting for the other members" : ""));
     }
 
     private void timer() {
@@ -277,7 +278,7 @@ public record Why(
           switch (i.state()) {
             case "MASTER" -> "we are MASTER: ";
             case "BACKUP" ->
-                (i.master() == null ? "nobody is known to be MASTER" : i.master() + " is MASTER")
+                (i.master() == null ? "no MASTER is known" : i.master() + " is MASTER")
                     + ": ";
             default -> "we are in " + i.state() + " and cannot be MASTER: ";
           };

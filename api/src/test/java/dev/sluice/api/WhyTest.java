@@ -174,7 +174,7 @@ class WhyTest {
     it.waitsForGroup = true;
     it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
     Why why = it.why(new SyncGroup("G", "BACKUP", List.of("VI_1", "VI_2")));
-    assertThat(why.verdict()).contains("our timer ended, and we wait for all of them");
+    assertThat(why.verdict()).contains("our timer has expired, and we are waiting for the other members");
   }
 
   @Test
@@ -196,10 +196,10 @@ class WhyTest {
     it.state = "FAULT";
     it.faults = List.of("BFD session peer is down");
     it.trackers =
-        List.of(new Tracker("bfd", "peer", 0, "down", "10.0.0.2 no longer hears us", 0, false));
+        List.of(new Tracker("bfd", "peer", 0, "down", "10.0.0.2 no longer receives our packets", 0, false));
     assertThat(decisive(it.why()))
         .isEqualTo(
-            new Why.Term("fault", true, "BFD session peer is down: 10.0.0.2 no longer hears us"));
+            new Why.Term("fault", true, "BFD session peer is down: 10.0.0.2 no longer receives our packets"));
   }
 
   @Test

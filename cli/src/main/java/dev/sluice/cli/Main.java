@@ -87,7 +87,7 @@ public final class Main {
             + e
             + (debug
                 ? ""
-                : "; this is a defect of sluice: SLUICE_DEBUG=1 shows where it happened"));
+                : "; this is a bug in sluice: SLUICE_DEBUG=1 shows where it happened"));
     if (debug) {
       e.printStackTrace(terminal.err());
     }

@@ -110,50 +110,50 @@ class MainTest {
 
             On a director:
               run              [-f FILE]           run the daemon in the foreground
-              reload           [--force]           have the daemon read its configuration again
+              reload           [--force]           reload the configuration
               diff             [FILE]              what a configuration file would change
-              apply            FILE [--confirm T]  run another one, also on trial
-              rollback                             the configuration before, again
-              stop                                 have the daemon stop, and wait until it has
-              switchover       INSTANCE [--back]   give addresses to the other director
+              apply            FILE [--confirm T]  activate another file, optionally on trial
+              rollback                             restore the previous configuration
+              stop                                 stop the daemon and wait until it has exited
+              switchover       INSTANCE [--back]   move addresses to the other director
               check            FILE                test a configuration file, as keepalived -t does
-              fmt              FILE                lay a configuration file out
-              status           [--json]            what the daemon does now, and why
+              fmt              FILE                format a configuration file
+              status           [--json]            show the daemon's state and any problems
               top                                  services and servers by load, live
               get              OBJECT...           list instances, groups, scripts, services, ...
-              metrics                              the same in numbers, for Prometheus
-              ipvsadm          [OPTION...]         list and change services by hand
-              why              KIND NAME           who is master, who is down, and why
-              which            CLIENT VIP:PORT     the server that a client would get, and why
-              events           [--since ID]        what happened, and what happens
+              metrics                              print metrics for Prometheus
+              ipvsadm          [OPTION...]         list and change services as ipvsadm does
+              why              KIND NAME           explain the state of a VIP, service or server
+              which            CLIENT VIP:PORT     show which server a client would get, and why
+              events           [--since ID]        show past events and follow new ones
               trace            [--host ADDRESS]    packets, verdicts and servers, live
-              simulate         FILE FILE...        play a failure before it happens
-              genhash          -s ADDRESS          the digest of a page, for a check
-              sync-key         FILE                make the key that directors share
-              announce-config  bird|frr            the routing daemon's part of announce
-              token            make NAME           let a program ask the daemon by HTTP
-              doctor           [-f FILE]           what this machine lacks, and how to mend it
+              simulate         FILE FILE...        simulate failures with your configuration
+              genhash          -s ADDRESS          compute a page's digest for a health check
+              sync-key         FILE                create the key for connection sync
+              announce-config  bird|frr            print the BIRD or FRR configuration
+              token            create NAME         manage tokens for the HTTP API
+              doctor           [-f FILE]           check this machine and suggest fixes
 
-            To change services while it runs:
-              drain            KIND [NAME]         no new clients for a server, or for this director
-              maintenance      KIND NAME           the same, and no checks
-              undrain          KIND [NAME]         the end of both
-              set              real NAME weight N  another weight, at once
-              add              KIND NAME           a server or a service, at once
-              remove           KIND NAME           no such server or service, at once
-              reset            KIND [NAME]         as the configuration file says
+            Runtime overrides:
+              drain            KIND [NAME]         stop new connections to a server or director
+              maintenance      KIND NAME           drain a server and pause its checks
+              undrain          KIND [NAME]         end a drain or maintenance
+              set              real NAME weight N  change a weight
+              add              KIND NAME           add a server or a service
+              remove           KIND NAME           remove a server or a service
+              reset            KIND [NAME]         return to the configuration file's settings
 
             On a real server:
-              realserver       add|remove VIP...   hold a VIP on lo, hidden from ARP
+              realserver       add|remove VIP...   add a VIP to lo, hidden from ARP
 
             To see it work:
               demo             [nginx]             a whole cluster on this machine, with a failover
 
             About sluice:
-              help             [VERB]              this page, or one verb's
-              version                              which sluice this is
+              help             [VERB]              show this page, or the help of one verb
+              version                              print the version
 
-            Every verb takes --runtime-dir DIR (or SLUICE_RUNTIME_DIR): which daemon.
+            Every verb accepts --runtime-dir DIR (or SLUICE_RUNTIME_DIR) to pick a daemon.
             Exit codes: 0 ok, 1 failed, 2 bad usage, 3 the answer is no.
             'sluice help VERB' explains one verb.
             """);
@@ -167,13 +167,13 @@ class MainTest {
         .isEqualTo(
             """
             Usage: sluice status [-h] [-o=FORM] [--json] [--watch[=TIME]] [--runtime-dir=DIR]
-            Asks the running daemon what it does now, and shows it on one screen.
+            Shows the state of the running daemon: problems first, then VRRP, peers, services and forwarding.
               -o, --output=FORM       table, wide or json (default: table)
                   --json              the same as -o json
-                  --watch[=TIME]      print it again when it has changed, at most once a second, or as
-                                        --watch=5s says
+                  --watch[=TIME]      print again on every change, at most once a second (or
+                                        --watch=5s)
               -h, --help              this page
-                  --runtime-dir=DIR   of the daemon meant; or SLUICE_RUNTIME_DIR (default: /run/sluice)
+                  --runtime-dir=DIR   the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default: /run/sluice)
             """);
     assertThat(CommandLine.run("status", "--help").out()).isEqualTo(help.out());
   }
@@ -198,11 +198,11 @@ class MainTest {
         "status --jsn | status: there is no option '--jsn'; did you mean '--json'?",
         "status extra | status: unexpected 'extra'",
         "status -o yaml | -o 'yaml': expected table, wide or json",
-        "check | check: which file?",
+        "check | check: FILE is missing; see",
         "check --explain virtual_router_if | there is no keyword 'virtual_router_if'; did you mean"
             + " 'virtual_router_id'?",
         "get | get: missing required parameter: 'OBJECT'",
-        "get sevices | get: there is no kind 'sevices'",
+        "get sevices | get: unknown kind 'sevices'",
         "run --plane xpd | --plane 'xpd': expected auto, xdp, ipvs, none; did you mean 'xdp'?",
         "run --xdp-mode fast | --xdp-mode 'fast': expected auto, native, generic, tc",
         "run --log-level loud | --log-level 'loud': expected error, warning, info, debug",
@@ -215,9 +215,9 @@ class MainTest {
         "realserver add 127.0.0.1 | realserver: '127.0.0.1' is not an address that clients",
         "sync-key | sync-key: missing required parameter: 'FILE'",
         "sync-key --add --drop-old x | sync-key: --add and --drop-old are two steps",
-        "token mkae | token: expected 'make', 'list' or 'withdraw', not 'mkae'",
-        "token make | token make needs a name, say grafana",
-        "token make a/b | token: 'a/b' is no name",
+        "token mkae | token: expected 'create', 'list' or 'revoke', not 'mkae'",
+        "token make | token make needs a name, such as grafana",
+        "token make a/b | token: 'a/b' is not a name",
         "run --api 9180 | --api '9180': expected an address with a port, as 127.0.0.1:9180",
         "realserver add fe80::1 | realserver: 'fe80::1' is link-local",
       })

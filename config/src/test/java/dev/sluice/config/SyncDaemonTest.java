@@ -47,9 +47,9 @@ class SyncDaemonTest {
   @Test
   void warnsWhereAnybodyIsBelieved() {
     assertThat(complaints("eth1 VI_1"))
-        .containsExactly("connections are taken from every machine on eth1");
+        .containsExactly("connections are accepted from any machine on eth1");
     assertThat(complaints("eth0 group ff02::81"))
-        .containsExactly("connections are taken from every machine on eth0");
+        .containsExactly("connections are accepted from any machine on eth0");
     assertThat(load("eth1").verdict().exitStatus()).isZero(); // keepalived says nothing
   }
 

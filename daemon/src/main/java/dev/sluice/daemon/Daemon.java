@@ -165,7 +165,7 @@ public final class Daemon {
                 new CompletableFuture<>(),
                 () ->
                     supervision.reload(
-                        () -> engine.reloader().rollback(generation, "and nobody kept it")));
+                        () -> engine.reloader().rollback(generation, "and was not confirmed")));
         case LifeOrder.Dump(var kind, var written) -> {
           dump(engine, kind);
           written.complete(true);
@@ -199,7 +199,7 @@ public final class Daemon {
     try {
       result.complete(order.get());
     } catch (RuntimeException e) {
-      LOG.log(System.Logger.Level.ERROR, "an order was not carried out", e);
+      LOG.log(System.Logger.Level.ERROR, "a command was not executed", e);
       result.completeExceptionally(e);
     }
   }

@@ -205,7 +205,7 @@ final class DaemonAnswers implements DaemonApi {
   private Answer asked(@Nullable String network, Question question) {
     EngineAnswers running = engine;
     if (running == null) {
-      return Answer.of(new Failure("the daemon is still starting: ask again"));
+      return Answer.of(new Failure("the daemon is still starting: try again"));
     }
     String elsewhere = elsewhere(network);
     if (elsewhere != null) {
@@ -217,8 +217,8 @@ final class DaemonAnswers implements DaemonApi {
       return Answer.of(
           new Failure(
               orders.changesConfiguration()
-                  ? "the daemon is taking over another configuration: ask again"
-                  : "the daemon is busy: ask again"));
+                  ? "the daemon is loading another configuration: try again"
+                  : "the daemon is busy: try again"));
     }
   }
 

@@ -176,11 +176,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     if (!loaded.verdict().startable()) {
       throw new StartException(
           ExitCode.FAILED,
-          file + " cannot be run: " + fault + "; 'sluice check " + file + "' says all of it");
+          file + " cannot be run: " + fault + "; 'sluice check " + file + "' lists all errors");
     }
     if (fault != null) {
       // As keepalived does; a reload would refuse it.
-      reloader.startedWith(file + " is faulty, and only what could be read of it runs: " + fault);
+      reloader.startedWith(file + " has errors, and only its valid parts are active: " + fault);
     }
     GlobalDefs global = loaded.configuration().global();
     parts.scripts.defaults(ScriptUsers.standard(global), global.scripts().supplementaryGroups());

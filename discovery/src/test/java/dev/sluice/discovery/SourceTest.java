@@ -107,7 +107,7 @@ class SourceTest {
     try (var _ =
         Source.follow(
             origin, VIP, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
-      assertThat(next()).contains("it names 16385 servers");
+      assertThat(next()).contains("it lists 16385 servers");
     }
   }
 

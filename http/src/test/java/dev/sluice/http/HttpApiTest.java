@@ -104,7 +104,7 @@ class HttpApiTest {
                   && Long.valueOf(3).equals(changes.generation());
           return Answer.of(
               new ServiceChangesAnswer(
-                  4, false, conflict ? "4 is in force" : null, conflict, List.of("x"), null));
+                  4, false, conflict ? "4 is active" : null, conflict, List.of("x"), null));
         })) {
       String admin =
           "Authorization: Bearer " + site.tokens.make("ci", Token.Role.ADMIN, Instant.now());
@@ -124,7 +124,7 @@ class HttpApiTest {
                       "token ci")));
       assertThat(site.post(path, body, admin, "If-Match: \"3\""))
           .startsWith("HTTP/1.1 412 ")
-          .endsWith("{\"error\":\"4 is in force\"}\n");
+          .endsWith("{\"error\":\"4 is active\"}\n");
       assertThat(site.post(path, body, admin, "If-Match: \"x\"")).startsWith("HTTP/1.1 412 ");
       assertThat(site.post(path, body, admin, "If-Match: 4"))
           .startsWith("HTTP/1.1 412 ")

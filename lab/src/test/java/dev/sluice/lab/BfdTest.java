@@ -16,7 +16,7 @@ class BfdTest {
   private static final String US = "10.90.0.1";
   private static final String PEER = "10.90.0.2";
   private static final String VIP = "10.90.0.100";
-  private static final Pattern SILENCE = Pattern.compile("nothing was heard of .* for (\\d+) ms");
+  private static final Pattern SILENCE = Pattern.compile("no packet from .* for (\\d+) ms");
 
   /**
    * The detection time, 100 ms × 10: on a busy machine keepalived may stand still for longer than
@@ -81,7 +81,7 @@ class BfdTest {
         .satisfies(
             silence -> assertThat(silence).isBetween(DETECTION_MILLIS, 2 * DETECTION_MILLIS));
     assertThat(us.verb("why", "instance", "web").out())
-        .contains("BFD session peer is down: nothing was heard of " + PEER);
+        .contains("BFD session peer is down: no packet from " + PEER);
 
     lan.readmit(neighbour);
     us.awaitMaster("web", VIP);

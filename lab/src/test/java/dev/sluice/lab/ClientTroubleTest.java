@@ -93,7 +93,7 @@ class ClientTroubleTest {
         "no answer came back through this director",
         "on 10.92.0.11: ip route replace default via 10.92.0.1");
     assertThat(director.verb("why", "real", "10.92.0.11").out())
-        .contains("is up, weight 1 of 1, but clients are in trouble", "ip route get 10.91.0.9");
+        .contains("is up, weight 1 of 1, but clients are affected", "ip route get 10.91.0.9");
     assertThat(director.verb("why", "vip", VIP).out()).contains("never completed");
     assertThat(director.verb("doctor").out()).contains("fail  clients");
     assertThat(director.verb("metrics").out())
@@ -209,7 +209,7 @@ class ClientTroubleTest {
       Probe _ = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 300, 2500, 0));
     }
     awaitSigns(lab, net.director, "unanswered");
-    awaitStatus(net.director, "answers this director, and not");
+    awaitStatus(net.director, "answers this director but not");
   }
 
   @Test
@@ -265,7 +265,7 @@ class ClientTroubleTest {
     awaitStatus(
         director,
         "clients not served",
-        "packets come back from it",
+        "sends packets back to the director",
         "lb_kind TUN",
         "weight 0 of 1");
 

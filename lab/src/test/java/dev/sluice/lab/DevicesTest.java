@@ -109,7 +109,7 @@ class DevicesTest {
     awaitOutput(director, metric, "metrics");
     awaitOutput(director, "UP 1/1, not forwarded", "status");
     assertThat(director.verb("doctor").out())
-        .containsPattern("fail +plane +the plane is not on eth0")
+        .containsPattern("fail +plane +the forwarding plane is not attached to eth0")
         .doesNotContainPattern("(?m)^ok +(plane|eth0|clients) ");
 
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "off");

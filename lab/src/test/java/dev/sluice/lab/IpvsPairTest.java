@@ -93,7 +93,7 @@ class IpvsPairTest {
     LabProcess ipvs =
         IpvsGuest.startSluice(
             lan.join(lab.host("ipvs"), "10.96.1.1/24"), "10.96.1.1/24", configuration("vec0", 150));
-    ipvs.awaitLog("the plane changes from xdp to ipvs: connections go on", Lab.PATIENCE);
+    ipvs.awaitLog("the plane changes from xdp to ipvs: connections survive through", Lab.PATIENCE);
     lab.await("IPVS to take over", () -> xdp.vrrpState("web").equals("BACKUP"));
 
     xdp.process().terminate(Lab.PATIENCE);

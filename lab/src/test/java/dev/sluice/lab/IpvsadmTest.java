@@ -225,7 +225,7 @@ class IpvsadmTest {
             -A -u 10.0.1.51:53 -s rr
             -a -u 10.0.1.51:53 -r 10.0.1.12:53 -g -w 1
             """);
-    assertThat(director.verb("get", "services").out()).contains("by hand (ipvsadm)");
+    assertThat(director.verb("get", "services").out()).contains("added with ipvsadm");
     expect(host, 0, "", "-C");
     assertThat(ipvsadm(host, "-Sn").out()).doesNotContain("10.0.1.51");
   }

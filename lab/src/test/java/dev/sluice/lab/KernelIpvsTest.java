@@ -55,7 +55,7 @@ class KernelIpvsTest {
     assertThat(NamedServer.answers(client, NAT, 4)).isEqualTo(Map.of("web1", 2, "web2", 2));
     Json plane = director.ask("status").get("plane");
     assertThat(plane.get("kind").text()).isEqualTo("ipvs");
-    assertThat(plane.get("reason").text()).isEqualTo("lvs_plane asks for it");
+    assertThat(plane.get("reason").text()).isEqualTo("lvs_plane requests it");
     lab.await(
         "the entry of another to be named",
         () -> director.ask("status").get("warnings").toString().contains(FOREIGN));

@@ -23,7 +23,7 @@ class ReloadAndStopTest {
     assertThat(same.status()).isZero();
     assertThat(same.out())
         .isEqualTo(
-            "generation 2 of %s is in force: nothing changed\n"
+            "generation 2 of %s is active: nothing changed\n"
                 .formatted(director.configurationFile()));
 
     director.configure(instance("web", 120) + instance("mail", 100).replace("51", "52"));
@@ -35,7 +35,7 @@ class ReloadAndStopTest {
     // Who looks into the log the next morning finds it, too.
     director.process().awaitLog("vrrp_instance web changed", Lab.PATIENCE);
     assertThat(director.process().log())
-        .containsPattern("generation 3 from .* is in force: vrrp_instance web changed");
+        .containsPattern("generation 3 from .* is active: vrrp_instance web changed");
     // It is in force when the verb ends: nothing is to be waited for.
     assertThat(director.vrrp("web").get("priority").number()).isEqualTo(120);
 
@@ -67,7 +67,7 @@ class ReloadAndStopTest {
     director.reload();
     director
         .process()
-        .awaitLog("nothing of what runs would be left (1 VRRP instance)", Lab.PATIENCE);
+        .awaitLog("everything that is running would be removed (1 VRRP instance)", Lab.PATIENCE);
     Command.Result refused = director.verb("reload");
     assertThat(refused.status()).isEqualTo(1);
     assertThat(refused.err()).contains("sluice reload --force").contains("allow_empty_reload");
@@ -125,7 +125,7 @@ class ReloadAndStopTest {
                 }
                 """)
             .start();
-    director.process().awaitLog("is in force", Lab.PATIENCE);
+    director.process().awaitLog("is active", Lab.PATIENCE);
     director.process().terminate(Lab.PATIENCE);
     assertThat(director.process().exitStatus()).isZero();
     assertThat(director.process().log()).doesNotContain("forwarding on");

@@ -168,7 +168,7 @@ class SitesTest {
     lab.await("south to announce", () -> !TwoSites.nextHops(south.router()).isEmpty());
     awaitCarrying(lab, sites, north);
     assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
-    assertThat(near.verb("status").out()).contains("another site's, in reserve");
+    assertThat(near.verb("status").out()).contains("at another site, in reserve");
 
     own.getFirst().kill();
     near.awaitReal(north.address(21), "down");

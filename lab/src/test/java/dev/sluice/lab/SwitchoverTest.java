@@ -63,7 +63,7 @@ class SwitchoverTest {
     b.awaitReal("10.98.0.12", "up");
     refused(b.verb("switchover", "web"), "web is BACKUP here, not MASTER: ask 10.98.0.1");
     refused(a.verb("switchover", "web", "--to", "10.98.0.7"), "names no director 10.98.0.7");
-    refused(a.verb("switchover", "web", "--back"), "web does not stand back");
+    refused(a.verb("switchover", "web", "--back"), "web is not on standby");
 
     Path gate = lab.folder("gate").resolve("open");
     LabProcess holder = HeldConnections.hold(client, VIP, HELD_PORT, 1, HELD, gate);
@@ -103,7 +103,7 @@ class SwitchoverTest {
 
   /** Through adverts of a lower master, a reload and a restart. */
   private static void standsBackUntilItIsCalled(Director director) {
-    assertThat(director.verb("status").out()).contains("stands back on an operator's order since");
+    assertThat(director.verb("status").out()).contains("on standby for");
     assertThat(director.verb("reload").status()).isZero();
     director.process().terminate(Lab.PATIENCE);
     director.start();
@@ -132,7 +132,7 @@ class SwitchoverTest {
             host(lab, lan, "b", 2), keepalived, ConfigBlocks.instance(100, "1", VIP + "/24"));
     a.start();
     a.awaitMaster("web", VIP);
-    refused(a.verb("switchover", "web"), "use --force to leave the addresses to whoever answers");
+    refused(a.verb("switchover", "web"), "use --force to leave the addresses to any router that responds");
 
     Command.Result alone = a.verb("switchover", "web", "--force");
     assertThat(alone.status()).as(alone.err()).isEqualTo(1);

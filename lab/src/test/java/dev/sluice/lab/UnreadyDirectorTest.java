@@ -41,7 +41,7 @@ class UnreadyDirectorTest {
 
     a.start();
     awaitOutput(a, List.of("status"), "Trouble", "cannot forward");
-    awaitOutput(a, List.of("why", "service", VIP), "but the plane is not on eth0");
+    awaitOutput(a, List.of("why", "service", VIP), "but the forwarding plane is not attached to eth0");
     a.awaitInStep();
     List.of(SERVERS).forEach(server -> a.awaitReal(server, "up"));
     long heard = advertsReceived(a);
@@ -91,15 +91,15 @@ class UnreadyDirectorTest {
     Command.Result forced = a.verb("drain", "director", "--wait", "--force");
     assertThat(forced.status()).as(forced.err()).isZero();
     assertThat(forced.out() + forced.err()).contains(B + " is MASTER of web", SERVICE);
-    assertThat(forced.out()).contains("this director stands back until 'sluice undrain director'");
+    assertThat(forced.out()).contains("this director stays on standby until 'sluice undrain director'");
     assertThat(pair.b.holds(VIP)).isTrue();
-    assertThat(a.verb("status").out()).contains("stands back on an operator's order since");
+    assertThat(a.verb("status").out()).contains("on standby for");
 
     pair.servers.forEach(server -> server.exec("nft", "delete table inet f"));
     pair.lab.await("the way back", () -> a.verb("undrain", "director").status() == 0);
     pair.awaitReady();
     assertThat(a.verb("undrain", "director").status()).isEqualTo(3);
-    awaitOutput(a, List.of("drain", "director"), "the others are told to take web");
+    awaitOutput(a, List.of("drain", "director"), "the other directors were asked to take over web");
     pair.b.awaitMaster("web", VIP);
   }
 

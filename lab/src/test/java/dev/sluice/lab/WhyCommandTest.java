@@ -30,7 +30,7 @@ class WhyCommandTest {
         .isEqualTo("10.90.0.2 has the higher priority (150 against our 100)");
     assertThat(low.verb("why", "instance", "web").out())
         .startsWith("web is BACKUP since ")
-        .contains("  > election ", "What was decided", "INIT -> BACKUP");
+        .contains("  > election ", "Decisions", "INIT -> BACKUP");
     assertThat(why(high).get("verdict").text()).startsWith("we are MASTER: no master heard");
 
     // The address's owner is explained by its instance; what does not exist is said so.

@@ -96,10 +96,9 @@ final class ClientSession {
   }
 
   private String late() {
-    return "nothing was asked for "
+    return "no request for "
         + patience.toSeconds()
-        + " s, so this connection has ended:"
-        + " connect again";
+        + " s, so this connection was closed: connect again";
   }
 
   private void await(Turn next) {

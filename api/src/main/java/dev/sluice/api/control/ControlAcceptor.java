@@ -176,7 +176,7 @@ final class ControlAcceptor implements AutoCloseable {
                 limits.clients()
                     + " clients are connected to "
                     + path
-                    + " already: ask again when one has left"));
+                    + " already: try again later"));
   }
 
   /** Ends conversations in which the client does nothing. */

@@ -205,7 +205,7 @@ public final class ControlClient {
                         || request instanceof Request.Change
                         || request instanceof Request.Switchover
                         || request instanceof Request.Director
-                    ? ". It will still carry this out then"
+                    ? ". It will still execute the command then"
                     : "");
         default -> new NoDaemonException(explain(runtime, e), forbidden(e));
       };

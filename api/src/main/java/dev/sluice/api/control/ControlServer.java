@@ -88,7 +88,7 @@ public final class ControlServer implements AutoCloseable {
                 + group
                 + "; those of group "
                 + monitors
-                + " may only look"));
+                + " have read-only access"));
   }
 
   private static @Nullable ControlAcceptor forMonitors(

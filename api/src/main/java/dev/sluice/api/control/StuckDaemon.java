@@ -68,19 +68,19 @@ public record StuckDaemon(long pid, String fact, String remedy) {
     @Nullable StuckDaemon since(Look before) {
       Task main = tasks.get(pid);
       if (main != null && main.state() == 'T') {
-        return new StuckDaemon(pid, "it is stopped", "'kill -CONT " + pid + "' lets it go on");
+        return new StuckDaemon(pid, "it is stopped", "'kill -CONT " + pid + "' resumes it");
       }
       if (main != null && main.state() == 't') {
         return new StuckDaemon(
             pid,
-            "a debugger holds it",
+            "a debugger has paused it",
             "'grep TracerPid /proc/" + pid + "/status' says which process that is");
       }
       if (equals(before) && tasks.values().stream().map(Task::state).distinct().count() == 1) {
         return new StuckDaemon(
             pid,
             "its control group is frozen",
-            "'systemctl thaw sluice', or what resumes its container, lets it go on");
+            "'systemctl thaw sluice', or unpausing its container, resumes it");
       }
       for (var task : tasks.entrySet()) {
         if (task.getValue().state() == 'D'

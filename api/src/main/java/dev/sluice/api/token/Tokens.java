@@ -99,7 +99,8 @@ public final class Tokens {
         if (isName(name) && read(name) == null && Files.exists(file)) {
           LostState.report(
               file,
-              "the token %s is lost: %s is damaged; remedy: 'sluice token withdraw %s', then make a new one"
+              ("the token %s is lost: %s is damaged; remedy: 'sluice token revoke %s', then"
+ + " create a new one")
                   .formatted(name, file, name));
         } else {
           LostState.withdraw(file);
@@ -168,7 +169,7 @@ public final class Tokens {
 
   private Path file(String name) {
     if (!isName(name)) {
-      throw new IllegalArgumentException("'" + name + "' is no name of a token");
+      throw new IllegalArgumentException("'" + name + "' is not a name of a token");
     }
     return folder.resolve(name);
   }

@@ -96,7 +96,7 @@ class AnswersTest {
 
   @Test
   void aRefusalIsNotPrinted() throws Exception {
-    String why = "the daemon is still starting: ask again";
+    String why = "the daemon is still starting: try again";
     try (var _ = ControlServer.open(runtime, (_, _) -> Answer.of(new Failure(why)));
         var daemon = ControlClient.open(runtime)) {
       var copy = new ByteArrayOutputStream();

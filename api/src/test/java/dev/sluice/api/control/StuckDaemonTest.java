@@ -67,11 +67,12 @@ class StuckDaemonTest {
       assertThatThrownBy(() -> Lines.ask(runtime, new Request.Status()))
           .isInstanceOf(NoDaemonException.class)
           .hasMessage(
-              "the daemon (process %d) does not answer: it is stopped; 'kill -CONT %d' lets it go on"
+              ("the daemon (process %d) does not answer: it is stopped; 'kill -CONT %d'"
+ + " resumes it")
                   .formatted(pid, pid));
       assertThatThrownBy(() -> Lines.ask(runtime, new Request.Reload(false)))
           .isInstanceOf(NoDaemonException.class)
-          .hasMessageEndingWith("It will still carry this out then");
+          .hasMessageEndingWith("It will still execute the command then");
     }
   }
 

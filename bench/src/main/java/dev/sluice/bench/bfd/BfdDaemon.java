@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /** A daemon with BFD that is measured, as its package installs it. */
 enum BfdDaemon {
-  SLUICE("nothing was heard of"),
+  SLUICE("no packet from"),
   KEEPALIVED("Entering Down state"),
   /** Logs it only when it debugs. */
   FRR("control-expired");

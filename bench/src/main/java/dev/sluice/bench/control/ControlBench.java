@@ -60,7 +60,7 @@ public final class ControlBench {
                 .formatted(many.lastVip(), 2 + i % 5);
         took.add(ask(host, "POST /api/v1/changes", token, body, "\"refused\":null"));
       }
-      table.row("a weight in force, by HTTP, ms", Spread.of(took));
+      table.row("a weight in force, over HTTP, ms", Spread.of(took));
       table.row("the same, p10..p90, ms", Spread.inner(took));
       took.clear();
       for (int i = 0; i < run.number(10, 3); i++) {

@@ -17,12 +17,12 @@ public final class AddVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Adds a real server to a service at once; all but its address and weight is configured as"
-            + " that service's first server is.",
-        "'add service FILE' adds the virtual_server block of a file; of standard input, if it is"
-            + " called -.");
-    ServiceChangeCall.option(spec, "N", "of a real server (default: 1)", "--weight");
-    ServiceChangeCall.option(spec, "NAME", "of a real server (default: none)", "--name");
+        "Adds a real server to a service immediately. It gets the settings and checks"
+ + " of the service's first server.",
+        "'add service FILE' adds the virtual_server block in FILE; - reads standard"
+ + " input.");
+    ServiceChangeCall.option(spec, "N", "weight of the real server (default: 1)", "--weight");
+    ServiceChangeCall.option(spec, "NAME", "name of the real server (default: none)", "--name");
   }
 
   @Override
@@ -34,7 +34,7 @@ public final class AddVerb implements Verb {
     }
     boolean real = call.kind().equals("real");
     if (real && call.service() == null) {
-      throw CommandException.usage("add: to which service? --service VIP:PORT");
+      throw CommandException.usage("add: --service VIP:PORT is required for a real server");
     }
     if (!real && weight != null) {
       throw CommandException.usage("add: --weight is for a real server; a block has its own");

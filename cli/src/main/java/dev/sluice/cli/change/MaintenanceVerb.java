@@ -11,7 +11,8 @@ public final class MaintenanceVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Gives a real server no new connections, and leaves its checks out until 'sluice undrain': whatever happens to it, nobody is told. Present connections go on as long as it serves them.");
+        "Stops new connections to a real server and pauses its health checks and"
+ + " alerts until 'sluice undrain'. Existing connections continue.");
     ServiceChangeCall.declareKeep(spec);
   }
 

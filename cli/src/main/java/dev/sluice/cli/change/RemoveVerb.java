@@ -11,8 +11,8 @@ public final class RemoveVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Removes a real server, or a service, at once. Connections end as 'lost_server' says; to"
-            + " let them end by themselves, 'sluice drain' first.");
+        "Removes a real server or a service immediately. 'lost_server' decides how its"
+ + " connections end; run 'sluice drain' first to let them finish.");
   }
 
   @Override

@@ -13,9 +13,10 @@ public final class ResetVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.options(
         spec,
-        "Makes the configuration file count again for a real server, or for a service with its"
-            + " servers; 'reset all': for all of them.",
-        "That ends what drain, maintenance, set, add and remove have done.");
+        "Removes the runtime overrides of a real server, or of a service and its"
+ + " servers; 'reset all' removes all of them.",
+        "This undoes drain, maintenance, set, add and remove, so that the"
+ + " configuration file applies again.");
     ServiceChangeCall.word(spec, "0", "KIND", "real, service or all");
     spec.addPositional(
         PositionalParamSpec.builder()

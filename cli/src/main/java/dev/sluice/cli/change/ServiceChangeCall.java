@@ -51,8 +51,8 @@ public final class ServiceChangeCall {
     spec.usageMessage()
         .footer(
             "",
-            "Of a server or service, it holds over the configuration file, also after a restart,"
-                + " until 'sluice reset'.",
+            "For a server or service, the change overrides the configuration file until"
+ + " 'sluice reset', even across restarts.",
             "Exit status 1, or 3 for a director or site: it was refused, and nothing has changed.");
     word(spec, "0", "KIND", "real, service, director or site");
     spec.addPositional(
@@ -72,7 +72,8 @@ public final class ServiceChangeCall {
         .description(description)
         .footer(
             "",
-            "It holds over the configuration file, also after a restart, until 'sluice reset'.",
+            "The change overrides the configuration file until 'sluice reset', even across"
+ + " restarts.",
             "Exit status 1: it was refused, and nothing has changed.");
     option(
         spec,
@@ -82,7 +83,7 @@ public final class ServiceChangeCall {
     spec.addOption(
         OptionSpec.builder("--dry-run")
             .type(boolean.class)
-            .description("only say what would change")
+            .description("only show what would change")
             .build());
     spec.addOption(
         OptionSpec.builder(LOCAL)
@@ -119,7 +120,7 @@ public final class ServiceChangeCall {
     if (!KINDS.contains(kind)) {
       throw CommandException.usage(
           verb
-              + ": there is no kind '"
+              + ": unknown kind '"
               + kind
               + "'; expected real or service"
               + (line.commandSpec().findOption(DirectorCall.FORCE) == null
@@ -217,7 +218,7 @@ public final class ServiceChangeCall {
     if (answer.dryRun()) {
       text.append("this would change:\n");
     } else {
-      text.append("generation ").append(answer.generation()).append(" is in force:\n");
+      text.append("generation ").append(answer.generation()).append(" is active:\n");
     }
     answer.changes().forEach(change -> text.append("  ").append(change).append('\n'));
     return text + peers(answer);

@@ -12,8 +12,9 @@ public final class SetVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Gives a real server another weight at once, or every server of a service.",
-        "The number of new connections that it gets follows; 0: none.");
+        "Changes the weight of a real server, or of every server of a service,"
+ + " immediately.",
+        "The weight sets its share of new connections; 0 means none.");
     ServiceChangeCall.word(spec, "2", "weight", "the word 'weight'");
     ServiceChangeCall.word(spec, "3", "N", "0 or more");
   }
@@ -25,7 +26,7 @@ public final class SetVerb implements Verb {
     String number = line.matchedPositionalValue(3, "");
     if (!what.equals("weight") || !number.matches("\\d{1,9}")) {
       throw CommandException.usage(
-          "set: expected 'weight' and a number behind the name, as in: sluice set real "
+          "set: expected 'weight' and a number after the name, as in: sluice set real "
               + call.name()
               + " weight 5");
     }

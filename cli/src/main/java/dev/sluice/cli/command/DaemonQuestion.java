@@ -29,7 +29,8 @@ public final class DaemonQuestion {
     } catch (RefusedException e) {
       throw CommandException.failed(
           e.unknown()
-              ? "the daemon is older than this command and cannot do that: restart it"
+              ? "the daemon is older than this command and does not support it: restart the"
+ + " daemon"
               : "the daemon answers: " + e.getMessage());
     }
   }

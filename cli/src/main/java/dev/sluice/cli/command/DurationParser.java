@@ -18,7 +18,7 @@ public final class DurationParser {
     Matcher matcher = SPAN.matcher(text);
     if (!matcher.matches()) {
       throw CommandException.usage(
-          where + ": '" + text + "' is no time: expected 5s, 1.5s, 200ms, 50us or 2m");
+          where + ": '" + text + "' is not a duration: expected 5s, 1.5s, 200ms, 50us or 2m");
     }
     long unit =
         switch (matcher.group(2)) {
@@ -43,6 +43,6 @@ public final class DurationParser {
         return percent.doubleValue() / 100;
       }
     }
-    throw CommandException.usage(where + ": '" + text + "' is no share: expected 5% or 0.5%");
+    throw CommandException.usage(where + ": '" + text + "' is not a percentage: expected 5% or 0.5%");
   }
 }

@@ -61,7 +61,7 @@ final class Screen {
       frame
           .append("... ")
           .append(rows.size() - shown)
-          .append(" more lines, for a larger window")
+          .append(" more lines; enlarge the window to see them")
           .append(CLEAR_LINE)
           .append('\n');
     }

@@ -68,7 +68,7 @@ public final class Watch {
             .arity("0..1")
             .paramLabel("TIME")
             .description(
-                "print it again when it has changed, at most once a second, or as --watch=5s says")
+                "print again on every change, at most once a second (or --watch=5s)")
             .preprocessor((words, _, _, how) -> {
               // In 'get --watch services' the next word is none of ours.
               if (" ".equals(how.get("separator"))) {

@@ -19,9 +19,9 @@ public final class AnnounceConfigVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints the part of bird.conf or frr.conf that exports the addresses of the block"
-                + " 'announce' with their classes, and a BGP session or OSPF as a comment. It is the same"
-                + " on every director and for any address, and needs no daemon.");
+            "Prints the part of bird.conf or frr.conf that exports the addresses of the"
+ + " 'announce' block, with an example BGP or OSPF session as a comment. The"
+ + " output is the same for every director and address, and needs no running daemon.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")

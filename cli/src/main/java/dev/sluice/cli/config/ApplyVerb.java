@@ -22,13 +22,14 @@ public final class ApplyVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Has the daemon run FILE, and puts it in the place of the daemon's configuration file."
-                + " The file before is kept beside it, and 'sluice rollback' brings it back.",
-            "With --confirm FILE runs on trial, and nothing is replaced: after that time what ran"
-                + " before runs again, unless you give the command once more without --confirm. So"
-                + " a change that locks you out ends by itself. A reload or a restart of the"
-                + " daemon ends the trial, too.")
-        .footer("", "Exit status 1: the file was refused, and what ran before runs on.");
+            "Activates FILE and installs it as the daemon's configuration file. The"
+ + " previous file is kept next to it, and 'sluice rollback' restores it.",
+            "With --confirm, FILE is only activated on trial: after that time the previous"
+ + " configuration returns, unless you repeat the command without --confirm. A"
+ + " change that locks you out therefore undoes itself. A reload or restart also"
+ + " ends the trial.")
+        .footer("", "Exit status 1: the file was refused, and the previous configuration stays"
+ + " active.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -36,18 +37,18 @@ public final class ApplyVerb implements Verb {
             .required(true)
             .paramLabel("FILE")
             .type(String.class)
-            .description("a keepalived.conf; what it includes is looked up beside the present one")
+            .description("a keepalived.conf; its includes are relative to the current file")
             .build());
     spec.addOption(
         OptionSpec.builder("--confirm")
             .paramLabel("TIME")
             .type(String.class)
-            .description("such as 60s: on trial, for so long")
+            .description("activate on trial for this long, such as 60s")
             .build());
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("also when nothing of what runs would be left")
+            .description("apply even if it removes everything that is running")
             .build());
     Output.declare(spec);
   }
@@ -78,7 +79,7 @@ public final class ApplyVerb implements Verb {
             ReloadVerb.success(answer, output == Output.WIDE)
                 + "\non trial until "
                 + end
-                + ", then what ran before runs again; to keep it: sluice apply "
+                + ", then the previous configuration returns; to keep it: sluice apply "
                 + file);
     return ExitCode.OK;
   }

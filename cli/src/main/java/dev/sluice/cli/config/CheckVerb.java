@@ -27,14 +27,14 @@ public final class CheckVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Reads a configuration as the daemon would, and says what is wrong, where, and what to"
-                + " write instead.")
+            "Checks a configuration as the daemon would read it, and reports each problem"
+ + " with its position and a fix.")
         .footer(
             "",
-            "Exit codes are keepalived's: 0 no complaint, 2 a keyword lacks its parameter, 4 a file"
-                + " or an interface",
-            "is missing, 5 any other complaint, 6 scripts without script security, or no"
-                + " configuration at all.");
+            "Exit codes are keepalived's: 0 valid, 2 a keyword lacks its parameter, 4 a"
+ + " file or an interface",
+            "is missing, 5 any other error, 6 scripts without script security, or no"
+ + " configuration at all.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -48,25 +48,25 @@ public final class CheckVerb implements Verb {
         OptionSpec.builder("--explain")
             .paramLabel("KEYWORD")
             .type(String.class)
-            .description("what a keyword means, instead of reading a file")
+            .description("explain a keyword instead of reading a file")
             .build());
     spec.addOption(
         OptionSpec.builder("-i", "--config-id")
             .paramLabel("ID")
             .type(String.class)
-            .description("what lines '@id ...' compare with (default: the short host name)")
+            .description("the ID that '@id ...' lines are compared with (default: the short host name)")
             .build());
     spec.addOption(
         OptionSpec.builder("--plane")
             .paramLabel("KIND")
             .type(String.class)
             .description(
-                "ipvs: also name what the kernel's IPVS cannot do (default: as lvs_plane says)")
+                "ipvs: also report what the kernel's IPVS does not support (default: lvs_plane)")
             .build());
     spec.addOption(
         OptionSpec.builder("--strict")
             .type(boolean.class)
-            .description("sluice's own warnings count, too: status 5")
+            .description("also fail on sluice's own warnings, with status 5")
             .build());
     Output.declare(spec);
   }
@@ -77,7 +77,7 @@ public final class CheckVerb implements Verb {
       return explain(line.matchedOptionValue("--explain", ""), context);
     }
     if (!line.hasMatchedPositional(0)) {
-      throw CommandException.usage("check: which file? 'sluice help check' explains");
+      throw CommandException.usage("check: FILE is missing; see 'sluice help check'");
     }
     Output output = Output.of(line);
     Path file = RunSettings.path("check", line.matchedPositionalValue(0, ""));

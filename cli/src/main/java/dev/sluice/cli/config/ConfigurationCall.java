@@ -45,13 +45,13 @@ record ConfigurationCall(Verb.Context context, boolean force) {
       } catch (IOException e) {
         ReloadAnswer _ = ask(new Request.Rollback());
         throw CommandException.failed(
-            "cannot put "
+            "cannot install "
                 + file
-                + " in the place of "
+                + " as "
                 + configFile
                 + ": "
                 + FileError.reason(e)
-                + "; what ran before runs on");
+                + "; the previous configuration stays active");
       }
       // What runs is now the daemon's own file, which ends the trial.
       ReloadAnswer kept = ask(new Request.Reload(true));

@@ -22,8 +22,9 @@ public final class DiffVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Says what a configuration file would change if it ran in place of the present one.",
-            "Without FILE: the daemon's own file, as it is now.")
+            "Shows what a configuration file would change compared with the running"
+ + " configuration.",
+            "Without FILE, it compares the daemon's own file as it is on disk now.")
         .footer(
             "",
             "Exit status 0: nothing would change; 3: something would; 1: the daemon would refuse"
@@ -101,7 +102,7 @@ public final class DiffVerb implements Verb {
   /** A line for each change, then for each line of the file that would not count. */
   static void print(DiffAnswer answer, PrintStream out) {
     if (answer.changes().isEmpty() && answer.refused() == null) {
-      out.println(answer.configFile() + " says what runs as generation " + answer.generation());
+      out.println(answer.configFile() + " matches the running configuration, generation " + answer.generation());
     }
     answer.changes().forEach(out::println);
     answer.overridden().forEach(out::println);

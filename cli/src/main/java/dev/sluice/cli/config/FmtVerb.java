@@ -30,8 +30,8 @@ public final class FmtVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Prints a configuration with one statement a line and the blocks indented; comments"
-                + " stay, the meaning does not change, and formatting twice changes nothing.")
+            "Prints a configuration with one statement per line and indented blocks."
+ + " Comments are kept, and the meaning does not change.")
         .footer("", "Exit codes: 0 done, 1 failed, 3 with --check: the file is not formatted.");
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -50,7 +50,7 @@ public final class FmtVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--check")
             .type(boolean.class)
-            .description("print nothing; only say whether the file is formatted")
+            .description("print nothing; the exit code says whether the file is formatted")
             .build());
   }
 
@@ -66,7 +66,7 @@ public final class FmtVerb implements Verb {
     boolean formatted = Arrays.equals(after, bytes);
     if (line.hasMatchedOption("--check")) {
       if (!formatted) {
-        context.terminal().err().println(file + " is not formatted: 'sluice fmt -w' mends it");
+        context.terminal().err().println(file + " is not formatted: 'sluice fmt -w' fixes it");
       }
       return formatted ? ExitCode.OK : ExitCode.NO;
     }
@@ -118,7 +118,7 @@ public final class FmtVerb implements Verb {
       }
     } catch (IOException e) {
       throw CommandException.failed(
-          "cannot write " + file + ": " + FileError.reason(e) + "; the file is as it was");
+          "cannot write " + file + ": " + FileError.reason(e) + "; the file is unchanged");
     } finally {
       remove(draft);
     }

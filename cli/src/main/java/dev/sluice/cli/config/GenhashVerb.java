@@ -28,15 +28,15 @@ public final class GenhashVerb implements Verb {
             "Fetches a page as a health check does and prints the MD5 of its body, as"
                 + " keepalived's genhash does: the value for 'digest' in a url block.");
     option(spec, "ADDRESS", "the real server's address", "-s", "--server");
-    option(spec, "PORT", "its port; 80, with -S 443", "-p", "--port");
+    option(spec, "PORT", "its port (default: 80, or 443 with -S)", "-p", "--port");
     option(spec, "PATH", "the page; /", "-u", "--url");
     option(spec, "NAME", "Host header", "-V", "--use-virtualhost");
     option(spec, "VERSION", "1.0, 1.0c (with Connection: close) or 1.1", "-P", "--protocol");
-    option(spec, "SECONDS", "how long to wait; 5", "-t", "--timeout");
+    option(spec, "SECONDS", "timeout in seconds (default: 5)", "-t", "--timeout");
     option(spec, "MARK", "firewall mark of the connection", "-m", "--fwmark");
     flag(spec, "over TLS", "-S", "--use-ssl");
-    flag(spec, "name the virtual host in the TLS handshake", "-I", "--use-sni");
-    flag(spec, "say on stderr what came", "-v", "--verbose");
+    flag(spec, "send the virtual host in the TLS handshake (SNI)", "-I", "--use-sni");
+    flag(spec, "print details of the response to stderr", "-v", "--verbose");
   }
 
   private static void option(CommandSpec spec, String label, String what, String... names) {
@@ -102,7 +102,7 @@ public final class GenhashVerb implements Verb {
     try {
       return InetAddress.ofLiteral(text);
     } catch (IllegalArgumentException e) {
-      throw CommandException.usage("genhash: -s " + text + ": an address is expected, no name");
+      throw CommandException.usage("genhash: -s " + text + ": expected an address, not a host name");
     }
   }
 

@@ -59,13 +59,14 @@ final class OfferedFile implements AutoCloseable {
       return offered;
     } catch (AccessDeniedException e) {
       throw CommandException.failed(
-          "only root and the daemon's user may show it another configuration: run this as root");
+          "only root and the daemon's user may pass it another configuration: run this"
+ + " as root");
     } catch (IOException e) {
       offered.close();
       // Where no daemon runs, that is the reason.
       var _ = DaemonQuestion.status(runtime);
       throw CommandException.failed(
-          "cannot show the daemon "
+          "cannot pass the daemon "
               + file
               + ": cannot write to "
               + directory

@@ -23,14 +23,15 @@ public final class ReloadVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Has the running daemon read its configuration again, as SIGHUP does, waits until that"
-                + " is in force,",
-            "and says what changed. What did not change is not touched.")
-        .footer("", "Exit status 1: the file was refused, and what ran before runs on.");
+            "Makes the running daemon reread its configuration, as SIGHUP does, waits"
+ + " until it is active,",
+            "and prints what changed. Everything else is left untouched.")
+        .footer("", "Exit status 1: the file was refused, and the previous configuration stays"
+ + " active.");
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("also when nothing of what runs would be left")
+            .description("apply even if it removes everything that is running")
             .build());
     Output.declare(spec);
   }
@@ -73,7 +74,7 @@ public final class ReloadVerb implements Verb {
         + answer.generation()
         + " of "
         + answer.configFile()
-        + " is in force: "
+        + " is active: "
         + (list ? count(changes.size()) : ReloadAnswer.words(changes))
         + (complaints == 0
             ? ""
@@ -111,10 +112,9 @@ public final class ReloadVerb implements Verb {
           + " runs on: "
           + answer.reason();
     }
-    return "not all that "
-        + answer.configFile()
-        + " asks for could be done: "
+    return answer.configFile()
+        + " could only be applied in part: "
         + answer.reason()
-        + "; 'sluice status' shows what runs";
+        + "; 'sluice status' shows what is running";
   }
 }

@@ -19,12 +19,12 @@ public final class RollbackVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Ends the trial of a configuration: what ran before runs again.",
-            "Without a trial: the configuration file that ran before the present one comes back, also"
-                + " after it was edited in place, reloaded or restarted. Once more, and the newer"
-                + " one is back.",
-            "What it replaces stays beside it, as FILE.previous.")
-        .footer("", "Exit status 3: there is nothing to go back to.");
+            "Ends a trial ('apply --confirm') and restores the previous configuration.",
+            "Without a trial, it restores the previously active configuration file, even"
+ + " after an edit in place, a reload or a restart. A second rollback undoes the"
+ + " first.",
+            "The replaced file is kept as FILE.previous.")
+        .footer("", "Exit status 3: there is nothing to roll back to.");
     Output.declare(spec);
   }
 
@@ -45,10 +45,9 @@ public final class RollbackVerb implements Verb {
       context
           .terminal()
           .complain(
-              "no configuration is on trial, and none ran before this one that the daemon has kept"
-                  + " as "
+              "no configuration is on trial, and no previous one is stored as "
                   + before
-                  + ": nothing to go back to"
+                  + ": nothing to roll back to"
                   + (Files.exists(replaced)
                       ? "; 'sluice diff " + replaced + "' compares with what was replaced last"
                       : ""));

@@ -57,10 +57,9 @@ public final class AdvertsCheck {
                   SUBJECT,
                   chain.place()
                       + (advert.incoming()
-                          ? " drops those of the other routers (IP protocol 112): this one becomes"
-                              + " MASTER beside them"
-                          : " drops ours (IP protocol 112): the other routers become MASTER beside"
-                              + " this one"),
+                          ? " drops the other routers' adverts (IP protocol 112), so this router also"
+ + " becomes MASTER"
+                          : " drops our adverts (IP protocol 112), so the other routers also become MASTER"),
                   chain.remedy()));
         }
       }
@@ -87,8 +86,8 @@ public final class AdvertsCheck {
             + chain.place()
             + ") accepts adverts (IP protocol 112) only as established traffic: "
             + (advert.incoming()
-                ? "as BACKUP this router hears no master, and becomes MASTER beside it"
-                : "as MASTER this router is not heard, and the others become MASTER beside it"),
+                ? "as BACKUP this router receives no adverts, so it also becomes MASTER"
+                : "as MASTER this router's adverts are dropped, so the others also become MASTER"),
         chain.remedy());
   }
 

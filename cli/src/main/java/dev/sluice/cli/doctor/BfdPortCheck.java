@@ -38,7 +38,7 @@ public final class BfdPortCheck {
                 null,
                 null,
                 "on this machine " + finding.fact(),
-                "VRRP and checks go on without",
+                "VRRP and checks continue without BFD",
                 finding.remedy(),
                 false,
                 List.of()))
@@ -68,7 +68,7 @@ public final class BfdPortCheck {
           holder.apply(port).filter(who -> !who.endsWith("(process " + daemon + ")")).orElse(null);
       findings.add(
           other == null
-              ? Finding.ok("bfd", "no other program has UDP port " + port)
+              ? Finding.ok("bfd", "no other program uses UDP port " + port)
               : Finding.fail(
                   "bfd",
                   other + " has UDP port " + port + ": no BFD session of sluice can run",

@@ -60,7 +60,7 @@ public final class ClientsCheck {
       }
     }
     if (findings.isEmpty() && report != null && !report.services().isEmpty()) {
-      findings.add(Finding.ok("clients", "no sign that they are not served"));
+      findings.add(Finding.ok("clients", "no sign of unserved clients"));
     }
     return findings;
   }

@@ -152,7 +152,7 @@ final class ConfigurationCheck {
         findings.add(
             Finding.warn(
                 "vip",
-                vip + " stands on lo: this machine is set up as a real server for it",
+                vip + " is on lo: this machine is set up as a real server for it",
                 "sluice realserver remove " + vip));
       }
     }
@@ -182,7 +182,7 @@ final class ConfigurationCheck {
                 "ip_nonlocal_bind",
                 "a proxy that binds a VIP cannot start here while this machine is BACKUP",
                 "sysctl -w " + sysctl + "=1")
-            : Finding.ok("ip_nonlocal_bind", "a proxy can bind a VIP before it is here"));
+            : Finding.ok("ip_nonlocal_bind", "a proxy can bind a VIP that this machine does not hold yet"));
   }
 
   /** A rule about a VIP that is forwarded before netfilter sees it does nothing. */
@@ -200,7 +200,7 @@ final class ConfigurationCheck {
       }
     });
     if (!vips.isEmpty() && findings.stream().noneMatch(f -> f.subject().equals("firewall"))) {
-      findings.add(Finding.ok("firewall", "no rule is about packets of a virtual server"));
+      findings.add(Finding.ok("firewall", "no rule matches packets of a virtual server"));
     }
   }
 }

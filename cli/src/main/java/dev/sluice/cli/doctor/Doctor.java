@@ -92,7 +92,7 @@ public final class Doctor {
     }
     findings.add(
         bpf.atomics()
-            ? Finding.ok("bpf", "the kernel loads programs")
+            ? Finding.ok("bpf", "the kernel loads BPF programs")
             : new Finding(
                 bad,
                 "bpf",
@@ -147,10 +147,10 @@ public final class Doctor {
       need(have, forwards() ? Level.FAIL : Level.WARN, "BPF", "loading the forwarding plane");
     }
     if (!ipvs && !have.contains("SYS_ADMIN")) {
-      need(have, Level.WARN, "SYS_ADMIN", "mounting bpffs, taking over a plane");
+      need(have, Level.WARN, "SYS_ADMIN", "mounting bpffs, adopting a running forwarding plane");
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("capabilities"))) {
-      findings.add(Finding.ok("capabilities", "all that a director needs"));
+      findings.add(Finding.ok("capabilities", "all required capabilities are present"));
     }
   }
 
@@ -176,7 +176,7 @@ public final class Doctor {
             ? Finding.ok("clock", "kept by " + clock)
             : Finding.warn(
                 "clock",
-                "nothing seems to keep it right: the times in two directors' logs may differ",
+                "no time synchronization found: timestamps in the directors' logs may differ",
                 "apt install chrony"));
     findings.add(
         facts.group()
@@ -254,13 +254,13 @@ public final class Doctor {
             Finding.warn(
                 "rp_filter",
                 device.name()
-                    + " is strict: what the plane leaves to the host is dropped when the way back"
-                    + " leads elsewhere",
+                    + " is strict: packets that are not load-balanced are dropped if the return"
+ + " route uses another interface",
                 "sysctl -w net.ipv4.conf." + dotted(device) + ".rp_filter=2"));
       }
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("arp_ignore"))) {
-      findings.add(Finding.ok("arp_ignore", "VIPs are answered for"));
+      findings.add(Finding.ok("arp_ignore", "ARP requests for VIPs are answered"));
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("rp_filter"))) {
       findings.add(Finding.ok("rp_filter", "not strict"));

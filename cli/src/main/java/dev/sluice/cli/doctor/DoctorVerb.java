@@ -38,17 +38,17 @@ public final class DoctorVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Looks at this machine as a director: kernel, devices, sysctls, permissions, rivals."
-                + " Each line is ok, warn or",
-            "fail, with the command that mends it. Changes nothing. Exit code 3 when something"
-                + " fails. Without",
-            "a file it judges by what the daemon runs by, and whether the installed service"
-                + " runs.");
+            "Checks this machine as a director: kernel, devices, sysctls, permissions,"
+ + " conflicting daemons. Each line is ok, warn or",
+            "fail, with the command that fixes it. Changes nothing. Exit code 3 if"
+ + " anything fails. Without",
+            "a file it uses the running daemon's configuration, and checks that the"
+ + " installed service is running.");
     spec.addOption(
         OptionSpec.builder("-f", "--use-file")
             .type(String.class)
             .paramLabel("FILE")
-            .description("judge by this configuration: its interfaces, VIPs, router ids, scripts")
+            .description("check against this configuration: its interfaces, VIPs, router IDs and scripts")
             .build());
     Output.declare(spec);
   }

@@ -60,8 +60,7 @@ final class ForwardingCheck {
               Finding.warn(
                   "ip_forward",
                   device.name()
-                      + " has it switched off: servers' answers that come in there are"
-                      + " dropped",
+                      + " has it switched off: server replies that arrive there are dropped",
                   "sysctl -w net.ipv4.conf." + Doctor.dotted(device) + ".forwarding=1"));
         }
       }
@@ -125,7 +124,7 @@ final class ForwardingCheck {
         : subject.loaded().diagnostics().stream()
             .filter(d -> d.code().equals("no-method"))
             .findFirst()
-            .map(d -> "; or 'lb_kind DR', if that is meant: " + d.message())
+            .map(d -> "; or 'lb_kind DR', if that is intended: " + d.message())
             .orElse("");
   }
 
@@ -158,9 +157,8 @@ final class ForwardingCheck {
                 rule.place()
                     + ": '"
                     + rule.text()
-                    + "' does not hide clients from NAT's servers: what the plane forwards passes"
-                    + " no rule of netfilter, so servers answer the client itself and must do so"
-                    + " through this machine",
+                    + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
+ + " so servers reply to the client's address and must route through this machine",
                 "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
                     + " the rule; or on each server: ip route replace default via "
                     + (ours == null ? "THIS MACHINE" : Addresses.text(ours))));
@@ -205,11 +203,12 @@ final class ForwardingCheck {
           rule.place()
               + ": '"
               + rule.text()
-              + "' marks packets after the plane has seen them: the service gets none";
+              + "' marks packets only after the forwarding plane has seen them, so the service"
+ + " receives none";
       if (marking.matches().isEmpty()) {
         findings.add(
             Finding.fail(
-                subject, fact, where + "match … (no such line says all of this rule)" + end));
+                subject, fact, where + "match … (this rule cannot be fully expressed as a match line)" + end));
       }
       marking.matches().forEach(m -> findings.add(Finding.fail(subject, fact, where + m + end)));
     }
@@ -217,7 +216,7 @@ final class ForwardingCheck {
       findings.add(
           Finding.fail(
               subject,
-              "no 'match' line makes this mark: the service gets no packet",
+              "no 'match' line sets this mark, so the service receives no packets",
               where + "match destination VIP protocol tcp port 80" + end));
     }
   }

@@ -45,9 +45,9 @@ final class OtherDaemonsCheck {
       return Finding.warn(
           "keepalived",
           who
-              + " by "
+              + " with "
               + PlainText.line(router.configFile().toString())
-              + ", which is no file that can be read",
+              + ", which is not a readable file",
           stop);
     }
     Set<String> shared = OtherDaemons.shared(loaded.configuration(), ours);

@@ -30,7 +30,7 @@ public final class PeersCheck {
                 SUBJECT,
                 Remedy.cut(warning.substring(PREFIX.length())),
                 Remedy.in(warning)
-                    .orElse("look at 'sluice get peers' and at the log on both directors")));
+                    .orElse("check 'sluice get peers' and the log on both directors")));
       }
     }
     if (findings.isEmpty()) {

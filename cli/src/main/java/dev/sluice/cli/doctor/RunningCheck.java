@@ -50,7 +50,7 @@ public final class RunningCheck {
     if (plane.failed() && note != null) {
       findings.add(
           Finding.fail(
-              "plane", Remedy.cut(note), Remedy.in(note).orElse("mend that, then: sluice reload")));
+              "plane", Remedy.cut(note), Remedy.in(note).orElse("fix that, then: sluice reload")));
     } else if (wanted && plane.kind().equals("none") && note != null) {
       findings.add(
           Finding.warn(
@@ -75,7 +75,7 @@ public final class RunningCheck {
                 Finding.fail(
                     "plane",
                     Remedy.cut(why),
-                    Remedy.in(why).orElse("mend that, then: sluice reload"))));
+                    Remedy.in(why).orElse("fix that, then: sluice reload"))));
   }
 
   /** Drops the good news about the machine that the running daemon contradicts. */
@@ -118,7 +118,7 @@ public final class RunningCheck {
               troubled - NAMED + " more services have servers that are down",
               "sluice get reals"));
     } else if (troubled == 0 && all > 0) {
-      findings.add(Finding.ok("servers", "none that is checked is down"));
+      findings.add(Finding.ok("servers", "no checked server is down"));
     }
   }
 

@@ -44,23 +44,22 @@ public final class ServiceCheck {
       findings.add(
           Finding.fail(
               "file",
-              "there is no "
-                  + file
-                  + ": the daemon cannot start"
+              file
+                  + " is missing: the daemon cannot start"
                   + (daemon == Daemon.RUNS ? " again" : ""),
-              "put it back; 'touch " + file + "' makes one that configures nothing"));
+              "restore it, or create an empty one with 'touch " + file + "'"));
     }
     switch (daemon) {
       case RUNS -> findings.add(Finding.ok("daemon", "runs"));
       case FORBIDDEN ->
           findings.add(
-              Finding.warn("daemon", "runs, and does not answer this user", "run this as root"));
+              Finding.warn("daemon", "is running, but this user may not query it", "run this as root"));
       case ABSENT -> {
         if (installed) {
           findings.add(
               Finding.fail(
                   "daemon",
-                  "the service does not run: nothing is balanced, and no address is held",
+                  "the service is not running: nothing is balanced, and no VIP is held",
                   "systemctl start sluice; 'journalctl -u sluice' says why it ended"));
         }
       }
@@ -87,7 +86,7 @@ public final class ServiceCheck {
             Finding.fail(
                 "file",
                 Remedy.cut(report.refusal()),
-                Remedy.in(report.refusal()).orElse("mend what it names, then: sluice reload")));
+                Remedy.in(report.refusal()).orElse("fix the reported errors, then: sluice reload")));
   }
 
   /**

@@ -54,9 +54,9 @@ public final class TcOrderCheck {
                   + " forwarded only if they pass it on with TC_ACT_UNSPEC: "
                   + IngressOrder.names(order.before()),
               order.tcx()
-                  ? "if that is not meant: attach them behind sluice; or restart sluice, without "
+                  ? "if that is not intended: attach them after sluice; or restart sluice, without "
                       + LAST
-                  : "if that is not meant: give them a pref above 1308"));
+                  : "if that is not intended: give them a pref above 1308"));
     }
     List<Program> bypassed = new ArrayList<>(xdp ? order.before() : List.of());
     bypassed.addAll(order.after());

@@ -44,7 +44,7 @@ public final class DirectorCall {
     spec.addOption(
         OptionSpec.builder(FORCE)
             .type(boolean.class)
-            .description("director, site: also if another one is not ready; say what breaks")
+            .description("director, site: proceed even if the others are not ready, and report what breaks")
             .build());
   }
 
@@ -190,12 +190,12 @@ public final class DirectorCall {
             .collect(Collectors.joining("\n"));
     String end =
         switch (answer.result()) {
-          case "refused" -> answer.reason() == null ? "nothing has changed" : answer.reason();
+          case "refused" -> answer.reason() == null ? "nothing was changed" : answer.reason();
           case "done", "begun" ->
               back
                   ? ""
                   : (moves.isEmpty() ? "no address was here; " : "")
-                      + "this director stands back until 'sluice undrain director'";
+                      + "this director stays on standby until 'sluice undrain director'";
           default -> answer.reason() == null ? "" : answer.reason();
         };
     String connections = answer.connections() == null ? "" : answer.connections();
@@ -234,13 +234,13 @@ public final class DirectorCall {
               + " is MASTER of "
               + names
               + (took == null ? "" : String.format(Locale.ROOT, " after %.0f ms", took));
-      case "begun" -> "the others are told to take " + names;
+      case "begun" -> "the other directors were asked to take over " + names;
       case "possible" ->
           names
               + (back
-                  ? " would no longer stand back"
+                  ? " would no longer be on standby"
                   : move.master() == null
-                      ? " would be offered to whoever answers: " + move.reason()
+                      ? " would be offered to any director that responds: " + move.reason()
                       : " would go to " + move.master());
       case "refused" -> names + " cannot go: " + move.reason();
       default -> names + ": " + move.reason();

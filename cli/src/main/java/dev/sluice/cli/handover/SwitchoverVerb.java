@@ -22,13 +22,13 @@ public final class SwitchoverVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Gives the virtual addresses of an instance, and of its sync group, to another director,"
-                + " and waits until that one has them.",
-            "Asks it first, by connection_sync, and does nothing if it is not ready, cannot forward,"
-                + " or lacks a quorum or a server with connections that this director has. No"
-                + " connection breaks.",
-            "Then this director leaves the other one in place, whatever their priorities are, until"
-                + " --back, or until nobody else is MASTER.")
+            "Moves the virtual addresses of an instance and its sync group to another"
+ + " director, and waits until that director holds them.",
+            "It first asks that director over connection_sync, and refuses if it is not"
+ + " ready, cannot forward, or lacks a quorum or a server that has connections"
+ + " here. No connection breaks.",
+            "Afterwards this director stays on standby and does not preempt, whatever the"
+ + " priorities, until --back or until no other director is MASTER.")
         .footer("", "Exit status 3: it was refused, and nothing has changed.");
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -43,13 +43,14 @@ public final class SwitchoverVerb implements Verb {
         OptionSpec.builder("--to")
             .paramLabel("NODE")
             .type(String.class)
-            .description("only if this director would take over: its address or host name")
+            .description("only if this director (address or host name) would take over")
             .build());
-    flag(spec, "--back", "end it: take the addresses again if our priority is the higher one");
+    flag(spec, "--back", "leave standby, and preempt if our priority is higher");
     flag(
         spec,
         "--force",
-        "go ahead if the other one is not ready or runs keepalived; say what breaks");
+        "proceed even if the other director is not ready or runs keepalived, and"
+ + " report what breaks");
     Output.declare(spec);
   }
 
@@ -112,10 +113,10 @@ public final class SwitchoverVerb implements Verb {
               + (took == null ? "" : String.format(Locale.ROOT, " after %.0f ms", took))
               + (back
                   ? ""
-                  : "; this director stands back until 'sluice switchover "
+                  : "; this director stays on standby until 'sluice switchover "
                       + answer.instances().getFirst()
                       + " --back'");
-      case "stays" -> names + " no longer stands back; " + answer.reason();
+      case "stays" -> names + " is no longer on standby; " + answer.reason();
       case "refused" -> "no switchover of " + names + ": " + answer.reason();
       default -> names + ": " + answer.reason();
     };

@@ -62,7 +62,7 @@ public final class Persistence {
                 + systemd()
                 + " nor "
                 + hooks()
-                + " exists, so nothing here would run it at boot; call '"
+                + " exists, so nothing would run it at boot; call '"
                 + String.join(" ", command("add", vip, tunnel))
                 + "' from your own start-up script");
       }

@@ -28,7 +28,7 @@ final class RealServerChangesFile {
       throw CommandException.failed(
           "cannot read "
               + file
-              + ", which remembers the sysctls' former values ("
+              + ", which stores the previous sysctl values ("
               + reason(e)
               + "): repair or delete it");
     }
@@ -48,7 +48,7 @@ final class RealServerChangesFile {
       throw CommandException.failed(
           "cannot write "
               + file
-              + ", which must remember the sysctls' former values ("
+              + ", which stores the previous sysctl values ("
               + reason(e)
               + "): nothing more was changed; name a writable --runtime-dir");
     }

@@ -23,10 +23,9 @@ public final class RealServerVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Lets this machine serve a VIP behind a director (direct routing or tunnel): the VIP"
-                + " stands on lo as a host",
-            "address, and the machine neither answers nor announces it by ARP. Needs no daemon."
-                + " 'remove' undoes it.");
+            "Sets this machine up to serve a VIP behind a director (direct routing or"
+ + " tunnel): the VIP is added to lo as a host",
+            "address and hidden from ARP. Needs no daemon. 'remove' undoes it.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -34,7 +33,7 @@ public final class RealServerVerb implements Verb {
             .required(true)
             .paramLabel("add|remove")
             .type(String.class)
-            .description("what to do")
+            .description("add or remove")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -46,15 +45,15 @@ public final class RealServerVerb implements Verb {
             .auxiliaryTypes(String.class)
             .description("IPv4 or IPv6 addresses")
             .build());
-    flag(spec, "--tunnel", "also take tunnelled packets (lb_kind TUN): tunl0, ip6tnl0");
-    flag(spec, "--persist", "also at every boot: a systemd unit, else a hook of ifupdown");
+    flag(spec, "--tunnel", "also accept tunnelled packets (lb_kind TUN) on tunl0 and ip6tnl0");
+    flag(spec, "--persist", "repeat at every boot, with a systemd unit or an ifupdown hook");
     spec.addOption(
         OptionSpec.builder("--root")
             .paramLabel("DIR")
             .type(String.class)
             .description(
-                "prepare the system whose files lie below DIR (an image): only the files of"
-                    + " --persist, there; this machine stays as it is")
+                "write only the files of --persist, into the image mounted at DIR; this"
+ + " machine is not changed")
             .build());
   }
 
@@ -145,7 +144,7 @@ public final class RealServerVerb implements Verb {
       }
       if (vip.isAnyLocalAddress() || vip.isMulticastAddress() || vip.isLoopbackAddress()) {
         throw CommandException.usage(
-            "realserver: '" + word + "' is not an address that clients can ask for");
+            "realserver: '" + word + "' is not an address that clients can connect to");
       }
       if (literal.indexOf('%') >= 0 || vip.isLinkLocalAddress()) {
         throw CommandException.usage(

@@ -29,17 +29,18 @@ public final class DemoVerb implements Verb {
             .paramLabel("nginx|sites")
             .type(String.class)
             .description(
-                "instead: two nginx proxies share a VIP, which follows a living nginx; or two sites behind routers with BIRD take over for each other")
+                "another scenario: two nginx proxies that share a VIP, or two sites behind"
+ + " BIRD routers that fail over to each other")
             .build());
     spec.addOption(
         OptionSpec.builder("--hold")
             .type(boolean.class)
-            .description("build the network only, say how to enter it, and wait for Ctrl-C")
+            .description("only build the network, print how to enter it, and wait for Ctrl-C")
             .build());
     spec.addOption(
         OptionSpec.builder("--web")
             .type(boolean.class)
-            .description("watch it on a director's web page; with --hold the network stays")
+            .description("show it on the dashboard; with --hold the network stays up")
             .build());
   }
 
@@ -58,7 +59,7 @@ public final class DemoVerb implements Verb {
     String launcher = System.getProperty("sluice.launcher");
     if (launcher == null) {
       throw CommandException.failed(
-          "demo starts sluice several times over: call it by its launcher, ./sluice demo");
+          "demo starts several sluice daemons: run it through the launcher, ./sluice demo");
     }
     var terminal = context.terminal();
     return Demo.run(terminal.raw(), terminal.err(), Path.of(launcher), words);

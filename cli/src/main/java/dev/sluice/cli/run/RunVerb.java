@@ -16,20 +16,20 @@ public final class RunVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Runs the daemon in the foreground and logs to standard error. 'sluice reload' or"
-                + " SIGHUP has it read",
-            "the configuration again, 'sluice stop' or SIGTERM stops it. Without a file it starts"
-                + " empty.")
+            "Runs the daemon in the foreground and logs to standard error. 'sluice reload'"
+ + " or SIGHUP rereads",
+            "the configuration; 'sluice stop' or SIGTERM stops it. Without a file it"
+ + " starts empty.")
         .footer(
             "",
             "A faulty configuration prevents a start only where keepalived would not start either.",
             "A reload is stricter: if it refuses the file, the running configuration stays active.",
-            "Exit status 3: another daemon is in the way, which the message names.");
+            "Exit status 3: a conflicting daemon is running; the message names it.");
     text(spec, "the configuration: an unmodified keepalived.conf", "FILE", "-f", "--use-file");
     text(
         spec,
-        "auto, xdp, ipvs or none (default: as lvs_plane says, else auto: xdp, and the kernel's"
-            + " IPVS where BPF is missing, too old or forbidden)",
+        "auto, xdp, ipvs or none (default: lvs_plane, else auto, which uses xdp and"
+ + " falls back to the kernel's IPVS if BPF is missing, too old or forbidden)",
         "KIND",
         "--plane");
     text(
@@ -38,22 +38,22 @@ public final class RunVerb implements Verb {
         "MODE",
         "--xdp-mode");
     text(spec, "error, warning, info or debug (default: info)", "LEVEL", "--log-level");
-    flag(spec, "forwarding stays in the kernel when the daemon stops", "--keep-plane");
+    flag(spec, "keep forwarding in the kernel after the daemon stops", "--keep-plane");
     text(spec, "pid file (default: sluice.pid in the runtime directory)", "FILE", "-p", "--pid");
     text(
         spec,
-        "what lines '@id ...' of the configuration compare with (default: the short host name)",
+        "the ID that '@id ...' lines are compared with (default: the short host name)",
         "ID",
         "-i",
         "--config-id");
     text(
         spec,
-        "answer HTTP there, as the block api of the configuration does: 127.0.0.1:9180",
+        "serve HTTP at this address, like the api block: 127.0.0.1:9180",
         "ADDRESS:PORT",
         "--api");
     flag(spec, "VRRP only", "-P", "--vrrp");
     flag(spec, "virtual servers and health checks only", "-C", "--check");
-    flag(spec, "details in the log; twice: --log-level debug", "-D", "--log-detail");
+    flag(spec, "log details; given twice, the same as --log-level debug", "-D", "--log-detail");
     // keepalived's -n and -l say what run does anyway.
     spec.addOption(hidden("-n", "--dont-fork"));
     spec.addOption(hidden("-l", "--log-console"));

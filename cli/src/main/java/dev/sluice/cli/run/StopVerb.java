@@ -35,9 +35,9 @@ public final class StopVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Has the running daemon stop, as SIGTERM does: it gives mastership up and removes its"
-                + " addresses",
-            "and services. Waits until its process has ended.");
+            "Stops the running daemon, as SIGTERM does: it leaves MASTER and removes its"
+ + " addresses",
+            "and services. Waits until the process has exited.");
     Output.declare(spec);
   }
 
@@ -63,9 +63,9 @@ public final class StopVerb implements Verb {
       throw CommandException.failed(
           "process "
               + pid
-              + " still runs "
+              + " is still running "
               + PATIENCE.toSeconds()
-              + " s after it was asked to stop: its log says what it waits for");
+              + " s after it was asked to stop: its log says what it is waiting for");
     }
     return pid;
   }

@@ -21,18 +21,18 @@ public final class SyncKeyVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Makes the key file by which the directors of a cluster know each other when they share"
-                + " their connections: 'key FILE' in the block connection_sync. Every director gets"
-                + " a copy of the same file. It never expires.")
+            "Creates the key file with which directors authenticate each other for"
+ + " connection sync ('key FILE' in the connection_sync block). Copy the same"
+ + " file to every director. It never expires.")
         .footer(
             "",
-            "To change the key while all directors go on sharing connections:",
+            "To rotate the key without interrupting connection sync:",
             "  1. on one director:  sluice sync-key --add FILE",
-            "  2. copy FILE to every director, and have each reload",
+            "  2. copy FILE to every director, and reload each",
             "  3. on one director:  sluice sync-key --drop-old FILE",
-            "  4. copy FILE to every director, and have each reload",
+            "  4. copy FILE to every director, and reload each",
             "",
-            "The file is PKCS #12 with the password 'sluice': its mode protects it.");
+            "The file is PKCS #12 with the password 'sluice'; only its file mode protects it.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -40,17 +40,17 @@ public final class SyncKeyVerb implements Verb {
             .required(true)
             .paramLabel("FILE")
             .type(String.class)
-            .description("the key file, say /etc/sluice/sync.key")
+            .description("the key file, such as /etc/sluice/sync.key")
             .build());
     spec.addOption(
         OptionSpec.builder(ADD)
             .type(boolean.class)
-            .description("put a new key beside the old one")
+            .description("add a new key and keep the old one")
             .build());
     spec.addOption(
         OptionSpec.builder(DROP_OLD)
             .type(boolean.class)
-            .description("leave only the new key")
+            .description("remove the old key")
             .build());
   }
 
@@ -65,25 +65,25 @@ public final class SyncKeyVerb implements Verb {
               + ADD
               + " and "
               + DROP_OLD
-              + " are two steps: in between every director gets the file");
+              + " are two steps: copy the file to every director in between");
     }
     String done;
     try {
       if (add) {
         KeyChange.add(file);
         done =
-            " has a new key beside the old one: copy it to every director, and have each reload;"
-                + " then 'sluice sync-key "
+            " now has the old and a new key: copy it to every director and reload each;"
+ + " then run 'sluice sync-key "
                 + DROP_OLD
                 + " "
                 + file
                 + "'";
       } else if (drop) {
         KeyChange.dropOld(file);
-        done = " has only the new key: copy it to every director, and have each reload";
+        done = " now has only the new key: copy it to every director and reload each";
       } else {
         KeyChange.make(file);
-        done = " is made: copy it to every director (scp -p keeps its mode)";
+        done = " was created: copy it to every director (scp -p keeps its mode)";
       }
     } catch (KeyFileException e) {
       throw CommandException.failed(String.valueOf(e.getMessage()));

@@ -23,27 +23,30 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice token make|list|withdraw}: who may ask by HTTP. */
+/** {@code sluice token create|list|revoke}: who may ask by HTTP. */
 public final class TokenVerb implements Verb {
-  public static final List<String> ACTIONS = List.of("make", "list", "withdraw");
+  public static final List<String> ACTIONS = List.of("create", "list", "revoke");
+
+/** The words of the first releases. */
+private static final Map<String, String> ALIASES = Map.of("make", "create", "withdraw", "revoke");
   private static final String ADMIN = "--admin";
 
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Tokens by which programs may ask the daemon by HTTP what not everybody may know, as"
-                + " 'Authorization: Bearer TOKEN'. A token counts from the moment it is made until"
-                + " it is withdrawn; no reload is needed.",
-            "'make' prints it, once: the daemon keeps only a digest.");
+            "Manages the tokens of the HTTP API, which clients send as 'Authorization:"
+ + " Bearer TOKEN'. A token is valid from its creation until it is revoked; no"
+ + " reload is needed.",
+            "'create' prints the token once; the daemon stores only its hash.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("1")
             .required(true)
-            .paramLabel("make|list|withdraw")
+            .paramLabel("create|list|revoke")
             .type(String.class)
-            .description("what to do")
+            .description("add or remove")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -51,45 +54,46 @@ public final class TokenVerb implements Verb {
             .arity("0..1")
             .paramLabel("NAME")
             .type(String.class)
-            .description("whose it is, say grafana")
+            .description("the token's name, such as grafana")
             .build());
     spec.addOption(
         OptionSpec.builder(ADMIN)
             .type(boolean.class)
-            .description("with make: it may also change things (default: read only)")
+            .description("with create: also allow changes (default: read-only)")
             .build());
     Output.declare(spec);
   }
 
   @Override
   public int run(ParseResult line, Context context) {
-    String action = line.matchedPositionalValue(0, "");
+    String typed = line.matchedPositionalValue(0, "");
+String action = ALIASES.getOrDefault(typed, typed);
     if (!ACTIONS.contains(action)) {
       throw CommandException.usage(
-          "token: expected 'make', 'list' or 'withdraw', not '" + action + "'");
+          "token: expected 'create', 'list' or 'revoke', not '" + action + "'");
     }
     String name = line.matchedPositionalValue(1, "");
     if (action.equals("list") != name.isEmpty()) {
       throw CommandException.usage(
-          "token " + action + (name.isEmpty() ? " needs a name, say grafana" : " takes no name"));
+          "token " + typed + (name.isEmpty() ? " needs a name, such as grafana" : " takes no name"));
     }
     if (!name.isEmpty() && !Tokens.isName(name)) {
       throw CommandException.usage(
-          "token: '" + name + "' is no name: at most 32 letters, digits, '-' and '_'");
+          "token: '" + name + "' is not a name: at most 32 letters, digits, '-' and '_'");
     }
     Output output = Output.of(line);
     var tokens = new Tokens(context.runtime());
     try {
       switch (action) {
-        case "make" -> make(tokens, name, line.hasMatchedOption(ADMIN), context);
+        case "create" -> make(tokens, name, line.hasMatchedOption(ADMIN), context);
         case "list" -> list(tokens, output, context);
         default -> withdraw(tokens, name, context);
       }
     } catch (FileAlreadyExistsException e) {
       throw CommandException.failed(
-          "token: there is one named "
+          "token: "
               + name
-              + ": take another name, or 'sluice token withdraw "
+              + " already exists: choose another name, or run 'sluice token revoke "
               + name
               + "' first");
     } catch (IOException e) {
@@ -111,7 +115,7 @@ public final class TokenVerb implements Verb {
     context
         .terminal()
         .err()
-        .println("keep it: it is not shown again. 'sluice token withdraw " + name + "' ends it");
+        .println("save it now: it is not shown again. 'sluice token revoke " + name + "' revokes it");
   }
 
   private static void list(Tokens tokens, Output output, Context context) throws IOException {
@@ -139,7 +143,7 @@ public final class TokenVerb implements Verb {
   private static void withdraw(Tokens tokens, String name, Context context) throws IOException {
     if (!tokens.withdraw(name)) {
       throw CommandException.failed(
-          "token: there is none named " + name + ": 'sluice token list' has them");
+          "token: there is no token named " + name + ": see 'sluice token list'");
     }
     context.terminal().out().println(name + " is withdrawn");
   }

@@ -190,7 +190,7 @@ public final class Clients {
         return "their server " + known + " is down or missing on " + to.name();
       }
       if (to.name().equals(director)) {
-        return director + " has forgotten them in its restart";
+        return director + " lost them when it restarted";
       }
       return to.spec().setup().configuration().connectionSync() == null
           ? to.name() + " does not know them: it has no connection_sync"

@@ -37,18 +37,18 @@ public final class SimulateVerb implements Verb {
             "",
             "Each TCP service gets 10 clients, which send once a second and reconnect every 20 seconds. All files with connection_sync are peers of each other.",
             "",
-            "A router is called like its file: a.conf is a; files of one name are called like the"
-                + " folders that differ. Instances of one virtual_router_id"
-                + " and family belong together; where one router has several such, those of the"
-                + " same interface. Scripts and processes that are tracked count as well. All"
-                + " start at 0s unless --start says otherwise.",
+            "Each router is named after its file (a.conf is a), or after its directory if"
+ + " the file names are equal. Instances with the same virtual_router_id and"
+ + " address family form a group; if a router has several, the interface decides."
+ + " Tracked scripts and processes count as healthy. All routers start at 0s"
+ + " unless --start says otherwise.",
             "",
-            "Of files with a block announce and no vrrp_instance, or with --announced, it plays"
-                + " the announced addresses: checks, classes, and routers that spread the clients."
-                + " Then --kill, --stop, --start, --freeze and --partition also take a site's"
-                + " name, --kill, --start and --partition a server's address, and every fault may"
-                + " have an end: --kill north@30s..60s. --one-way, --fault, --priority, --address,"
-                + " --loss and --delay are for VRRP only.")
+            "With --announced, or if the files have an announce block and no"
+ + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
+ + " ECMP routers. Then --kill, --stop, --start, --freeze and --partition also"
+ + " accept a site's name; --kill, --start and --partition accept a server's"
+ + " address; and every fault may have an end: --kill north@30s..60s. --one-way,"
+ + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
         .footer(
             "",
             "A router's address decides between equal priorities. It is --address, else"
@@ -69,16 +69,16 @@ public final class SimulateVerb implements Verb {
             .auxiliaryTypes(String.class)
             .description("the keepalived.conf of each router")
             .build());
-    many(spec, "--kill", "ROUTER@TIME", "power cut: it says nothing (a@5s)");
-    many(spec, "--stop", "ROUTER@TIME", "its daemon is stopped, and says that it leaves");
+    many(spec, "--kill", "ROUTER@TIME", "power failure, without a last advert (a@5s)");
+    many(spec, "--stop", "ROUTER@TIME", "its daemon stops cleanly and sends priority 0");
     many(spec, "--start", "ROUTER@TIME", "it starts, or comes back");
-    many(spec, "--freeze", "ROUTER@TIME..TIME", "its daemon stands still and then goes on");
+    many(spec, "--freeze", "ROUTER@TIME..TIME", "its daemon freezes and then resumes");
     many(
         spec,
         "--partition",
         "ROUTERS@TIME..TIME",
-        "a,b: none hears the other; a,b/c: neither side hears the other");
-    many(spec, "--one-way", "A,B@TIME..TIME", "B does not hear A");
+        "a,b: a and b cannot reach each other; a,b/c: c is cut off from a and b");
+    many(spec, "--one-way", "A,B@TIME..TIME", "B receives nothing from A");
     many(spec, "--fault", "ROUTER:INTERFACE@TIME..TIME", "an interface fails");
     many(
         spec,
@@ -87,22 +87,22 @@ public final class SimulateVerb implements Verb {
         "a tracker adds this to the priority (a:VI_1:-20@4s)");
     spec.addOption(
         OptionSpec.builder("--announced")
-            .description("play announced addresses, not VRRP; so do the next five")
+            .description("simulate announced addresses instead of VRRP; the next five options imply it")
             .build());
-    many(spec, "--crash", "ROUTER@TIME..TIME", "its daemon dies; plane and leases stay");
-    many(spec, "--cut", "ROUTER@TIME..TIME", "its link to the routers is lost; of a site, all");
+    many(spec, "--crash", "ROUTER@TIME..TIME", "its daemon crashes; forwarding and address leases remain");
+    many(spec, "--cut", "ROUTER@TIME..TIME", "its uplink to the routers fails; for a site, all uplinks");
     many(
         spec,
         "--drain",
         "ROUTER@TIME..TIME",
         "as 'drain director --force', or 'drain site --force'");
-    one(spec, "--detect", "TIME", "until routers miss a silent director (default: 300ms)");
-    one(spec, "--runs", "NUMBER", "so many runs with random faults, from --seed on");
+    one(spec, "--detect", "TIME", "time until routers detect a silent director (default: 300ms)");
+    one(spec, "--runs", "NUMBER", "number of runs with random faults, starting at --seed");
     many(spec, "--address", "ROUTER=ADDRESS", "the address a router sends from");
-    one(spec, "--loss", "SHARE", "adverts that are lost (default: 0%%)");
-    one(spec, "--delay", "TIME", "how long an advert travels (default: 1ms)");
+    one(spec, "--loss", "SHARE", "share of adverts that are lost (default: 0%%)");
+    one(spec, "--delay", "TIME", "network delay of adverts (default: 1ms)");
     one(spec, "--until", "TIME", "end of the simulation (default: when all has settled)");
-    one(spec, "--seed", "NUMBER", "another draw of what is lost (default: 1)");
+    one(spec, "--seed", "NUMBER", "random seed for packet loss (default: 1)");
     Output.declare(spec);
   }
 
@@ -158,7 +158,7 @@ public final class SimulateVerb implements Verb {
     try {
       return Long.parseLong(word);
     } catch (NumberFormatException e) {
-      throw CommandException.usage("simulate: --seed '" + word + "' is no number");
+      throw CommandException.usage("simulate: --seed '" + word + "' is not a number");
     }
   }
 }

@@ -91,7 +91,7 @@ public final class Simulation {
       Path path = request.files().get(place++);
       if (announced && file.announce() == null) {
         throw CommandException.failed(
-            "announced addresses are played, and there is no block announce in " + path);
+            "announced addresses are simulated, and there is no block announce in " + path);
       }
       if (!announced && file.vrrpInstances().isEmpty()) {
         throw CommandException.failed("there is no vrrp_instance in " + path);
@@ -211,7 +211,7 @@ public final class Simulation {
                 + text
                 + "': '"
                 + text.substring(equals + 1)
-                + "' is no address");
+                + "' is not an address");
       }
     }
     return addresses;

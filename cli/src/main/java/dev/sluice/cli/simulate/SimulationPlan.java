@@ -85,7 +85,7 @@ final class SimulationPlan {
       for (String name : side.split(",", -1)) {
         int router = router(item, name);
         if (!all.add(router)) {
-          throw item.bad(name + " stands there twice");
+          throw item.bad(name + " is listed twice");
         }
         routers.add(router);
       }
@@ -164,7 +164,7 @@ final class SimulationPlan {
     try {
       value = Integer.parseInt(parts[2]);
     } catch (NumberFormatException e) {
-      throw item.bad("'" + parts[2] + "' is no number");
+      throw item.bad("'" + parts[2] + "' is not a number");
     }
     if (value < -254 || value > 254) {
       throw item.bad("a change lies between -254 and 254");

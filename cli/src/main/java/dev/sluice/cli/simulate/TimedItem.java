@@ -22,7 +22,7 @@ public record TimedItem(String option, String text, String what, long from, long
     long until =
         dots < 0 ? -1 : DurationParser.nanos("simulate: " + option, when.substring(dots + 2));
     if (until >= 0 && until <= from) {
-      throw bad(option, text, "it ends before it begins");
+      throw bad(option, text, "the end is before the start");
     }
     return new TimedItem(option, text, text.substring(0, at), from, until);
   }
@@ -31,7 +31,7 @@ public record TimedItem(String option, String text, String what, long from, long
   public static TimedItem moment(String option, String text) {
     TimedItem item = of(option, text);
     if (item.until >= 0) {
-      throw item.bad("this happens at a moment, not for a while: one time after the @");
+      throw item.bad("this event has no duration: give a single time after the @");
     }
     return item;
   }

@@ -108,7 +108,7 @@ final class Timeline {
               instance.name()
                   + " flaps: "
                   + name(router)
-                  + " becomes MASTER again and again with nothing happening");
+                  + " becomes MASTER repeatedly without any fault");
         }
       }
       case Action.Resumed(String cause) -> {

@@ -37,7 +37,7 @@ public final class GetVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
-        .description("Asks the running daemon and lists objects of one kind, or of several.");
+        .description("Lists the running daemon's objects of one or more kinds.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0..*")
@@ -58,7 +58,7 @@ public final class GetVerb implements Verb {
     for (String object : objects) {
       if (!OBJECTS.contains(object)) {
         throw CommandException.usage(
-            "get: there is no kind '"
+            "get: unknown kind '"
                 + object
                 + "'; expected "
                 + String.join(", ", OBJECTS)

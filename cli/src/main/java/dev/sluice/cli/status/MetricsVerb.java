@@ -16,13 +16,12 @@ public final class MetricsVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Asks the running daemon for its numbers, and prints them in the text format of"
-                + " Prometheus.");
+            "Prints the running daemon's metrics in the Prometheus text format.");
     spec.addOption(
         OptionSpec.builder(EXPORTER_NAMES)
             .description(
-                "the same also under the names of keepalived-exporter, keepalived_exporter and"
-                    + " node_exporter's IPVS collector, for dashboards that exist")
+                "also use the metric names of keepalived-exporter, keepalived_exporter and"
+ + " node_exporter's IPVS collector, for existing dashboards")
             .build());
   }
 

@@ -96,10 +96,10 @@ public final class StatusText {
     services(to);
     out.setLength(0);
     if (!report.sources().isEmpty()) {
-      section(out, "Servers come from", sources());
+      section(out, "Server discovery", sources());
     }
     if (!report.overrides().isEmpty()) {
-      section(out, "Changed over the configuration file", overrides());
+      section(out, "Runtime overrides", overrides());
     }
     section(out, "Plane", plane());
     if (!report.scripts().isEmpty()) {
@@ -151,7 +151,7 @@ public final class StatusText {
     }
     return "  timers late by "
         + millis(loop.lateP99Micros())
-        + " (99 of 100), "
+        + " (p99), "
         + millis(loop.lateWorstMicros())
         + " at worst"
         + (loop.realTime() ? "" : "; without real-time priority")
@@ -194,11 +194,11 @@ public final class StatusText {
       }
       if (v.standsBackSince() != null) {
         table.row(
-            "    stands back on an operator's order since "
+            "    on standby for "
                 + HumanUnits.since(v.standsBackSince(), now)
-                + ": 'sluice switchover "
+                + " after a switchover or drain; to end it: 'sluice switchover "
                 + v.name()
-                + " --back' ends that, or 'sluice undrain director' for all instances");
+                + " --back', or 'sluice undrain director' for all instances");
       }
       if (faults) {
         v.faults().forEach(fault -> table.row("    fault: " + fault));
@@ -218,13 +218,13 @@ public final class StatusText {
   private static String lease(Vrrp v) {
     int seconds = v.lease().seconds();
     return seconds == 0
-        ? "addresses stay for ever (vip_lease 0)"
+        ? "addresses never expire (vip_lease 0)"
         : "addresses are leased for "
             + seconds
             + " s"
             + (v.lease().runs()
                 ? ""
-                : v.state().equals("MASTER") ? " once another router was heard" : " when MASTER");
+                : v.state().equals("MASTER") ? " once another router has been seen" : " when MASTER");
   }
 
   private void groupRows(TextTable table) {
@@ -244,7 +244,7 @@ public final class StatusText {
             t.standing(),
             t.weight() != 0
                 ? "weight " + t.weight()
-                : t.fused() ? "ends the wait for the master" : "FAULT while it fails",
+                : t.fused() ? "triggers immediate takeover" : "FAULT while it fails",
             t.term() == 0 ? "adds nothing" : (t.term() > 0 ? "adds +" : "adds ") + t.term(),
             t.evidence());
       }
@@ -276,8 +276,8 @@ public final class StatusText {
           s.source(),
           s.servers() == 1 ? "1 server" : s.servers() + " servers",
           s.answeredAt() == null
-              ? "no good answer since the start"
-              : "last good answer " + HumanUnits.since(s.answeredAt(), now) + " ago");
+              ? "no valid answer since startup"
+              : "last valid answer " + HumanUnits.since(s.answeredAt(), now) + " ago");
     }
     return table.text();
   }
@@ -292,9 +292,9 @@ public final class StatusText {
           HumanUnits.since(b.since(), now),
           "with " + b.neighbour(),
           b.reason().isEmpty()
-              ? "sends each "
+              ? "interval "
                   + amount(b.txMs())
-                  + " ms, fails after "
+                  + " ms, timeout "
                   + amount(b.detectionMs())
                   + " ms"
               : b.reason(),
@@ -436,7 +436,7 @@ public final class StatusText {
         + (s.persistence() == 0 ? "" : "  persistent " + persistence(s))
         + seen(s)
         + (s.synProxy() ? "  SYN proxy on" : "")
-        + (s.byHand() ? "  by hand (ipvsadm)" : "");
+        + (s.byHand() ? "  added with ipvsadm" : "");
   }
 
   /** What the servers see with full NAT; of many addresses the first. */
@@ -505,8 +505,8 @@ public final class StatusText {
             + HumanUnits.amount(r.connections())
             + (wide ? traffic(r.inPackets(), r.inBytes()) : ""),
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
-            + (r.reserve() ? "another site's, in reserve; " : "")
-            + (r.silent() ? "silent to clients (passive_check); " : "")
+            + (r.reserve() ? "at another site, in reserve; " : "")
+            + (r.silent() ? "not answering clients (passive_check); " : "")
             + (check == null ? "not checked" : evidence(check)));
   }
 
@@ -577,7 +577,7 @@ public final class StatusText {
         HumanUnits.since(c.since(), now),
         (c.passed() ? "passed " : "failed ") + c.inARow() + " in a row",
         c.failed() == 0 ? "" : "failed " + c.failed() + " of " + c.runs(),
-        c.downtimeSeconds() < 0.5 ? "" : "down " + Math.round(c.downtimeSeconds()) + " s in all",
+        c.downtimeSeconds() < 0.5 ? "" : "down " + Math.round(c.downtimeSeconds()) + " s in total",
         c.evidence() + (c.at() == null ? "" : " (" + c.durationMs() + " ms)"));
   }
 
@@ -595,7 +595,7 @@ public final class StatusText {
         plane.kind()
             + (plane.kind().equals("xdp") ? " (" + hooks(plane) + ")" : "")
             + (plane.reason() == null ? "" : ", as " + plane.reason())
-            + (plane.adopted() ? ", taken over from the daemon before" : "")
+            + (plane.adopted() ? ", adopted from the previous daemon" : "")
             + (plane.note() == null || plane.failed() ? "" : ": " + plane.note()));
     for (Interface i : plane.interfaces()) {
       table.row("  " + i.name(), i.hook() == null ? "not attached" : i.hook(), i.reason());
@@ -603,7 +603,7 @@ public final class StatusText {
     ConnectionTable connections = plane.table();
     if (wide && connections != null && connections.entries() > 0) {
       table.row(
-          "  %,d of %,d places for connections taken"
+          "  connection table: %,d of %,d entries used"
               .formatted(connections.entries(), connections.places()));
     }
     if (wide && !counters(plane.verdicts()).isEmpty()) {
@@ -612,7 +612,7 @@ public final class StatusText {
     Long untold = plane.untold();
     if (untold != null && untold > 0) {
       table.row(
-          "  untold " + untold + " (packets cut or dropped to keep the client's address true)");
+          "  untold " + untold + " (packets trimmed or dropped to protect the client's address)");
     }
     return table.text();
   }

@@ -16,7 +16,8 @@ public final class StatusVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
-        .description("Asks the running daemon what it does now, and shows it on one screen.");
+        .description("Shows the state of the running daemon: problems first, then VRRP, peers,"
+ + " services and forwarding.");
     Output.declare(spec);
     Watch.declare(spec);
   }

@@ -39,7 +39,7 @@ public final class TroubleText {
       String vip = signs.getFirst().vip();
       out.append("  ")
           .append(shown > MOST ? "and " + (shown - MOST) + " more; " : "")
-          .append("the proof, and what else may help: sluice why ")
+          .append("evidence and other fixes: sluice why ")
           .append(signs.getFirst().service() == null ? "vip " : "service ")
           .append(vip == null ? "ADDRESS" : vip)
           .append('\n');
@@ -52,7 +52,7 @@ public final class TroubleText {
       }
     }
     if (shown > MOST) {
-      out.append("  and " + (shown - MOST) + " more: sluice status --json has them all\n");
+      out.append("  and " + (shown - MOST) + " more: see sluice status --json\n");
     }
   }
 
@@ -121,7 +121,7 @@ public final class TroubleText {
       if (sign.reals().contains(real)) {
         return switch (sign.kind()) {
           case "behind_router" -> "behind a router; ";
-          case "returning" -> "packets come back from it; ";
+          case "returning" -> "sends packets back to the director; ";
           case "no_port" -> "no free local port to it; ";
           case "refused" -> "refuses clients; ";
           // That of a service without any says it for all.

@@ -10,20 +10,20 @@ import org.jspecify.annotations.Nullable;
 enum Action {
   HELP("help", "this page", "?"),
   LEAVE("quit", "leave", "q", "Ctrl-C"),
-  FILTER("filter", "only services whose name, server, state or trouble has a text", "/"),
-  FAULTS("faults", "only services with trouble, or all again", "f"),
-  SORT("sort", "by trouble, by connections or packets a second, or as configured", "s"),
+  FILTER("filter", "filter services by name, server, state or trouble", "/"),
+  FAULTS("faults", "show only services with trouble, or all again", "f"),
+  SORT("sort", "by trouble, connection rate, packet rate, or configuration order", "s"),
   OPEN("open", "show the servers of a service, or hide them", "Enter"),
-  DRAIN("drain", "no new connections for this server or service, or the end of that; asks", "d"),
-  WHY("why", "what decided about this line, as 'sluice why' says it", "y"),
-  WARNINGS("warnings", "everything that needs a human", "w"),
+  DRAIN("drain", "drain or undrain this server or service, after confirmation", "d"),
+  WHY("why", "explain this line, as 'sluice why' does", "y"),
+  WARNINGS("warnings", "show all warnings", "w"),
   UP("", "a line up", "k", "Up"),
   DOWN("", "a line down", "j", "Down"),
   PAGE_UP("", "a page up", "PgUp"),
   PAGE_DOWN("", "a page down", "PgDn"),
   FIRST("", "the first line", "g", "Home"),
   LAST("", "the last line", "G", "End"),
-  BACK("", "back: from a page, a filter, a selected line", "Esc");
+  BACK("", "close the page, or clear the filter or selection", "Esc");
 
   private static final Map<String, Action> BY_KEY = new HashMap<>();
 

@@ -193,7 +193,7 @@ final class Columns {
       case Row.OfService(ServiceLine s) -> s.trouble();
       case Row.OfServer(String _, Real r) -> {
         Check check = r.check();
-        yield (r.silent() ? "silent to clients (passive_check); " : "")
+        yield (r.silent() ? "not answering clients (passive_check); " : "")
             + (check == null ? "not checked" : StatusText.evidence(check));
       }
     };

@@ -160,7 +160,7 @@ final class Header {
               + v.state()
               + " "
               + HumanUnits.since(v.since(), now)
-              + (v.standsBackSince() == null ? "" : " (stands back)");
+              + (v.standsBackSince() == null ? "" : " (is on standby)");
       String more = "and " + (instances.size() - shown) + " more";
       boolean last = shown == instances.size() - 1;
       if (used + 2 + text.length() + (last ? 0 : 2 + more.length()) > columns) {

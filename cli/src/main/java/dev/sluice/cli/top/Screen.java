@@ -104,7 +104,7 @@ final class Screen {
         ? "there is no service"
         : top.listing().filter().isEmpty()
             ? "no trouble with any service (" + all + ")"
-            : "no service has this text";
+            : "no service matches the filter";
   }
 
   private static void page(Top top, String title, String text, int first, List<Line> lines) {
@@ -144,8 +144,8 @@ final class Screen {
       }
       case Mode.Filtering _ -> {
         parts.add(new Span("/" + listing.filter() + "_", Style.TITLE));
-        parts.add(Span.of("Enter keeps it"));
-        parts.add(Span.of("Esc drops it"));
+        parts.add(Span.of("Enter applies it"));
+        parts.add(Span.of("Esc clears it"));
       }
       case Mode.Reading _ -> parts.add(Span.of("Esc back  Up Down PgUp PgDn  q quit"));
       case Mode.Asking _ -> parts.add(new Span("Do it?  y yes  n no", Style.TITLE));

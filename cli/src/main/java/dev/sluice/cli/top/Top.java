@@ -127,7 +127,7 @@ final class Top {
     if (refused != null) {
       said = refused;
     } else if (answer.changes().isEmpty()) {
-      said = "nothing to change: it is like that";
+      said = "nothing to change";
     } else {
       var text = new ArrayList<>(Drains.consequences(change, listing.selected(), reading));
       text.addAll(answer.changes());

@@ -33,10 +33,10 @@ public final class TopVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Shows the director, its services and their servers, what is wrong first, then by"
-                + " connections and packets a second. '?' lists the keys.",
+            "Shows the director, its services and their servers live: problems first, then"
+ + " by connection and packet rate. '?' lists the keys.",
             "Without a terminal, or with TERM=dumb, it prints all services once.",
-            "NO_COLOR=1 takes the colours away.");
+            "NO_COLOR=1 disables colours.");
   }
 
   @Override

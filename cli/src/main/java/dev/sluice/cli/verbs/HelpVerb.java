@@ -32,7 +32,7 @@ final class HelpVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--completion")
             .type(boolean.class)
-            .description("a bash script that completes verbs: source <(sluice help --completion)")
+            .description("print the bash completion script: source <(sluice help --completion)")
             .build());
     // For completion: what 'why KIND' may be asked after.
     spec.addOption(OptionSpec.builder("--names").type(String.class).hidden(true).build());

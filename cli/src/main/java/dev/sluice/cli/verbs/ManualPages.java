@@ -58,9 +58,11 @@ final class ManualPages {
     page.heading("DESCRIPTION")
         .text("One daemon does the work of keepalived and IPVS: it shares addresses with another")
         .text("machine by VRRP, checks servers, and forwards packets to them in eBPF.")
-        .paragraph("The service sluice runs it by /etc/sluice/sluice.conf, which is written like")
-        .text("keepalived.conf. After a change 'sluice check /etc/sluice/sluice.conf' says what is")
-        .text("wrong, 'systemctl reload sluice' puts it into force, 'sluice status' shows what")
+        .paragraph("The systemd service sluice reads /etc/sluice/sluice.conf, which has the"
+ + " syntax of")
+        .text("keepalived.conf. After a change 'sluice check /etc/sluice/sluice.conf'"
+ + " reports what is")
+        .text("wrong, 'systemctl reload sluice' activates it, 'sluice status' shows what")
         .text("runs. 'systemctl stop sluice' hands the addresses over to the other machine first.");
     for (Verbs.Group group : Verbs.GROUPS) {
       page.heading(group.title());
@@ -74,12 +76,12 @@ final class ManualPages {
         .term("2", "bad usage")
         .term("3", "the question was understood, and the answer is no");
     page.heading("ENVIRONMENT")
-        .term("SLUICE_RUNTIME_DIR", "of the daemon meant, as --runtime-dir (default: /run/sluice)");
+        .term("SLUICE_RUNTIME_DIR", "runtime directory of the daemon, as --runtime-dir (default: /run/sluice)");
     page.heading("FILES")
-        .term("/etc/sluice/sluice.conf", "what the service runs by")
+        .term("/etc/sluice/sluice.conf", "the service's configuration")
         .term("/run/sluice", "control sockets and pid file")
         .term(
-            "/var/lib/sluice", "services made by hand: a killed daemon's successor takes them up");
+            "/var/lib/sluice", "services added with ipvsadm, restored after a crash");
     return page.heading("SEE ALSO")
         .text(
             CONFIGURATION
@@ -130,7 +132,7 @@ final class ManualPages {
   String configuration() {
     Roff page = page(CONFIGURATION, "5", "configuration of sluice, in the language of keepalived");
     page.heading("DESCRIPTION")
-        .text("Every keyword, by the block that it stands in. 'sluice check FILE' says what is")
+        .text("Every keyword, by block. 'sluice check FILE' reports what is")
         .text("wrong with a file, 'sluice check --explain KEYWORD' prints an entry of this page.");
     Map<String, List<KeywordDocs.Entry>> blocks =
         KeywordDocs.all().stream()
@@ -156,7 +158,7 @@ final class ManualPages {
     }
     switch (entry.status()) {
       case IN_FORCE -> {}
-      case NOT_YET -> text.append(" Accepted, not yet acted on.");
+      case NOT_YET -> text.append(" Accepted, not implemented yet.");
       case NO_EFFECT -> text.append(" Accepted, without effect.");
     }
     return text.toString();

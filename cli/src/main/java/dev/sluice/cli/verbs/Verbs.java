@@ -59,47 +59,47 @@ public final class Verbs {
               "On a director",
               List.of(
                   new Entry("run", "[-f FILE]", "run the daemon in the foreground"),
-                  new Entry("reload", "[--force]", "have the daemon read its configuration again"),
-                  new Entry("diff", "[FILE]", "what a configuration file would change"),
-                  new Entry("apply", "FILE [--confirm T]", "run another one, also on trial"),
-                  new Entry("rollback", "", "the configuration before, again"),
-                  new Entry("stop", "", "have the daemon stop, and wait until it has"),
+                  new Entry("reload", "[--force]", "reload the configuration"),
+                  new Entry("diff", "[FILE]", "show what a configuration file would change"),
+                  new Entry("apply", "FILE [--confirm T]", "activate another file, optionally on trial"),
+                  new Entry("rollback", "", "restore the previous configuration"),
+                  new Entry("stop", "", "stop the daemon and wait until it has exited"),
                   new Entry(
-                      "switchover", "INSTANCE [--back]", "give addresses to the other director"),
+                      "switchover", "INSTANCE [--back]", "move addresses to the other director"),
                   new Entry("check", "FILE", "test a configuration file, as keepalived -t does"),
-                  new Entry("fmt", "FILE", "lay a configuration file out"),
-                  new Entry("status", "[--json]", "what the daemon does now, and why"),
+                  new Entry("fmt", "FILE", "format a configuration file"),
+                  new Entry("status", "[--json]", "show the daemon's state and any problems"),
                   new Entry("top", "", "services and servers by load, live"),
                   new Entry("get", "OBJECT...", "list instances, groups, scripts, services, ..."),
-                  new Entry("metrics", "", "the same in numbers, for Prometheus"),
-                  new Entry("ipvsadm", "[OPTION...]", "list and change services by hand"),
-                  new Entry("why", "KIND NAME", "who is master, who is down, and why"),
+                  new Entry("metrics", "", "print metrics for Prometheus"),
+                  new Entry("ipvsadm", "[OPTION...]", "list and change services as ipvsadm does"),
+                  new Entry("why", "KIND NAME", "explain the state of a VIP, service or server"),
                   new Entry(
-                      "which", "CLIENT VIP:PORT", "the server that a client would get, and why"),
-                  new Entry("events", "[--since ID]", "what happened, and what happens"),
+                      "which", "CLIENT VIP:PORT", "show which server a client would get, and why"),
+                  new Entry("events", "[--since ID]", "show past events and follow new ones"),
                   new Entry("trace", "[--host ADDRESS]", "packets, verdicts and servers, live"),
-                  new Entry("simulate", "FILE FILE...", "play a failure before it happens"),
-                  new Entry("genhash", "-s ADDRESS", "the digest of a page, for a check"),
-                  new Entry("sync-key", "FILE", "make the key that directors share"),
-                  new Entry("announce-config", "bird|frr", "the routing daemon's part of announce"),
-                  new Entry("token", "make NAME", "let a program ask the daemon by HTTP"),
-                  new Entry("doctor", "[-f FILE]", "what this machine lacks, and how to mend it"))),
+                  new Entry("simulate", "FILE FILE...", "simulate failures with your configuration"),
+                  new Entry("genhash", "-s ADDRESS", "compute a page's digest for a health check"),
+                  new Entry("sync-key", "FILE", "create the key for connection sync"),
+                  new Entry("announce-config", "bird|frr", "print the BIRD or FRR configuration"),
+                  new Entry("token", "create NAME", "manage tokens for the HTTP API"),
+                  new Entry("doctor", "[-f FILE]", "check this machine and suggest fixes"))),
           new Group(
-              "To change services while it runs",
+              "Runtime overrides",
               List.of(
                   new Entry(
-                      "drain", "KIND [NAME]", "no new clients for a server, or for this director"),
-                  new Entry("maintenance", "KIND NAME", "the same, and no checks"),
-                  new Entry("undrain", "KIND [NAME]", "the end of both"),
-                  new Entry("set", "real NAME weight N", "another weight, at once"),
-                  new Entry("add", "KIND NAME", "a server or a service, at once"),
-                  new Entry("remove", "KIND NAME", "no such server or service, at once"),
-                  new Entry("reset", "KIND [NAME]", "as the configuration file says"))),
+                      "drain", "KIND [NAME]", "stop new connections to a server or director"),
+                  new Entry("maintenance", "KIND NAME", "drain a server and pause its checks"),
+                  new Entry("undrain", "KIND [NAME]", "end a drain or maintenance"),
+                  new Entry("set", "real NAME weight N", "change a weight"),
+                  new Entry("add", "KIND NAME", "add a server or a service"),
+                  new Entry("remove", "KIND NAME", "remove a server or a service"),
+                  new Entry("reset", "KIND [NAME]", "return to the configuration file's settings"))),
           new Group(
               "On a real server",
               List.of(
                   new Entry(
-                      "realserver", "add|remove VIP...", "hold a VIP on lo, hidden from ARP"))),
+                      "realserver", "add|remove VIP...", "add a VIP to lo, hidden from ARP"))),
           new Group(
               "To see it work",
               List.of(
@@ -108,8 +108,8 @@ public final class Verbs {
           new Group(
               "About sluice",
               List.of(
-                  new Entry("help", "[VERB]", "this page, or one verb's"),
-                  new Entry("version", "", "which sluice this is"))));
+                  new Entry("help", "[VERB]", "show this page, or the help of one verb"),
+                  new Entry("version", "", "print the version"))));
 
   private Verbs() {}
 

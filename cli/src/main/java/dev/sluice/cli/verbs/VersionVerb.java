@@ -11,7 +11,7 @@ import picocli.CommandLine.ParseResult;
 final class VersionVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
-    spec.usageMessage().description("Says which sluice this is.");
+    spec.usageMessage().description("Prints the version of sluice.");
     Output.declare(spec);
   }
 

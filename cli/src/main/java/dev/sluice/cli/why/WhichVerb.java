@@ -23,15 +23,16 @@ public final class WhichVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Says which server a client would get now, and why: its open connection, persistence, or"
-                + " the scheduler. Asks the forwarding plane itself, and changes nothing.",
-            "Without the client's PORT: from one where it has no connection yet.")
-        .footer("", "Exit status 3: no server would get its packets from this director.");
+            "Shows which server a client would get now, and why: an existing connection,"
+ + " persistence, or the scheduler. Queries the forwarding plane and changes"
+ + " nothing.",
+            "Without the client's PORT, it assumes a new connection.")
+        .footer("", "Exit status 3: this director would not forward the client's packets.");
     positional(spec, "0", "CLIENT[:PORT]", "its address, as 198.51.100.7 or [2001:db8::7]:51000");
     positional(
         spec, "1", "VIP:PORT", "where it connects to, optionally with /udp; or a service's name");
     option(spec, "PROTOCOL", "tcp, udp or sctp (default: that of the service there)", "--proto");
-    option(spec, "DEVICE", "where its packets come in, if firewall marks depend on that", "--in");
+    option(spec, "DEVICE", "the incoming interface, if firewall marks depend on it", "--in");
     Output.declare(spec);
   }
 

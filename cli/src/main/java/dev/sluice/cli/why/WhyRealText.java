@@ -52,17 +52,17 @@ final class WhyRealText {
         .append(r.weight())
         .append(" of ")
         .append(r.configuredWeight())
-        .append(p.signs().isEmpty() ? "" : ", but clients are in trouble")
+        .append(p.signs().isEmpty() ? "" : ", but clients are affected")
         .append('\n')
         .append(TroubleText.paragraphs(p.signs(), "  ! "));
     if (p.sorryServerActive()) {
       text.append("    the sorry server takes the traffic\n");
     }
     if (p.failOpenActive() && !r.carriesTraffic() && r.weight() > 0) {
-      text.append("    fail_open sends clients to it all the same: too few servers are alive\n");
+      text.append("    fail_open still sends clients to it: too few servers are up\n");
     }
     if (r.silent()) {
-      text.append("    passive_check keeps new clients from it: it left them without an answer\n");
+      text.append("    passive_check stopped new connections to it: it did not answer clients\n");
     }
     if (r.drain() != null || r.state().equals("draining") || r.state().equals("maintenance")) {
       text.append(
@@ -74,13 +74,14 @@ final class WhyRealText {
     }
     if (r.reserve()) {
       text.append(
-          "    it is another site's: in reserve until too few own servers are left (borrow_below)\n");
+          "    it belongs to another site, and is in reserve until too few local servers"
+ + " are up (borrow_below)\n");
     }
     if (r.configuredWeight() == 0) {
       text.append(drained(p));
     }
     if (r.checks().isEmpty()) {
-      text.append("    it has no check: it counts as alive\n");
+      text.append("    it has no health check, so it is assumed to be up\n");
     }
     boolean anyDown = r.checks().stream().anyMatch(WhyRealText::down);
     for (CheckDetail c : r.checks()) {
@@ -97,7 +98,7 @@ final class WhyRealText {
           .append(c.at() == null ? "" : " (" + c.durationMs() + " ms)")
           .append('\n');
       text.append(
-          "      %d of %d %s failed, %d %s in a row; down %.0f s in all%n"
+          "      %d of %d %s failed, %d %s in a row; down %.0f s in total%n"
               .formatted(
                   c.failed(),
                   c.runs(),
@@ -132,8 +133,8 @@ final class WhyRealText {
     return "    weight 0: no new clients; %d active and %d inactive connections are left%n"
             .formatted(r.active(), r.inactive())
         + (p.protocol().equals("udp")
-            ? "    a client that goes on sending from the same port stays; to move it, remove the"
-                + " server\n"
+            ? "    a client that keeps sending from the same port stays on it; remove the"
+ + " server to move it\n"
             : "")
         + "    with persistence its clients come back to it, unless lvs_settings has"
         + " expire_quiescent_template 1\n";

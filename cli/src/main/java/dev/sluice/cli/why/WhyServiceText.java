@@ -32,7 +32,8 @@ final class WhyServiceText {
           .append(portDrops(s))
           .append(
               s.synProxy()
-                  ? "  its SYN proxy is on: servers hear only of clients that have answered a cookie\n"
+                  ? "  its SYN proxy is on: servers only see clients that have completed the"
+ + " handshake\n"
                   : "")
           .append(whereClientsGo(s));
     }
@@ -69,7 +70,7 @@ final class WhyServiceText {
         ? ""
         : "  persistent "
             + StatusText.persistence(s)
-            + ": a client goes back to the server that it had; all who come from one "
+            + ": a client returns to its previous server; all clients from one "
             + (StatusText.isByHost(s)
                 ? "address, as behind NAT or a proxy,"
                 : "/" + s.clientPrefix())
@@ -102,7 +103,7 @@ final class WhyServiceText {
             .filter(r -> r.state().equals("down"))
             .findFirst()
             .map(r ->
-                "  since when, and what else was seen: sluice why real "
+                "  history and details: sluice why real "
                     + WhyReal.endpoint(r.address(), r.port())
                     + "\n")
             .orElse("");
@@ -112,10 +113,10 @@ final class WhyServiceText {
   private static String withoutSign(Service s) {
     return switch (s.state()) {
       case "down", "below_quorum", "degraded" -> whichServers(s);
-      case "never_reached" -> ": it gets no packet\n";
+      case "never_reached" -> ": it receives no packets\n";
       default ->
           s.protocol().equals("udp")
-              ? ": whether its clients get answers cannot be seen with UDP\n"
+              ? ": with UDP, sluice cannot tell whether clients get replies\n"
               : ": no sign of trouble for its clients\n";
     };
   }

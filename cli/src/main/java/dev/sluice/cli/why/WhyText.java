@@ -52,7 +52,7 @@ final class WhyText {
     }
     text.append(terms.text());
     if (!why.decisions().isEmpty()) {
-      text.append("\nWhat was decided, oldest first\n");
+      text.append("\nDecisions, oldest first\n");
       var decisions = new TextTable("  ");
       for (Decision d : why.decisions()) {
         decisions.row(d.at(), d.state(), "priority " + d.priority() + " = " + d.terms(), d.text());

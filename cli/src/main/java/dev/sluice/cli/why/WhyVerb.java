@@ -34,11 +34,14 @@ public final class WhyVerb implements Verb {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description(
-            "Asks the running daemon who is master of an instance, or of a virtual address, and"
-                + " why: every term of the decision, the one that decided marked with '>'.",
-            "For an announced address: each condition, and the routers that are told.",
-            "For a real server: whether it takes traffic, what each check saw, and its history.",
-            "For a service: whether its clients are served, and if not, what proves and mends it.");
+            "Explains which router is master of an instance or virtual address, and why."
+ + " The deciding factor is marked with '>'.",
+            "For an announced address: each condition, and the routers that it is exported"
+ + " to.",
+            "For a real server: whether it gets traffic, the result of each check, and its"
+ + " history.",
+            "For a service: whether its clients are served, and if not, the evidence and"
+ + " the fix.");
     positional(spec, "0", "KIND", "instance, vip, real or service");
     positional(spec, "1", "NAME", "its name, or its address");
     Output.declare(spec);
@@ -63,7 +66,7 @@ public final class WhyVerb implements Verb {
     String name = line.matchedPositionalValue(1, "");
     if (!WhyAnswer.KINDS.contains(kind)) {
       throw CommandException.usage(
-          "why: there is no kind '" + kind + "'; expected " + String.join(" or ", WhyAnswer.KINDS));
+          "why: unknown kind '" + kind + "'; expected " + String.join(" or ", WhyAnswer.KINDS));
     }
     Output output = Output.of(line);
     return Watch.show(

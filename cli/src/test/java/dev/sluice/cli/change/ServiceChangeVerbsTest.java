@@ -73,7 +73,7 @@ class ServiceChangeVerbsTest {
     CommandLine result = run(changed(false), line);
     assertThat(result.exitCode()).as(result.err()).isZero();
     assertThat(result.out())
-        .isEqualTo("generation 7 is in force:\n  10.0.0.1:80 of 192.0.2.10:80/tcp is other\n");
+        .isEqualTo("generation 7 is active:\n  10.0.0.1:80 of 192.0.2.10:80/tcp is other\n");
     ServiceChanges changes = asked.getFirst();
     assertThat(changes.changes())
         .containsExactly(Api.from(ServiceChange.class, change.replace('\'', '"')));

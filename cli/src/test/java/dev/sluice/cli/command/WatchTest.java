@@ -142,6 +142,7 @@ class WatchTest {
         .isEqualTo("\033[H0123456789\nabc\033[K\n\033[J");
     assertThat(Screen.frame("1\n2\n3\n4\n5\n6\n", WINDOW))
         .isEqualTo(
-            "\033[H1\033[K\n2\033[K\n3\033[K\n... 3 more lines, for a larger window\033[K\n\033[J");
+            "\033[H1\033[K\n2\033[K\n3\033[K\n... 3 more lines; enlarge the window to see"
+ + " them\033[K\n\033[J");
   }
 }

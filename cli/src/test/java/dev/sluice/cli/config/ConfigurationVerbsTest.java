@@ -120,7 +120,7 @@ class ConfigurationVerbsTest {
     assertThat(result.out()).isEqualTo("vrrp_instance web added\n");
     CommandLine own = run("diff");
     assertThat(own.exitCode()).isZero();
-    assertThat(own.out()).isEqualTo("file says what runs as generation 3\n");
+    assertThat(own.out()).isEqualTo("file matches the running configuration, generation 3\n");
     refuses = true;
     CommandLine refused = run("diff " + other);
     assertThat(refused.exitCode()).isEqualTo(1);
@@ -133,7 +133,7 @@ class ConfigurationVerbsTest {
   void whatRunsIsPutInPlace() throws IOException {
     CommandLine result = run("apply " + other);
     assertThat(result.out())
-        .isEqualTo("generation 4 of file is in force: vrrp_instance web added\n");
+        .isEqualTo("generation 4 of file is active: vrrp_instance web added\n");
     assertThat(asked).containsExactly("apply new 60", "reload new");
     assertThat(inForce).hasContent("new");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(inForce)))
@@ -194,7 +194,7 @@ class ConfigurationVerbsTest {
     Path _ = Files.createDirectories(folder.resolve("etc/sluice.conf.previous/x"));
     CommandLine result = run("apply " + other);
     assertThat(result.exitCode()).isEqualTo(1);
-    assertThat(result.err()).contains("cannot put " + other + " in the place of " + inForce);
+    assertThat(result.err()).contains("cannot install " + other + " as " + inForce);
     assertThat(asked).containsExactly("apply new 60", "rollback");
     assertThat(inForce).hasContent("old");
     assertThat(folder.resolve("etc").toFile().list()).hasSize(2);
@@ -213,7 +213,7 @@ class ConfigurationVerbsTest {
   void thereMayBeNothingToGoBackTo() throws IOException {
     CommandLine result = run("rollback");
     assertThat(result.exitCode()).isEqualTo(3);
-    assertThat(result.err()).contains("nothing to go back to").hasLineCount(1);
+    assertThat(result.err()).contains("nothing to roll back to").hasLineCount(1);
   }
 
   @Test

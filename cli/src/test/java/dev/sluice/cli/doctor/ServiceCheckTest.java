@@ -33,7 +33,7 @@ class ServiceCheckTest {
     List<Finding> findings = ServiceCheck.examine(Daemon.ABSENT, true, file);
     assertThat(said(findings))
         .containsExactly(
-            "FAIL daemon: the service does not run: nothing is balanced, and no address is held");
+            "FAIL daemon: the service is not running: nothing is balanced, and no VIP is held");
     assertThat(findings.getFirst().remedy()).startsWith("systemctl start sluice");
     assertThat(Doctor.failed(findings)).isTrue();
   }
@@ -43,10 +43,10 @@ class ServiceCheckTest {
     assertThat(said(ServiceCheck.examine(Daemon.ABSENT, true, absent)))
         .hasSize(2)
         .first()
-        .isEqualTo("FAIL file: there is no " + absent + ": the daemon cannot start");
+        .isEqualTo("FAIL file: " + absent + " is missing: the daemon cannot start");
     assertThat(said(ServiceCheck.examine(Daemon.RUNS, false, absent)))
         .containsExactly(
-            "FAIL file: there is no " + absent + ": the daemon cannot start again",
+            "FAIL file: " + absent + " is missing: the daemon cannot start again",
             "OK daemon: runs");
   }
 
@@ -57,13 +57,13 @@ class ServiceCheckTest {
     assertThat(ServiceCheck.examine(Daemon.ABSENT, false, null)).isEmpty();
     assertThat(ServiceCheck.examine(Daemon.ELSEWHERE, true, file)).isEmpty();
     assertThat(said(ServiceCheck.examine(Daemon.FORBIDDEN, true, file)))
-        .containsExactly("WARN daemon: runs, and does not answer this user");
+        .containsExactly("WARN daemon: is running, but this user may not query it");
   }
 
   @Test
   void oneThatStandsStillFails() {
     Finding finding =
-        ServiceCheck.still(new StuckDaemon(7, "it is stopped", "'kill -CONT 7' lets it go on"));
+        ServiceCheck.still(new StuckDaemon(7, "it is stopped", "'kill -CONT 7' resumes it"));
     assertThat(said(List.of(finding)))
         .containsExactly("FAIL daemon: process 7 does not answer: it is stopped");
     assertThat(finding.remedy()).contains("kill -CONT 7");
@@ -84,8 +84,8 @@ class ServiceCheckTest {
     List<Finding> findings = ServiceCheck.examineTable(new ConnectionTable(130_984, 131_072, true));
     assertThat(said(findings))
         .containsExactly(
-            "WARN connections: the connection table is full (130,984 of 131,072 places taken):"
-                + " new connections take the places of closing, brief and long idle ones");
+            "WARN connections: the connection table is full (130,984 of 131,072 entries"
+ + " used): new connections evict closing, short-lived and long idle ones");
     assertThat(findings.getFirst().remedy()).contains("connections 131072");
     assertThat(ServiceCheck.examineTable(new ConnectionTable(130_984, 131_072, false))).isEmpty();
   }

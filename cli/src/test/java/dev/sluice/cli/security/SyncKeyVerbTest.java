@@ -17,7 +17,7 @@ class SyncKeyVerbTest {
     String file = folder.resolve("sync.key").toString();
     CommandLine made = CommandLine.run("sync-key", file);
     assertThat(made.exitCode()).as(made.err()).isZero();
-    assertThat(made.out()).startsWith(file + " is made: copy it to every director").hasLineCount(1);
+    assertThat(made.out()).startsWith(file + " was created: copy it to every director").hasLineCount(1);
     ClusterKeys first = ClusterKeys.read(Path.of(file));
 
     CommandLine again = CommandLine.run("sync-key", file);
@@ -27,7 +27,7 @@ class SyncKeyVerbTest {
 
     CommandLine added = CommandLine.run("sync-key", "--add", file);
     assertThat(added.exitCode()).as(added.err()).isZero();
-    assertThat(added.out()).contains("then 'sluice sync-key --drop-old " + file + "'");
+    assertThat(added.out()).contains("then run 'sluice sync-key --drop-old " + file + "'");
 
     CommandLine dropped = CommandLine.run("sync-key", "--drop-old", file);
     assertThat(dropped.exitCode()).as(dropped.err()).isZero();

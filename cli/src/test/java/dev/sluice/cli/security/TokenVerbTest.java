@@ -30,7 +30,7 @@ class TokenVerbTest {
     var tokens = new Tokens(RuntimeDir.of(folder.toString(), Map.of()));
     assertThat(tokens.find(made.out().strip())).isNotNull();
 
-    assertThat(token("make", "grafana").err()).contains("sluice token withdraw grafana");
+    assertThat(token("make", "grafana").err()).contains("sluice token revoke grafana");
     assertThat(token("make", "deploy", "--admin").exitCode()).isZero();
     assertThat(token("list").out().lines())
         .satisfiesExactly(

@@ -81,7 +81,7 @@ class SimulateAnnouncedTest {
   void routersSpreadTheClientsAndTheBackupComesLast() {
     assertThat(played("--kill a@20s --cut b@30s..40s", ExitCode.OK))
         .contains(
-            "20.000 s - 20.300 s b 50% of the clients go to a in vain for 300 ms",
+            "20.000 s - 20.300 s b 50% of the clients go to a and are not served for 300 ms",
             "20.300 s - 30.000 s b\n",
             "30.000 s - 30.300 s nobody outage 300 ms",
             "30.300 s - 45.010 s c as backup",
@@ -92,7 +92,7 @@ class SimulateAnnouncedTest {
   void aDrainCostsNothingEvenIfAllAreDrained() {
     assertThat(played("--drain a@20s --drain b@21s --drain c@22s", ExitCode.OK))
         .contains("21.010 s - 22.010 s c as backup", "a, b, c as drain")
-        .doesNotContain("outage", "in vain");
+        .doesNotContain("outage", "and are not served");
   }
 
   @Test
@@ -210,7 +210,7 @@ class SimulateAnnouncedTest {
         "",
         CHECK);
     assertThat(played("--kill a@20s", ExitCode.OK)).contains("MASTER");
-    assertThat(played("--kill a@20s --announced", ExitCode.OK)).contains("the routers miss a");
+    assertThat(played("--kill a@20s --announced", ExitCode.OK)).contains("the routers detect the loss of a");
   }
 
   @Test
@@ -230,7 +230,7 @@ class SimulateAnnouncedTest {
         "--fault a:eth0@5s | --fault is for VRRP instances",
         "--loss 5% | --loss is for VRRP instances",
         "--runs 0 | expected a number from 1",
-        "--runs 5 --until 9s | does not go with --runs"
+        "--runs 5 --until 9s | cannot be combined with --runs"
       })
   void mistakesAreNamed(String options, String complaint) {
     CommandLine result = simulate(options);

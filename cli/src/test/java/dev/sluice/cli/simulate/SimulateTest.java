@@ -85,8 +85,8 @@ class SimulateTest {
               12.000 s  VI_1  a INIT -> BACKUP: started
               15.414 s  VI_1  a BACKUP -> MASTER: preempted 192.0.2.2 (priority 150 over 100)
               15.415 s  VI_1  b MASTER -> BACKUP: preempted by 192.0.2.1 (priority 150 over 100)
-              20.000 s  *     b no longer hears a
-              20.000 s  *     a no longer hears b
+              20.000 s  *     b no longer receives from a
+              20.000 s  *     a no longer receives from b
               23.026 s  VI_1  b BACKUP -> MASTER: master 192.0.2.1 fell silent for 3.6 s
               25.000 s  *     b hears a again
               25.000 s  *     a hears b again
@@ -159,7 +159,7 @@ class SimulateTest {
     write("b", instance("VI_1", 51, 100, "fast_failover on"));
     assertThat(simulate("a.conf", "b.conf", "--kill", "a@5s").out())
         .contains(
-            "b: BFD no longer hears a", "b BACKUP -> MASTER: BFD lost contact with master 192.0.2.1")
+            "b: BFD lost contact with a", "b BACKUP -> MASTER: BFD lost contact with master 192.0.2.1")
         .containsPattern("outage 1[4-9]\\d ms");
     assertThat(simulate("a.conf", "b.conf", "--freeze", "a@5s..5.1s").out())
         .doesNotContain("BFD", "outage");
@@ -219,17 +219,17 @@ class SimulateTest {
         "--kill|c@5s|there is no router 'c' (known: a, b)",
         "--kill|a|when? Add @5s",
         "--kill|a@5|is not a duration: expected 5s",
-        "--kill|a@1s..2s|this happens at a moment",
-        "--freeze|a@4s..3s|it ends before it begins",
+        "--kill|a@1s..2s|this event has no duration",
+        "--freeze|a@4s..3s|the end is before the start",
         "--partition|a@5s|name two routers or more",
         "--fault|a:eth1@5s|nothing in it depends on eth1 (known for a: eth0)",
         "--priority|a:VI_2:-20@5s|a has no instance VI_2 (it has VI_1)",
-        "--priority|a:VI_1:x@5s|'x' is no number",
-        "--loss|5|is no share: expected 5%",
+        "--priority|a:VI_1:x@5s|'x' is not a number",
+        "--loss|5|is not a percentage: expected 5%",
         "--delay|1|is not a duration",
         "--address|c=192.0.2.9|expected ROUTER=ADDRESS",
-        "--address|a=x|'x' is no address",
-        "--seed|x|'x' is no number",
+        "--address|a=x|'x' is not an address",
+        "--seed|x|'x' is not a number",
       })
   void aMistakeIsASentence(String option, String value, String complaint) {
     CommandLine result = simulate("a.conf", "b.conf", option, value);

@@ -234,7 +234,7 @@ public class StatusTextTest {
               G             MASTER         group of VI_1, VI_LONG_NAME
 
             BFD
-              left   UP    2m30s  with 10.0.0.2  sends each 50 ms, fails after 150 ms
+              left   UP    2m30s  with 10.0.0.2  interval 50 ms, timeout 150 ms
               right  DOWN  41s    with 10.0.0.3  control detection time expired        failed 2 times
 
             Services
@@ -246,7 +246,7 @@ public class StatusTextTest {
                   [2001:db8::53]:53  UNCHECKED  weight 1  active 0  inactive 0  total 0  not checked
 
             Plane
-              xdp (tcx), taken over from the daemon before
+              xdp (tcx), adopted from the previous daemon
                 eth0  tcx           veth is virtual
                 eth1  not attached  belongs to br0
 
@@ -261,11 +261,11 @@ public class StatusTextTest {
     assertThat(text)
         .contains("    received 2  sent 30\n")
         .contains("    addresses are leased for 10 s\n")
-        .contains("    addresses stay for ever (vip_lease 0)\n")
+        .contains("    addresses never expire (vip_lease 0)\n")
         .contains("without real-time priority; unknown_vrid 3\n")
         .contains("connections 412k  packets 1.2M  bytes 100G  persistent 300 s by /24\n")
         .contains("    why: no advert from 10.0.0.2 for 3.6 s\n")
-        .contains("    1,200 of 1,048,576 places for connections taken\n")
+        .contains("    1,200 of 1,048,576 entries used\n")
         .contains("    DROP 1  FORWARD 12\n");
   }
 

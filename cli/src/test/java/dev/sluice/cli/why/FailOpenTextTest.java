@@ -77,6 +77,6 @@ class FailOpenTextTest {
   void inWhyReal() {
     WhyReal why = WhyReal.of(List.of(service(true)), List.of(), "10.0.0.11");
     assertThat(new WhyRealText(why, Instant.EPOCH).text())
-        .contains("fail_open sends clients to it");
+        .contains("fail_open still sends clients to it");
   }
 }

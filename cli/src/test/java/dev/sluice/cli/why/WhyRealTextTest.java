@@ -61,10 +61,10 @@ class WhyRealTextTest {
             """
             10.0.0.11:80 of tcp 192.0.2.1:80 is down, weight 0 of 1
                 TCP_CHECK 10.0.0.11:80  up for 12s  connected (1.25 ms)
-                  3 of 40 tries failed, 3 passed in a row; down 12 s in all
+                  3 of 40 tries failed, 3 passed in a row; down 12 s in total
                   2026-11-23T22:00:00Z  up  connected
               > HTTP_GET 10.0.0.11:80  down for 12s  HTTP 503, expected 200-299 (1.25 ms)
-                  3 of 40 tries failed, 3 failed in a row; down 12 s in all
+                  3 of 40 tries failed, 3 failed in a row; down 12 s in total
                   2026-11-23T22:00:00Z  down  HTTP 503, expected 200-299
             """);
   }
@@ -78,9 +78,9 @@ class WhyRealTextTest {
             """
             10.0.0.11:53 of udp 192.0.2.1:53 is unchecked, weight 0 of 0
                 weight 0: no new clients; 0 active and 2 inactive connections are left
-                a client that goes on sending from the same port stays; to move it, remove the server
+                a client that keeps sending from the same port stays on it; remove the server to move it
                 with persistence its clients come back to it, unless lvs_settings has expire_quiescent_template 1
-                it has no check: it counts as alive
+                it has no health check, so it is assumed to be up
             """);
     assertThat(text("tcp", real)).contains("weight 0: no new").doesNotContain("the same port");
   }

@@ -55,7 +55,7 @@ class WhyServiceTextTest {
   @Test
   void nothingIsKnownOfClientsByUdp() {
     assertThat(why("udp", "up", "master", 0, 0))
-        .contains("cannot be seen")
+        .contains("cannot tell")
         .doesNotContain("no sign");
   }
 
@@ -121,10 +121,10 @@ class WhyServiceTextTest {
             Service.class,
             """
             {"vip":"192.0.2.1","port":80,"protocol":"tcp","state":"up","serving":"master",
-             "reals":[],"not_forwarded":"the plane is not on eth1: busy"}
+             "reals":[],"not_forwarded":"the forwarding plane is not attached to eth1: busy"}
             """);
     assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null)))
-        .isEqualTo("192.0.2.1:80/tcp is up, but the plane is not on eth1: busy\n");
+        .isEqualTo("192.0.2.1:80/tcp is up, but the forwarding plane is not attached to eth1: busy\n");
   }
 
   @Test

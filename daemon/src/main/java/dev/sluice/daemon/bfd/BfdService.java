@@ -117,9 +117,9 @@ public final class BfdService implements BfdSource, AutoCloseable {
         journal.accept(
             new JournalEvent.Bfd(
                 new BfdEvent.Warning(
-                    "no session runs, and VRRP and checks go on without: "
+                    "no session runs; VRRP and checks continue without BFD: "
                         + e.getMessage()
-                        + "; mend that and reload")));
+                        + "; fix that and reload")));
         wanted.forEach(instance -> follower.session(instance.name(), null, "BFD does not run"));
         return;
       }

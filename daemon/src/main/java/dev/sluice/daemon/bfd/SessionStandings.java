@@ -81,7 +81,7 @@ final class SessionStandings {
   void configured(Set<String> names, BfdSnapshot states) {
     reported.keySet().stream()
         .filter(name -> !names.contains(name))
-        .forEach(name -> follower.session(name, null, "the configuration has it no more"));
+        .forEach(name -> follower.session(name, null, "it is no longer configured"));
     reported.keySet().retainAll(names);
     states.sessions().stream()
         .filter(session -> names.contains(session.party().name()))
@@ -198,7 +198,7 @@ final class SessionStandings {
         !session.waitsFor().isEmpty()
             ? session.waitsFor()
             : reason == null
-                ? "nothing is heard of " + Addresses.text(party.peer())
+                ? "no packets from " + Addresses.text(party.peer())
                 : BfdLogText.dropped(party.peer(), reason);
     tell(party.name(), Standing.DROPPED, evidence);
     lookAgain();
@@ -213,7 +213,7 @@ final class SessionStandings {
     boolean speaks = session.state() == BfdState.INIT;
     if (speaks && before == Standing.RETURNING) {
       String peer = Addresses.text(session.party().peer());
-      tell(name, Standing.DOWN, peer + " is heard, and does not hear us");
+      tell(name, Standing.DOWN, peer + " sends packets, but does not receive ours");
     } else {
       reported.put(name, speaks ? Standing.RETURNING : Standing.HELD_DOWN);
       lookAgain();

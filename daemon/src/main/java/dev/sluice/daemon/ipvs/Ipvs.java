@@ -111,7 +111,7 @@ public final class Ipvs implements IpvsSource {
     daemons.restore(kept.daemons() == null ? List.of() : kept.daemons());
     LOG.log(
         System.Logger.Level.INFO,
-        "{0} services made by hand are taken up again",
+        "restored {0} services that were added with ipvsadm",
         byHand.rules().size());
     TableResult _ = give();
   }
@@ -126,8 +126,8 @@ public final class Ipvs implements IpvsSource {
         if (!shadowed.contains(key)) {
           LOG.log(
               System.Logger.Level.WARNING,
-              "{0} was made by hand and is now in the configuration, which wins; what was made by"
-                  + " hand comes back when the configuration drops it",
+              "{0} was added with ipvsadm and is now in the configuration, which takes"
+ + " precedence; the ipvsadm service returns if the configuration drops it",
               key);
         }
       }

@@ -84,7 +84,7 @@ final class KernelSync {
           LOG.log(
               System.Logger.Level.INFO,
               "lvs_sync_daemon: the kernel {0} by {1}, id {2}",
-              d.role() == Role.MASTER ? "tells of connections" : "takes connections",
+              d.role() == Role.MASTER ? "sends connections" : "takes connections",
               d.interfaceName(),
               d.syncId());
         }

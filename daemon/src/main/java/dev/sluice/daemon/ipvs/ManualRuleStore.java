@@ -35,7 +35,7 @@ public final class ManualRuleStore {
     this.kept =
         StateFile.persistent(
             directory.resolve("ipvs-" + namespace + ".json"),
-            "rules made by hand",
+            "rules added with ipvsadm",
             "rw-r--r--",
             Checksum.JSON,
             disk);

@@ -182,7 +182,7 @@ public final class SyncDaemons {
       LOG.log(
           System.Logger.Level.INFO,
           "lvs_sync_daemon: {0} by {1}, id {2}",
-          kind == Kind.MASTER ? "tells of connections" : "takes connections",
+          kind == Kind.MASTER ? "sends connections" : "takes connections",
           settings.device(),
           settings.syncId());
     } catch (SyscallException e) {
@@ -236,7 +236,7 @@ public final class SyncDaemons {
               + service.key()
               + " to "
               + real.key()
-              + " have both IPv4 and IPv6, which the protocol of IPVS cannot say";
+              + " have both IPv4 and IPv6, which the protocol of IPVS cannot express";
         }
       }
     }

@@ -109,12 +109,11 @@ final class SyncPeers implements BiPredicate<SyncSettings, InetAddress> {
     Set<InetAddress> known = peers.get(Place.of(settings));
     if (known == null) {
       warnings.add(
-          "lvs_sync_daemon: connections are taken from every machine on "
+          "lvs_sync_daemon: connections are accepted from any machine on "
               + settings.device()
-              + ", as no vrrp_instance there tells who the other director is: let a firewall pass"
-              + " UDP port "
+              + ", because no vrrp_instance there identifies the other director: allow UDP port "
               + settings.port()
-              + " only from that one");
+              + " only from that director in the firewall");
     }
     Stranger stranger = last;
     // A router may send connections a moment before its first advert.
@@ -126,10 +125,10 @@ final class SyncPeers implements BiPredicate<SyncSettings, InetAddress> {
       warnings.add(
           "lvs_sync_daemon: connections that "
               + Addresses.text(stranger.address())
-              + " tells of on "
+              + " sends on "
               + settings.device()
-              + " are not taken, as VRRP knows no such router there; if it is the other director,"
-              + " its VRRP has to send from that address, too");
+              + " are rejected, because VRRP knows no such router there; if it is the other"
+ + " director, its VRRP has to send from that address, too");
     }
     return warnings;
   }

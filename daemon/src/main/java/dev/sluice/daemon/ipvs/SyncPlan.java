@@ -64,7 +64,7 @@ record SyncPlan(SyncSettings settings, @Nullable String instance) {
   static SyncSettings settings(IpvsDaemon wanted) {
     InetAddress group = InetAddress.ofLiteral(wanted.group());
     if (!group.isMulticastAddress()) {
-      throw new IllegalArgumentException(wanted.group() + " is no multicast address");
+      throw new IllegalArgumentException(wanted.group() + " is not a multicast address");
     }
     within("a sync id", wanted.syncId(), 0, 255);
     within("a length", wanted.maxLength(), 0, LONGEST);

@@ -122,7 +122,7 @@ final class EventWriter {
             + file.path()
             + ": "
             + why
-            + "; it is tried again each second";
+            + "; it is retried every second";
   }
 
   /** Writes what is waiting without a rest; completes when that is done or has failed. */

@@ -124,7 +124,7 @@ public final class HandoverOrders {
       switchovers.store(since);
     } catch (IOException e) {
       String text =
-          "after a restart this router would not know that it stands back (switchover): "
+          "after a restart this router would forget that it is on standby (switchover): "
               + FileError.reason(e);
       journal.accept(new JournalEvent.Vrrp(new VrrpEvent.Warning("", text)));
     }

@@ -70,7 +70,7 @@ public final class OverrideKeeper {
     this.store =
         StateFile.persistent(
             directory.resolve("overrides.json"),
-            "services changed while the daemon ran",
+            "runtime overrides",
             "rw-------",
             Checksum.JSON,
             StateFile.thread());
@@ -117,7 +117,7 @@ public final class OverrideKeeper {
       } catch (RuntimeException e) {
         LOG.log(
             System.Logger.Level.WARNING,
-            "the change of {0} over the configuration file does not count: {1}",
+            "the runtime override of {0} is ignored: {1}",
             o.service(),
             e.getMessage());
       }
@@ -132,7 +132,7 @@ public final class OverrideKeeper {
     }
     LOG.log(
         System.Logger.Level.INFO,
-        "changes over the configuration file are taken up again, see ''sluice status'': {0}",
+        "runtime overrides restored, see ''sluice status'': {0}",
         kept.size());
   }
 
@@ -162,7 +162,7 @@ public final class OverrideKeeper {
     overrides.all().stream()
         .filter(o -> !overrides.concerns(o, file.pools()))
         .forEach(o ->
-            lines.add(OverrideText.name(o) + " is not in the file, and its change would be lost"));
+            lines.add(OverrideText.name(o) + " is not in the file, so its override would be dropped"));
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
     return lines;
   }
@@ -180,7 +180,7 @@ public final class OverrideKeeper {
       if (!whole || overrides.concerns(o, file.pools())) {
         kept.add(o);
       } else {
-        lines.add(OverrideText.name(o) + " is gone from the file, and its change with it");
+        lines.add(OverrideText.name(o) + " is no longer in the file, so its override was dropped");
       }
     }
     if (!lines.isEmpty()) {
@@ -207,9 +207,9 @@ public final class OverrideKeeper {
           true,
           "generation "
               + generation
-              + " is in force, and not "
+              + " is active, not "
               + seen
-              + ": somebody changed something since; look again");
+              + ": something was changed in the meantime; read the status again");
     }
     Instant now = Instant.now();
     Overrides next;
@@ -283,8 +283,7 @@ public final class OverrideKeeper {
     return refusal == null
         ? List.of()
         : List.of(
-            "what was changed over the configuration file would be lost with the next start of the"
-                + " daemon: cannot write "
+            "runtime overrides would be lost when the daemon restarts: cannot write "
                 + store.path()
                 + ": "
                 + refusal);

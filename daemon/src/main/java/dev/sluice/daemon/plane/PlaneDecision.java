@@ -58,8 +58,8 @@ public record PlaneDecision(Kind kind, String reason) {
    */
   static PlaneDecision of(PlaneWish wish, String by, Machine machine) {
     return switch (wish) {
-      case XDP -> new PlaneDecision(Kind.XDP, by + " asks for it");
-      case IPVS -> new PlaneDecision(Kind.IPVS, by + " asks for it");
+      case XDP -> new PlaneDecision(Kind.XDP, by + " requests it");
+      case IPVS -> new PlaneDecision(Kind.IPVS, by + " requests it");
       case AUTO -> auto(machine);
     };
   }
@@ -67,7 +67,7 @@ public record PlaneDecision(Kind kind, String reason) {
   private static PlaneDecision auto(Machine machine) {
     String lack = machine.bpfLack.get().orElse(null);
     if (lack == null) {
-      return new PlaneDecision(Kind.XDP, "BPF works here");
+      return new PlaneDecision(Kind.XDP, "BPF is available");
     }
     if (machine.xdpForwards.getAsBoolean()) {
       return new PlaneDecision(Kind.XDP, "the programs of a killed daemon still forward");

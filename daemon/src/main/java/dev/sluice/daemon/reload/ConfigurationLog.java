@@ -60,7 +60,7 @@ public final class ConfigurationLog {
       }
     });
     if (again > 0) {
-      lines.add(new Line(System.Logger.Level.INFO, "remarks as before: " + again + all));
+      lines.add(new Line(System.Logger.Level.INFO, "same warnings as before: " + again + all));
     }
     return lines;
   }

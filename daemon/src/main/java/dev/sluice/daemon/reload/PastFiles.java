@@ -72,8 +72,8 @@ final class PastFiles {
       unwritten = text;
       LOG.log(
           again ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-          "''sluice rollback'' could not bring this configuration back after the next one: cannot"
-              + " write {0}: {1}; it is tried again each second",
+          "''sluice rollback'' could not bring this configuration back after the next"
+ + " one: cannot write {0}: {1}; it is retried every second",
           texts.current(),
           FileError.reason(e));
     }

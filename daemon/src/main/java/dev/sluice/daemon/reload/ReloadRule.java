@@ -115,7 +115,8 @@ public final class ReloadRule {
     List<Diagnostic> news = news(running, next);
     Diagnostic unserved = first(news, d -> d.code().equals(LoadResult.UNSERVED_BY_IPVS));
     if (unserved != null && checkers) {
-      return "%s%s: nobody would be served; remedy: %s; if that is meant, 'sluice %s --force'"
+      return ("%s%s: nobody would be served; remedy: %s; if that is intended, 'sluice %s"
+ + " --force'")
           .formatted(place(unserved), unserved.message(), unserved.remedy(), verb);
     }
     if (next.configuration().global().files().reload().allowEmpty()) {
@@ -128,7 +129,7 @@ public final class ReloadRule {
     Work before = Work.of(running.configuration(), vrrp, checkers);
     if (!before.none() && Work.of(next.configuration(), vrrp, checkers).none()) {
       return cause
-          + "nothing of what runs would be left ("
+          + "everything that is running would be removed ("
           + before.words()
           + ")"
           + remedy(error, verb);
@@ -185,7 +186,7 @@ public final class ReloadRule {
     return "; remedy: "
         + mend
         + (mend.isEmpty() ? "if" : mend.endsWith("?") ? " If" : "; if")
-        + " that is meant, 'sluice "
+        + " that is intended, 'sluice "
         + verb
         + " --force', or the line 'allow_empty_reload' in global_defs";
   }

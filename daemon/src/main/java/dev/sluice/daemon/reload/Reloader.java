@@ -116,11 +116,11 @@ public final class Reloader {
     return now == null
         ? refusal
         : now.name
-            + " runs on trial until "
+            + " is on trial until "
             + now.until
-            + ", then what ran before; 'sluice apply "
+            + ", then the previous configuration returns; 'sluice apply "
             + now.name
-            + "' keeps it, 'sluice rollback' ends it now";
+            + "' keeps it, 'sluice rollback' ends the trial now";
   }
 
   /** The first file runs with faults. */
@@ -166,10 +166,10 @@ public final class Reloader {
         past.inForce(file);
       }
       case ReloadResult.Refused r ->
-          refusal = file + " was refused at " + now() + ", what ran before runs on: " + r.reason();
+          refusal = file + " was refused at " + now() + ", the previous configuration stays active: " + r.reason();
       case ReloadResult.Halfway r -> {
         refusal =
-            "not all that " + file + " asks for could be done at " + now() + ": " + r.reason();
+            file + " could only be applied in part at " + now() + ": " + r.reason();
         trial = null;
       }
       case ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
@@ -205,7 +205,7 @@ public final class Reloader {
       trial = new Trial(name, before, now().plus(time), inForce.generation());
     } else if (result instanceof ReloadResult.Halfway half) {
       trial = new Trial(name, before, now(), half.generation());
-      ReloadResult back = rollback(half.generation(), "not all of it could be done");
+      ReloadResult back = rollback(half.generation(), "it could only be applied in part");
       if (back instanceof ReloadResult.InForce again) {
         return new ReloadResult.Refused(name, again.generation(), half.reason());
       }
@@ -237,12 +237,12 @@ public final class Reloader {
     trial = null;
     if (!(result instanceof ReloadResult.InForce)) {
       refusal =
-          "not all that ran before the trial of "
+          "after the trial of "
               + ended.name
-              + " could be restored: "
+              + " the previous configuration could not be fully restored: "
               + result.answer().reason();
     } else if (ended.name.equals(file)) {
-      refusal = file + " was on trial until " + now() + ", " + why + ": what ran before runs on";
+      refusal = file + " was on trial until " + now() + ", " + why + ": the previous configuration is active again";
     }
     return result;
   }
@@ -279,7 +279,7 @@ public final class Reloader {
       result = reload.get();
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.ERROR, "the reload failed", e);
-      result = failed(name, before, "a defect of sluice, whose place the log shows");
+      result = failed(name, before, "a bug in sluice; the log shows where");
     }
     switch (result) {
       case ReloadResult.Refused r ->

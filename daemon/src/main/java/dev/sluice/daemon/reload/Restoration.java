@@ -46,9 +46,9 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
     } catch (IOException e) {
       return refused(
           ended,
-          "no configuration is on trial, and none that ran before this one can be read as "
+          "no configuration is on trial, and no previous one can be read from "
               + before
-              + ": nothing to go back to");
+              + ": nothing to roll back to");
     }
     try {
       AtomicFile.write(runtime.candidate(candidate), text, "rw-------");
@@ -79,7 +79,7 @@ public record Restoration(DaemonApi daemon, RuntimeDir runtime, @Nullable Path f
               + place.file()
               + ": "
               + FileError.reason(e)
-              + "; what ran before runs on; remedy: 'sluice rollback' as root");
+              + "; the previous configuration stays active; remedy: 'sluice rollback' as root");
     }
     // What runs is now the daemon's own file, which ends the trial.
     ReloadAnswer kept = ask(new Request.Reload(true));

@@ -51,7 +51,7 @@ class SyncPeersTest {
     assertThat(peers.warnings(by("eth0")))
         .singleElement()
         .asString()
-        .startsWith("lvs_sync_daemon: connections that 10.0.0.66 tells of on eth0 are not taken");
+        .startsWith("lvs_sync_daemon: connections that 10.0.0.66 sends on eth0 are rejected");
     peers.apply(instance("renamed", "eth0", "priority 90"));
     assertThat(peers.test(by("eth0"), OTHER)).as("after a reload").isTrue();
   }
@@ -71,7 +71,7 @@ class SyncPeersTest {
       assertThat(peers.warnings(elsewhere))
           .singleElement()
           .asString()
-          .startsWith("lvs_sync_daemon: connections are taken from every machine on ");
+          .startsWith("lvs_sync_daemon: connections are accepted from any machine on ");
     }
   }
 

@@ -48,7 +48,7 @@ class PlaneDecisionTest {
   void aNamedPlaneIsNeverExchanged() {
     var machine = new Machine(() -> true, PlaneDecisionTest::unasked, PlaneDecisionTest::unasked);
     assertThat(PlaneDecision.of(PlaneWish.XDP, "--plane", machine))
-        .isEqualTo(new PlaneDecision(Kind.XDP, "--plane asks for it"));
+        .isEqualTo(new PlaneDecision(Kind.XDP, "--plane requests it"));
     assertThat(PlaneDecision.of(PlaneWish.IPVS, "lvs_plane", machine).kind()).isEqualTo(Kind.IPVS);
   }
 }

@@ -55,7 +55,7 @@ class ConfigurationLogTest {
     assertThat(lines).hasSize(3);
     assertThat(lines).anyMatch(line -> line.contains("192.0.4.1:80/tcp has no health check"));
     assertThat(lines).anyMatch(line -> line.contains("nonsense"));
-    assertThat(lines.getLast()).startsWith("remarks as before: 1000");
+    assertThat(lines.getLast()).startsWith("same warnings as before: 1000");
   }
 
   @Test

@@ -140,11 +140,11 @@ class ReloaderTest {
     assertThat(apply(2)).isInstanceOf(ReloadResult.InForce.class);
     assertThat(engine.weight()).isEqualTo(2);
     assertThat(engine.forgets).as("overrides of what the trial lacks").isFalse();
-    assertThat(reloader.refusal()).startsWith("/root/new.conf runs on trial until 2");
+    assertThat(reloader.refusal()).startsWith("/root/new.conf is on trial until 2");
     // The file has changed meanwhile, and nobody has asked for that.
     Path _ = Files.writeString(file, service(7));
 
-    assertThat(reloader.rollback(2L, "and nobody kept it"))
+    assertThat(reloader.rollback(2L, "and was not confirmed"))
         .isInstanceOf(ReloadResult.InForce.class);
     assertThat(engine.weight()).isEqualTo(1);
     assertThat(reloader.refusal()).isNull();
@@ -196,7 +196,7 @@ class ReloaderTest {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(13));
     assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Halfway.class);
-    assertThat(reloader.refusal()).startsWith("not all that " + file + " asks for");
+    assertThat(reloader.refusal()).startsWith("after " + file + " asks for");
     assertThat(reloader.rollback(2L, "time is up")).isInstanceOf(ReloadResult.NoTrial.class);
   }
 
@@ -284,7 +284,7 @@ class ReloaderTest {
         });
     assertThat(reloader.difference(null).changes()).isEmpty();
     Path _ = Files.writeString(file, "");
-    assertThat(reloader.difference(null).refused()).contains("nothing of what runs would be left");
+    assertThat(reloader.difference(null).refused()).contains("everything that is running would be removed");
     assertThat(engine.running.generation()).isEqualTo(1);
   }
 

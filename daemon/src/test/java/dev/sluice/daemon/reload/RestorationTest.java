@@ -112,6 +112,6 @@ class RestorationTest {
     Files.delete(runtime.previousFile());
     ReloadAnswer answer = run();
     assertThat(answer.inForce()).isFalse();
-    assertThat(answer.reason()).contains("nothing to go back to");
+    assertThat(answer.reason()).contains("nothing to roll back to");
   }
 }

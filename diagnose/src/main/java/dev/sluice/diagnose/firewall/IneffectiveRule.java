@@ -71,7 +71,8 @@ public record IneffectiveRule(String fact, String remedy) {
           ? Optional.of(
               new IneffectiveRule(
                   named
-                      + "services have their packets before this rule: what it sends to port "
+                      + "services receive their packets before this rule applies: what it redirects to"
+ + " port "
                       + port
                       + " reaches no server",
                   "instead of the rule another virtual_server, for the port that it names, with"
@@ -81,7 +82,7 @@ public record IneffectiveRule(String fact, String remedy) {
     return served
         ? Optional.of(
             new IneffectiveRule(
-                named + "packets of a virtual server pass no rule of the firewall",
+                named + "packets of a virtual server bypass the firewall",
                 "write 'allow NET' or 'deny NET' into its virtual_server"))
         : Optional.empty();
   }

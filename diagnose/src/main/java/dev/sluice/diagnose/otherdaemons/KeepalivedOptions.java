@@ -184,14 +184,14 @@ public record KeepalivedOptions(
         case "snmp-agent-socket" -> snmp = new SnmpOption(snmp.all(), value);
         case "namespace" ->
             throw new BadLineException(
-                "--namespace is not built yet; start sluice inside it: 'ip netns exec "
+                "--namespace is not implemented; start sluice inside it: 'ip netns exec "
                     + value
                     + " sluice ...' with a --runtime-dir of its own");
         case "config-id" -> configId = value;
         case "config-fd" ->
-            throw new BadLineException("--config-fd is keepalived's own affair; name a FILE");
+            throw new BadLineException("--config-fd is internal to keepalived; give a FILE");
         case "genhash" ->
-            throw new BadLineException("--genhash is not built yet; use 'curl -s URL | md5sum'");
+            throw new BadLineException("--genhash is not implemented; use 'curl -s URL | md5sum'");
         default -> without.add(noEffect(given.option()));
       }
     }
@@ -205,11 +205,11 @@ public record KeepalivedOptions(
       String why =
           switch (option.name()) {
             case "vrrp_pid", "checkers_pid", "bfd_pid" ->
-                "one process does all, its pid file is that of -p";
-            case "dont-respawn" -> "there are no child processes to start again";
+                "sluice is a single process, whose pid file is set with -p";
+            case "dont-respawn" -> "there are no child processes to restart";
             case "core-dump", "core-dump-pattern", "no-mem-check", "perf", "debug" ->
                 "it is about keepalived's C code";
-            default -> "not built yet";
+            default -> "not implemented";
           };
       String letter = option.letter() == 0 ? "" : "-" + option.letter() + ", ";
       return letter + "--" + option.name() + " changes nothing: " + why;

@@ -38,7 +38,7 @@ final class CauseText {
       case Cause.OtherId c ->
           too(
               c.advert().sender(),
-              "it speaks for virtual router "
+              "it advertises virtual router "
                   + c.advert().virtualRouterId()
                   + ", "
                   + instance.name()
@@ -52,7 +52,7 @@ final class CauseText {
       case Cause.Deaf c ->
           too(
               c.sender(),
-              "it does not get our adverts, or drops them: it knows the cause",
+              "it does not receive our adverts, or drops them: its log has the cause",
               arriving(c.sender()),
               ask(c.sender()));
       case Cause.Silent c -> silent(c.claim());
@@ -77,7 +77,7 @@ final class CauseText {
     if (c.errno() != Errno.EPERM) {
       return explain(
           fact,
-          "this machine has no way to them",
+          "this machine has no route to them",
           ipv6() ? "ip -6 route" : "ip route",
           "add the route that is missing");
     }
@@ -109,7 +109,7 @@ final class CauseText {
         ? too(
             sender,
             arrive
-                + "the kernel drops them, as its own way to "
+                + "the kernel drops them, because its route to "
                 + Addresses.text(sender)
                 + " leads elsewhere (rp_filter)",
             "ip route get " + Addresses.text(sender) + "  (must say: dev " + device + ")",
@@ -132,16 +132,16 @@ final class CauseText {
     return instance.adverts().unicast()
         ? too(
             sender,
-            "it sends its adverts to everybody (multicast), and "
+            "it sends multicast adverts, but "
                 + instance.name()
-                + " hears only what is sent to this machine (unicast_peer)",
+                + " only accepts unicast (unicast_peer)",
             dump(advert),
             on(sender) + "write " + own + " into unicast_peer of the vrrp_instance, and reload")
         : too(
             sender,
-            "it sends its adverts to this machine alone (unicast_peer), and "
+            "it sends unicast adverts (unicast_peer), but "
                 + instance.name()
-                + " hears only those to everybody (multicast)",
+                + " only accepts multicast",
             dump(advert),
             "write "
                 + who
@@ -171,7 +171,7 @@ final class CauseText {
                 + instance.name()
                 + (named
                     ? ""
-                    : ", write 'dev " + instance.interfaceName() + "' behind its addresses")
+                    : ", write 'dev " + instance.interfaceName() + "' after its addresses")
                 + ", then: sluice reload"
             : "let 'interface' name the link that both machines share, in both files: here "
                 + advert.device()
@@ -185,8 +185,8 @@ final class CauseText {
             + " has "
             + Addresses.text(claim.vip())
             + ", too, and no advert of it arrives here",
-        "it is MASTER as well, and its adverts do not leave it, or the network between drops them;"
-            + " or somebody gave it the address by hand",
+        "it is MASTER as well, and its adverts do not leave it, or the network between"
+ + " drops them; or somebody gave it the address manually",
         arriving(host),
         ask(host)
             + "; if it names no cause: "

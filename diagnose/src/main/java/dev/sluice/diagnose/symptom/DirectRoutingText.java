@@ -75,14 +75,14 @@ final class DirectRoutingText {
         scope,
         fact,
         whose(scope)
-            + " answers this director, and not the clients: it has no way to them, or a firewall"
-            + " drops the packets, its own or one on that way",
-        on(scope, way(scope, scene) + "  (shows the way of its answers)"),
+            + " answers this director but not the clients: it has no route to them, or a"
+ + " firewall on it or on the return path drops the packets",
+        on(scope, way(scope, scene) + "  (shows the route of its replies)"),
         scene.exit() == null
             ? on(scope, "correct the route to the clients")
             : on(scope, SymptomText.ip(scope) + " route replace default via " + text(scene.exit())),
         on(scope, "open the firewall for all clients of port " + port(scope))
-            + "; one on the way has to pass answers whose question it has not seen");
+            + "; firewalls on the return path must allow asymmetric traffic");
   }
 
   private static String way(Scope scope, NetworkContext scene) {
@@ -129,9 +129,9 @@ final class DirectRoutingText {
         fact,
         whose(scope)
             + (tunnel ? " does not unpack the tunnel, or" : "")
-            + " does not take packets for "
+            + " does not accept packets for "
             + vip(scope)
-            + "; checks ask its own address",
+            + "; checks use its own address",
         on(scope, SymptomText.ip(scope) + " addr show to " + vip(scope) + "  (must say: on lo)"),
         on(scope, "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "")),
         on(scope, "open the firewall for " + vip(scope) + " port " + port(scope)));

@@ -46,7 +46,7 @@ final class KernelText {
           "unanswered",
           service,
           fact,
-          "the program that listens on port " + port + " of this machine takes no connections",
+          "the program that listens on port " + port + " of this machine accepts no connections",
           listeners + "  (Recv-Q must be below Send-Q)",
           "restart that program");
     }

@@ -63,9 +63,9 @@ public final class SymptomText {
         kind,
         service(scope),
         fact,
-        whose(scope) + " is down, as its checks say, and gets clients only by fail_open",
+        whose(scope) + " is down according to its checks, and gets clients only because of fail_open",
         "sluice why real " + server(scope),
-        on(scope, "mend what the checks find"));
+        on(scope, "fix what the checks report"));
   }
 
   /** Explains answers of NAT's servers that this machine itself drops. */
@@ -87,7 +87,7 @@ public final class SymptomText {
           "unanswered",
           service(scope),
           fact + ", while older ones go on",
-          whose(scope) + " takes no new connections: its queue is full, or a firewall drops them",
+          whose(scope) + " accepts no new connections: its backlog is full, or a firewall drops them",
           on(scope, listeners(scope) + "  (Recv-Q must be below Send-Q)"),
           on(scope, "restart the service"),
           on(scope, "open the firewall for port " + port(scope)));
@@ -156,12 +156,12 @@ public final class SymptomText {
         "unfinished",
         service(scope),
         fact + ", although the servers answer through this director",
-        "the answers are lost between this director and the clients, by a firewall or a wrong"
-            + " route; or nobody waits for them: a flood of SYNs",
+        "the answers are lost between this director and the clients, by a firewall or"
+ + " a wrong route; or this is a SYN flood",
         client.isEmpty() ? "sluice trace" : "sluice trace --host " + client,
         client.isEmpty()
             ? "correct the route to the clients"
-            : "correct the way to the client, which "
+            : "correct the route to the client, which "
                 + ip(scope)
                 + " route get "
                 + client
@@ -181,10 +181,10 @@ public final class SymptomText {
         fact,
         "nothing listens on port "
             + port(scope)
-            + " there; no check asks that port, or none has noticed yet",
+            + " there; no check tests that port, or none has noticed yet",
         on(scope, listeners(scope)),
         on(scope, "start the service"),
-        "let the check ask that port: TCP_CHECK { connect_port " + port(scope) + " }");
+        "check that port: TCP_CHECK { connect_port " + port(scope) + " }");
   }
 
   private static Explanation returning(Symptom.Returning s, NetworkContext scene) {
@@ -269,11 +269,11 @@ public final class SymptomText {
       likely =
           "the real server "
               + who
-              + " has the address and does not hide it (arp_ignore): clients that believe it do"
-              + " not come here";
+              + " has the address and does not hide it (arp_ignore): clients that use its ARP"
+ + " reply bypass this director";
       remedy = "on " + who + ": sluice realserver add " + vip;
     } else {
-      likely = who + " has the address, too: clients that believe it do not come here";
+      likely = who + " has the address, too: clients that use its ARP reply bypass this director";
       remedy =
           "on one of the two take the address off its interface; if "
               + there

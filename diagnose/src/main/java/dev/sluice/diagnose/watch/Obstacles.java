@@ -115,8 +115,8 @@ public final class Obstacles {
   /** Why a service by firewall mark gets no packet, and the remedy. */
   public static String unreached(VirtualServer.Key service) {
     return service
-        + " gets no packet: marks of nftables and iptables come too late for it, and no 'match' line"
-        + " makes this one; remedy: write the line that 'sluice doctor' shows";
+        + " receives no packets: nftables and iptables set marks too late for it, and no"
+ + " 'match' line sets this one; remedy: add the line that 'sluice doctor' shows";
   }
 
   private static String unanswered(List<VirtualServer.Key> services, String sysctl) {

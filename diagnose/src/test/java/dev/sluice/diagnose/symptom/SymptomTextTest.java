@@ -255,7 +255,8 @@ class SymptomTextTest {
           assertThat(SymptomText.of(sign, scene).likely())
               .as(sign.toString())
               .isEqualTo(
-                  "10.0.0.11 is down, as its checks say, and gets clients only by fail_open");
+                  "10.0.0.11 is down according to its checks, and gets clients only because of"
+ + " fail_open");
         }
       }
     }

@@ -27,7 +27,7 @@ class TableWatchTest {
               assertThat(full.over()).isFalse();
               assertThat(full.text())
                   .contains(
-                      "131,000 of 131,072 places taken", "'connections 131072' into lvs_settings");
+                      "131,000 of 131,072 entries used", "'connections 131072' into lvs_settings");
             });
 
     watch.look(new TableUse(9, 131_072, false));

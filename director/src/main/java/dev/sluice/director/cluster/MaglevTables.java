@@ -210,10 +210,10 @@ public final class MaglevTables {
         String other = Addresses.text(address);
         all.add(
             other
-                + " takes our connections but has no peer line here, so its own are not known"
-                + " here; remedy: write 'peer "
+                + " receives our connections but has no peer line here, so we do not receive its"
+ + " own; remedy: add 'peer "
                 + other
-                + "' into the block, and reload");
+                + "' to the block, and reload");
       }
     }
     return all;

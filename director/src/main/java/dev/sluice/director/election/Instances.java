@@ -234,8 +234,8 @@ public final class Instances {
                     instance.name(),
                     Addresses.text(address),
                     instance.state() == VrrpState.MASTER
-                        ? "and no backup that can has taken over"
-                        : "and so does not preempt a living master",
+                        ? "and no working backup has taken over"
+                        : "and so does not preempt a running master",
                     plane.noteExplains(address)
                         ? "the warning about the plane says why"
                         : holds.unforwarded().get(address)));

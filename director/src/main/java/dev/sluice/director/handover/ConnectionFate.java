@@ -25,18 +25,20 @@ public record ConnectionFate(long open, boolean shared, boolean sharedLikeIpvs, 
     if (shared) {
       return "of "
           + all
-          + " those break that the other directors do not know: see 'sluice get peers'";
+          + " those that the other directors have not received will break: see 'sluice get"
+ + " peers'";
     }
     if (sharedLikeIpvs) {
-      return "of " + all + " those go on that lvs_sync_daemon has told the other directors of";
+      return "of " + all + " those that lvs_sync_daemon has synchronized will survive";
     }
     return sloppy
         ? "of "
             + all
-            + " those go on for which the other directors choose the same server (sloppy_tcp)"
+            + " those for which the other directors choose the same server will survive"
+ + " (sloppy_tcp)"
         : all
             + (open == 1 ? " breaks" : " break")
-            + ": the other directors do not know them; connection_sync would tell them";
+            + ": the other directors do not know them; connection_sync would share them";
   }
 
   /** Two sentences as one; either may be missing. */

@@ -57,7 +57,7 @@ final class DirectorRules {
 
   private Verdict leave() {
     if (announced == null && groups.isEmpty()) {
-      return refused("this director has no vrrp_instance: there is nothing to give away");
+      return refused("this director has no vrrp_instance: there is nothing to hand over");
     }
     List<Announced> addresses =
         announced == null
@@ -205,8 +205,8 @@ final class DirectorRules {
     if (drained == null && standing.isEmpty()) {
       return refused(
           announced == null || !groups.isEmpty()
-              ? "this director does not stand back: its configuration counts already"
-              : "this director is not drained: its configuration counts already");
+              ? "this director is not on standby: its configured priorities already apply"
+              : "this director is not drained: its configuration already applies");
     }
     // Without a peer that announces, the clients are here already.
     boolean alone =

@@ -32,7 +32,7 @@ final class Outcomes {
             "nobody",
             "no other router took over within "
                 + Math.round(millis / 1e3)
-                + " s: this one is MASTER as before, and served its addresses all the time")
+                + " s: this one is still MASTER, and served its addresses throughout")
         : new SwitchoverAnswer("done", then.names(), then.master(), millis, null);
   }
 
@@ -53,7 +53,8 @@ final class Outcomes {
         first.masterPriority() < first.priority()
             ? "%s stays MASTER for now: 'sluice why vrrp %s' says why"
                 .formatted(then.master(), first.name())
-            : "%s stays MASTER, as its priority is %s and ours %s; 'sluice switchover' there gives the addresses away"
+            : ("%s stays MASTER, as its priority is %s and ours %s; 'sluice switchover' there"
+ + " hands the addresses over")
                 .formatted(then.master(), first.masterPriority(), first.priority()));
   }
 

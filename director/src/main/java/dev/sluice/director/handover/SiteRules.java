@@ -37,7 +37,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
 
   Verdict judge() {
     if (!Site.isName(site)) {
-      return refused("that is no name of a site: 'sluice status' has those that are known");
+      return refused("that is not a name of a site: 'sluice status' has those that are known");
     }
     return order.back() ? comeBack() : leave();
   }

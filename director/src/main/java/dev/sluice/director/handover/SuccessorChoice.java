@@ -73,7 +73,7 @@ sealed interface SuccessorChoice {
     private static String silence(Peer peer) {
       return peer.taking().stage() == Stage.APART
           ? "does not answer: " + peer.taking().reason()
-          : "does not say how its VRRP stands: upgrade its sluice, or use --force";
+          : "does not report its VRRP state: upgrade its sluice, or use --force";
     }
 
     private static String missing(Router router) {
@@ -125,8 +125,8 @@ sealed interface SuccessorChoice {
     List<Candidate> all = peers.stream().map(peer -> Candidate.of(peer, leaving)).toList();
     if (all.isEmpty()) {
       return new Refusal(
-          "no other director is known here; name it in connection_sync, or use --force to leave the"
-              + " addresses to whoever answers",
+          "no other director is known here; add it to connection_sync, or use --force to"
+ + " leave the addresses to any router that responds",
           false);
     }
     // It may have yielded a moment ago, and would then take over before the one that is chosen.

@@ -39,7 +39,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       return refused(group, notHere);
     }
     if (order.force() && order.to() != null) {
-      return refused(group, "with --force nobody knows who takes over: leave --to out");
+      return refused(group, "with --force the successor cannot be chosen: omit --to");
     }
     Set<InetAddress> addresses = group.addresses();
     return switch (SuccessorChoice.of(group.routers(), now.peers().all(), order.to())) {
@@ -68,7 +68,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       if (one.state() != VrrpState.MASTER) {
         String state = one.name() + " is " + one.state() + " here, not MASTER";
         if (one.standsBackSince() != null) {
-          return state + ": it stands back already, which --back ends";
+          return state + ": it is already on standby, which --back ends";
         }
         InetAddress master = one.master();
         return master == null ? state : state + ": ask " + Addresses.text(master) + ", which is";
@@ -82,7 +82,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       Instance first = group.first();
       return refused(
           group,
-          first.name() + " does not stand back: it is " + first.state() + " by its configuration");
+          first.name() + " is not on standby: it is " + first.state() + " by its configuration");
     }
     Inquiry.Findings found = now.onReturn(List.of(group), inquiry);
     String obstacle = now.obstacleToReturn();

@@ -113,7 +113,7 @@ public final class ManualRuleTable {
     } catch (IllegalArgumentException | NullPointerException e) {
       return refused(
           IpvsOutcome.invalid(
-              "not a change that makes sense"
+              "not a valid change"
                   + (e instanceof IllegalArgumentException ? ": " + e.getMessage() : "")));
     }
   }
@@ -140,7 +140,7 @@ public final class ManualRuleTable {
   }
 
   private static <T> T of(@Nullable T part) {
-    return Objects.requireNonNull(part, "the change lacks what it is about");
+    return Objects.requireNonNull(part, "the change does not name its service or server");
   }
 
   private Edit addService(IpvsService service, Predicate<IpvsKey> configured) {

@@ -223,8 +223,7 @@ public final class OverrideEditor {
               ? "there is no service yet"
               : "there is no service '"
                   + name
-                  + "'; a group goes by its first address, and ipvsadm changes those that it has"
-                  + " made");
+                  + "'; use the first address of a group, and ipvsadm for services that it created");
     }
     return services;
   }
@@ -264,8 +263,8 @@ public final class OverrideEditor {
       throw new IllegalArgumentException(
           "there are "
               + MOST
-              + " changes over the configuration file: write some into the file, and 'sluice reset'"
-              + " them");
+              + " runtime overrides: move some into the configuration file, and 'sluice reset'"
+ + " them");
     }
     all.put(
         name,
@@ -282,7 +281,7 @@ public final class OverrideEditor {
       VirtualServer service = reader.apply(block);
       if (running.containsKey(service.key())) {
         throw new IllegalArgumentException(
-            "there is a service " + service.key() + ": remove it first, or change its servers");
+            "the service " + service.key() + " already exists: remove it first, or change its servers");
       }
       ServerAddresses.requireUnicast(service);
       added.put(service.key(), service);
@@ -293,7 +292,7 @@ public final class OverrideEditor {
     InetSocketAddress place = ServerAddresses.toAdd(c.real(), service, written(service.key()));
     String name = Addresses.endpoint(place.getAddress(), place.getPort());
     if (service.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(name))) {
-      throw new IllegalArgumentException(service.key() + " has the real server " + name);
+      throw new IllegalArgumentException(service.key() + " already has the real server " + name);
     }
     ServerAddresses.requireAddable(Objects.requireNonNull(written(service.key())), place);
     boolean written = isWritten(service.key(), name);
@@ -359,9 +358,9 @@ public final class OverrideEditor {
     boolean found = all.values().removeIf(meant);
     if (!found && (service != null || real != null)) {
       throw new IllegalArgumentException(
-          "nothing was changed of "
+          "there is no runtime override for "
               + (real == null ? service : real + in(service))
-              + ": it is as the file says");
+              + ": the configuration file applies");
     }
     added
         .keySet()

@@ -82,7 +82,7 @@ public final class OverrideText {
               : switch (admin) {
                 case DRAIN -> "gets no new connections";
                 case MAINTENANCE -> "gets no new connections, and is not checked";
-                case ENDED, LEFT -> "has left: its deadline is over";
+                case ENDED, LEFT -> "is removed: its deadline has passed";
               });
     }
     return String.join(", and ", parts);
@@ -104,9 +104,9 @@ public final class OverrideText {
                 + (o.removed()
                     ? " stays removed"
                     : o.added() ? " stays as it was added" : " stays drained")
-                + ", whatever the file says; '"
+                + ", overriding the file; '"
                 + remedy(o, !o.added() && !o.removed())
-                + "' makes the file count");
+                + "' removes the override");
         continue;
       }
       RealServer server = byName(service).get(real);
@@ -122,7 +122,7 @@ public final class OverrideText {
                 + what
                 + "; '"
                 + remedy(o, onlyDrained)
-                + "' makes the file count");
+                + "' removes the override");
       }
     }
     return lines;
@@ -166,7 +166,7 @@ public final class OverrideText {
             "connections to "
                 + name(o)
                 + switch (then) {
-                  case KEEP -> " may go on after ";
+                  case KEEP -> " may continue after ";
                   case RESET -> " are reset at ";
                   case DROP -> " are dropped at ";
                 }

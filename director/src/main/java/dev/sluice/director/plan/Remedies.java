@@ -7,6 +7,6 @@ public final class Remedies {
   /** For a service, with its name as a shell takes it. */
   public static String whyService(String name) {
     String word = name.contains(" ") || name.contains("[") ? '"' + name + '"' : name;
-    return "; remedy: see why by 'sluice why service " + word + "'";
+    return "; remedy: see 'sluice why service " + word + "'";
   }
 }

@@ -171,7 +171,7 @@ public final class PlaneState {
     Set<String> needed = devices.getOrDefault(address, Set.of());
     List<Plane.Attachment> its = refused.stream().filter(a -> needed.contains(a.name())).toList();
     if (!its.isEmpty() && its.size() == needed.size()) {
-      return "the plane is not on " + its.getFirst().name() + ": " + its.getFirst().reason();
+      return "the forwarding plane is not attached to " + its.getFirst().name() + ": " + its.getFirst().reason();
     }
     return nowhere();
   }
@@ -179,7 +179,7 @@ public final class PlaneState {
   private @Nullable String nowhere() {
     return attached || refused.isEmpty()
         ? null
-        : "the plane is on no interface; "
+        : "the forwarding plane is not attached to any interface; "
             + refused.getFirst().name()
             + ": "
             + refused.getFirst().reason();
@@ -205,7 +205,7 @@ public final class PlaneState {
     if (!took(service)) {
       return "the plane does not have " + service;
     }
-    return refusal.isEmpty() ? null : "the plane runs by an older table: " + refusal;
+    return refusal.isEmpty() ? null : "the forwarding plane still uses an older table: " + refusal;
   }
 
   /** Whether a service of the last table was supported, and had room. */

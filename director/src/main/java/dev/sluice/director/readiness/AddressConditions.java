@@ -68,7 +68,7 @@ public final class AddressConditions {
       return new Condition(
           "plane",
           Effect.FAILS,
-          "the plane is on no interface; " + first.name() + ": " + first.reason());
+          "the forwarding plane is not attached to any interface; " + first.name() + ": " + first.reason());
     }
     // Which interface the routers send to is not known here.
     for (Plane.Attachment a : outward) {
@@ -76,11 +76,11 @@ public final class AddressConditions {
         return new Condition(
             "plane",
             Effect.WEAKENS,
-            "the plane is not on "
+            "the forwarding plane is not attached to "
                 + a.name()
                 + ": "
                 + a.reason()
-                + "; remedy: mend that, or choose another --xdp-mode");
+                + "; remedy: fix that, or choose another --xdp-mode");
       }
     }
     return new Condition(
@@ -111,8 +111,8 @@ public final class AddressConditions {
               + "; 'sluice status' has the reason in a warning of its own");
     }
     return refusal.isEmpty()
-        ? new Condition("table", Effect.HOLDS, "in force for " + some(names(services, _ -> true)))
-        : new Condition("table", Effect.WEAKENS, "the plane runs by an older table: " + refusal);
+        ? new Condition("table", Effect.HOLDS, "active for " + some(names(services, _ -> true)))
+        : new Condition("table", Effect.WEAKENS, "the forwarding plane still uses an older table: " + refusal);
   }
 
   /**

@@ -122,7 +122,7 @@ public final class Readiness {
     String site = drains.siteName();
     if (site != null) {
       all.add(new Held(Hold.SITE_QUORUM, SiteConditions.quorum(site, own(its), quorumOfAll)));
-      addWait(all, Hold.SITE_ORDERS, "the peers have not told yet whether the site is drained");
+      addWait(all, Hold.SITE_ORDERS, "the peers have not reported yet whether the site is drained");
     }
     all.add(new Held(Hold.CONNECTIONS, connections()));
     addWait(all, Hold.CHANGES, "the runtime overrides of the peers are awaited");
@@ -156,7 +156,7 @@ public final class Readiness {
   private Condition connections() {
     if (waits.active().contains(Hold.CONNECTIONS)) {
       return new Condition(
-          "connections", Effect.WAITS, "those of the peers are awaited, at most for sync_wait");
+          "connections", Effect.WAITS, "waiting for those of the peers, at most for sync_wait");
     }
     String text;
     if (peers.configured() == null) {
@@ -164,9 +164,9 @@ public final class Readiness {
     } else if (!peers.runs()) {
       text = "not shared: connection_sync does not run";
     } else if (waits.caused().contains(Hold.CONNECTIONS)) {
-      text = "not in step with the peers, but sync_wait is over";
+      text = "not in sync with the peers, but sync_wait has expired";
     } else {
-      text = "those of the peers are known";
+      text = "in sync with the peers";
     }
     return new Condition("connections", Effect.HOLDS, text);
   }

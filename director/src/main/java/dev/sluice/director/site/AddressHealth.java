@@ -61,9 +61,9 @@ public final class AddressHealth {
         switch (order) {
           case DRAINED -> "site " + site + " is drained";
           case AWAITED ->
-              "the peers have not told yet whether site "
+              "the peers have not reported yet whether site "
                   + site
-                  + " is drained; they are awaited at most for sync_wait";
+                  + " is drained; waiting at most for sync_wait";
           case NONE -> well ? null : faults.getFirst();
         };
     return new SiteReport.Address(Addresses.text(address), reason == null, reason);

@@ -194,7 +194,7 @@ public final class SiteHealth {
     List<AddressHealth.Service> borrowing = judged.stream().filter(s -> s.own().borrows()).toList();
     if (!borrowing.isEmpty()) {
       warnings.add(
-          "site %s has %s in %s%s: it borrows those of other sites, if any live"
+          "site %s has %s in %s%s: it also uses healthy servers of other sites"
               .formatted(
                   drains.siteName(),
                   borrowing.getFirst().own().text(),

@@ -58,7 +58,7 @@ class HandoverTest {
     assertThat(switchOver(true, false).result()).isEqualTo("done");
     assertThat(pair.isAtA()).isTrue();
     assertThat(pair.a.last(Effect.StoreSwitchovers.class).since()).isEmpty();
-    assertThat(switchOver(true, false).reason()).contains("does not stand back");
+    assertThat(switchOver(true, false).reason()).contains("is not on standby");
   }
 
   @Test
@@ -127,7 +127,7 @@ class HandoverTest {
     of.a.interfaces = NOWHERE;
     of.pass(30_000);
     assertThat(of.a.all(Effect.MoveInstances.class)).isEmpty();
-    assertThat(of.a.view().warnings()).singleElement().asString().contains("no backup that can");
+    assertThat(of.a.view().warnings()).singleElement().asString().contains("no working backup");
   }
 
   @Test

@@ -214,8 +214,8 @@ class OverridesTest {
     Overrides set = change(Overrides.NONE, set(null, "10.0.0.2", 5));
     assertThat(OverrideText.overridden(set, FILE))
         .containsExactly(
-            "10.0.0.2:80 of 192.0.2.10:80/tcp keeps weight 5, and the file has 3; 'sluice reset real"
-                + " 10.0.0.2:80 --service 192.0.2.10:80/tcp' makes the file count");
+            "10.0.0.2:80 of 192.0.2.10:80/tcp keeps weight 5, and the file has 3; 'sluice"
+ + " reset real 10.0.0.2:80 --service 192.0.2.10:80/tcp' removes the override");
     assertThat(set.concerns(set.all().getFirst(), Map.of())).isFalse();
     Overrides drained = change(set, ServiceChange.of(Operation.DRAIN, "192.0.2.10:80", null));
     assertThat(OverrideText.overridden(drained, FILE))

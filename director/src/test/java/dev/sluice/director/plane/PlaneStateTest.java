@@ -101,8 +101,8 @@ class PlaneStateTest {
     assertThat(director.view().planeNote()).contains("eth0: another program has the hook");
     assertThat(director.view().warnings())
         .containsExactly(
-            "web cannot forward 192.0.2.10, and so does not preempt a living master: the warning"
-                + " about the plane says why");
+            "web cannot forward 192.0.2.10, and so does not preempt a running master: the"
+ + " warning about the plane says why");
 
     director.interfaces = List.of(TestDirector.attached("eth0"));
     director.pass(1_000);
@@ -119,7 +119,7 @@ class PlaneStateTest {
             + instance("mail", 52, "", "192.0.2.11 dev eth1")
             + service("192.0.2.11", "", ONE));
 
-    String reason = "the plane is not on eth0: another program has the hook";
+    String reason = "the forwarding plane is not attached to eth0: another program has the hook";
     assertThat(holds().unforwarded()).containsOnlyKeys(VIP);
     assertThat(director.view().unforwarded(WEB)).isEqualTo(reason);
     assertThat(director.view().unforwarded(key("192.0.2.11"))).isNull();

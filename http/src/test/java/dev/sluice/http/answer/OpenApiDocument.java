@@ -80,7 +80,7 @@ final class OpenApiDocument {
                     "scheme",
                     "bearer",
                     "description",
-                    "Made by 'sluice token make NAME'. On loopback only connections, which, events, trace, configuration and diff need one, and with --admin all that changes things."))));
+                    "Made by 'sluice token create NAME'. On loopback only connections, which, events, trace, configuration and diff need one, and with --admin all that changes things."))));
   }
 
   private void describeMonitoring() {
@@ -336,7 +336,7 @@ final class OpenApiDocument {
     return add("post", path, id, summary, json(schema(answer)))
         .parameters(own)
         .parameters(
-            query("dry_run", "only say what would change", "boolean"),
+            query("dry_run", "only show what would change", "boolean"),
             map(
                 "name",
                 "If-Match",

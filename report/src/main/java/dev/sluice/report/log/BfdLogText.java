@@ -37,7 +37,7 @@ public final class BfdLogText {
           session(party) + " is up with " + Addresses.text(party.peer());
       case BfdEvent.Down down -> session(down.party()) + " is down: " + why(down);
       case BfdEvent.CallerLeft(BfdEvent.Party party) ->
-          session(party) + " has ended: " + Addresses.text(party.peer()) + " is no longer heard";
+          session(party) + " has ended: " + Addresses.text(party.peer()) + " went silent";
       case BfdEvent.AuthenticationFailed(BfdEvent.Party party, BfdCounter reason) ->
           session(party)
               + ": packets from "
@@ -53,11 +53,11 @@ public final class BfdLogText {
               + remedy(e.reason());
       case BfdEvent.PortHeld(int port, String holder) ->
           held(port, holder)
-              + ", so that no BFD session runs here: VRRP and checks go on without; stop that"
-              + " program, or take bfd_instance and fast_failover out of the configuration";
+              + ", so no BFD session can run here; VRRP and checks continue without BFD; stop"
+ + " that program, or remove bfd_instance and fast_failover from the configuration";
       case BfdEvent.PortFree(int port) -> "UDP port " + port + " is free: BFD sessions run";
       case BfdEvent.SessionWaits(BfdEvent.Party party, String reason) ->
-          session(party) + " cannot run: " + reason + "; it is tried again each second";
+          session(party) + " cannot run: " + reason + "; it is retried every second";
       case BfdEvent.Warning(String text) -> "BFD: " + text;
     };
   }
@@ -86,16 +86,16 @@ public final class BfdLogText {
 
   /** Why a session is down whose neighbour is heard, but not believed. */
   public static String dropped(InetAddress peer, BfdCounter reason) {
-    return "packets of "
+    return "packets from "
         + Addresses.text(peer)
-        + " come and are dropped: "
+        + " arrive but are dropped: "
         + reason.meaning()
         + remedy(reason);
   }
 
   /** Why a session is down that its neighbour does not want now, as when its daemon stops. */
   public static String takenDown(InetAddress peer) {
-    return "the administrator of " + Addresses.text(peer) + " took it down, which is no failure";
+    return Addresses.text(peer) + " shut the session down administratively, which is not a failure";
   }
 
   /** Why a session is no longer up. */
@@ -103,19 +103,19 @@ public final class BfdLogText {
     String peer = Addresses.text(event.party().peer());
     return switch (event) {
       case BfdEvent.TimedOut e ->
-          "nothing was heard of " + peer + " for " + e.silence().toMillis() + " ms";
+          "no packet from " + peer + " for " + e.silence().toMillis() + " ms";
       case BfdEvent.PeerSaidDown e ->
           e.diagnostic() == BfdDiagnostic.TIMED_OUT
-              ? peer + " no longer hears us"
+              ? peer + " no longer receives our packets"
               : e.diagnostic() == BfdDiagnostic.NONE
                   ? peer + " starts anew"
                   : peer + " says Down: " + e.diagnostic().words();
       case BfdEvent.PeerAdminDown _ -> takenDown(event.party().peer());
-      case BfdEvent.AdminDown _ -> "it is held down here";
+      case BfdEvent.AdminDown _ -> "it is administratively down here";
       case BfdEvent.StoodStill _ ->
-          "this machine stood still for longer than "
+          "this machine stalled for longer than the detection time of "
               + peer
-              + " waits; should it happen again, give it more processor time or a longer min_tx";
+              + "; if it happens again, give it more CPU time or raise min_tx";
     };
   }
 }

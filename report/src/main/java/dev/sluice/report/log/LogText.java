@@ -35,14 +35,14 @@ public final class LogText {
                   + e.generation()
                   + " from "
                   + e.file()
-                  + " is in force"
+                  + " is active"
                   + (e.changes().isEmpty() ? "" : ": " + e.changes()));
       case JournalEvent.ServicesChanged e ->
           say(
               Level.INFO,
               "generation "
                   + e.generation()
-                  + " is in force, changed by "
+                  + " is active, changed by "
                   + e.by()
                   + ": "
                   + e.changes());
@@ -52,15 +52,14 @@ public final class LogText {
               e.file()
                   + " was refused, the running configuration stays: "
                   + e.reason()
-                  + "; mend it and reload again");
+                  + "; fix it and reload again");
       case JournalEvent.ConfigurationHalfway e ->
           say(
               Level.ERROR,
-              "not all that "
-                  + e.file()
-                  + " asks for could be done: "
+              e.file()
+                  + " could only be applied in part: "
                   + e.reason()
-                  + "; mend that and reload again");
+                  + "; fix that and reload again");
       case JournalEvent.PlaneChanged e ->
           say(
               Level.INFO,
@@ -76,10 +75,10 @@ public final class LogText {
           say(
               e.over() ? Level.INFO : Level.WARNING,
               e.over()
-                  ? "plane: the flood of SYNs to " + service(e.service(), e.names()) + " is over"
-                  : "plane: a flood of SYNs to "
+                  ? "plane: the SYN flood to " + service(e.service(), e.names()) + " is over"
+                  : "plane: SYN flood to "
                       + service(e.service(), e.names())
-                      + ": they are forwarded, and connections remembered when clients answer");
+                      + ": SYNs are forwarded, but connections are only tracked once the client responds");
       case JournalEvent.SynProxy(var service, boolean on, long halfOpen, var names) ->
           say(
               on ? Level.WARNING : Level.INFO,
@@ -87,7 +86,7 @@ public final class LogText {
                   + service(service, names)
                   + (on
                       ? " is on: " + halfOpen + " connections a second stay half open"
-                      : " is off again: the flood of SYNs is over"));
+                      : " is off again: the SYN flood is over"));
       case JournalEvent.TableFull e ->
           say(e.over() ? Level.INFO : Level.WARNING, "plane: " + e.text());
       case JournalEvent.LocalPortsScarce e ->
@@ -129,7 +128,7 @@ public final class LogText {
       case JournalEvent.Discovery(DiscoveryEvent.Failed e) ->
           say(Level.WARNING, "real_server " + e.source() + ": " + e.text());
       case JournalEvent.Discovery(DiscoveryEvent.Recovered e) ->
-          say(Level.INFO, "real_server " + e.source() + " names servers again");
+          say(Level.INFO, "real_server " + e.source() + " lists servers again");
       case JournalEvent.Sync(SyncEvent sync) ->
           say(SyncLogText.level(sync), SyncLogText.sentence(sync));
       case JournalEvent.CheckFailed e ->
@@ -149,7 +148,7 @@ public final class LogText {
       case JournalEvent.SignGone e ->
           say(
               Level.INFO,
-              e.sign().subject() + ": seen no longer: " + e.sign().kind().replace('_', ' '));
+              e.sign().subject() + ": resolved: " + e.sign().kind().replace('_', ' '));
     };
   }
 
@@ -161,9 +160,9 @@ public final class LogText {
               service(event.service(), event.names())
                   + ": real server "
                   + real(e.real(), event.names())
-                  + " left "
+                  + " did not answer "
                   + e.unanswered()
-                  + " clients without an answer while others had one: no new connections for "
+                  + " clients while other servers did: no new connections for "
                   + e.forNanos() / 1_000_000_000
                   + " s");
       case PassiveCheck.Finding.Trial e ->
@@ -286,7 +285,7 @@ public final class LogText {
                   + e.priority()
                   + ", ours "
                   + e.ours()
-                  + "): the addresses are announced again, and after 1 s and 10 s");
+                  + "): gratuitous ARP is sent now, after 1 s and after 10 s");
       case VrrpEvent.ObjectFailed e ->
           say(Level.ERROR, subject(e.instance()) + e.object() + ": " + e.text());
       case VrrpEvent.Restored e ->
@@ -294,7 +293,7 @@ public final class LogText {
               Level.WARNING,
               subject(e.instance())
                   + e.object()
-                  + " was removed by someone else and is back"
+                  + " was removed by another program and has been restored"
                   + (e.times() > 1 ? " (" + e.times() + " times so far)" : ""));
       case VrrpEvent.ScriptChanged e ->
           say(
@@ -370,7 +369,7 @@ public final class LogText {
               service(e.service(), names)
                   + ": the site has "
                   + e.own().text()
-                  + ": it borrows those of other sites, if any live");
+                  + ": it now also uses healthy servers of other sites");
       case PoolEvent.BorrowingEnded e ->
           say(
               Level.INFO,
@@ -401,7 +400,7 @@ public final class LogText {
       case PoolEvent.SorryServerOut e ->
           say(
               Level.INFO,
-              service(e.service(), names) + ": the sorry server " + e.sorry() + " is out again");
+              service(e.service(), names) + ": the sorry server " + e.sorry() + " no longer gets traffic");
     };
   }
 
@@ -409,7 +408,7 @@ public final class LogText {
     return names.entrySet().stream()
         .map(n ->
             new Sentence(
-                Level.INFO, kind + n.getValue() + ": goes on as what " + n.getKey() + " was" + why))
+                Level.INFO, kind + n.getValue() + ": continues the former " + n.getKey() + why))
         .toList();
   }
 

@@ -16,7 +16,8 @@ final class ForwardingMetrics {
         out.family(
             "sluice_service_not_forwarded",
             PrometheusText.Type.GAUGE,
-            "1 while this director cannot forward the service, by where its clients go.");
+            "1 while this director cannot forward the service; the label says where its"
+ + " clients go.");
     for (ServiceSnapshot s : services) {
       if (s.unforwarded() != null) {
 

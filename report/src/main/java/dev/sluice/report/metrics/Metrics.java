@@ -84,10 +84,10 @@ public final class Metrics {
 
   private void daemon(StatusReport r) throws IOException {
     gauge("info", "Always 1; the version is a label.").add(1, "version", r.version());
-    gauge("start_time_seconds", "When the daemon began, in seconds since 1970.")
+    gauge("start_time_seconds", "Start time of the daemon, in seconds since the epoch.")
         .add(Instant.parse(r.startedAt()).toEpochMilli() / 1e3);
     gauge("config_generation", "Configurations accepted since the start.").add(r.generation());
-    gauge("warnings", "What needs a human; status has the sentences.").add(r.warnings().size());
+    gauge("warnings", "Number of warnings; 'sluice status' lists them.").add(r.warnings().size());
   }
 
   private void vrrp(List<StatusReport.Vrrp> instances) throws IOException {
@@ -101,7 +101,7 @@ public final class Metrics {
     for (StatusReport.Vrrp v : instances) {
       priorities.add(v.effectivePriority(), "instance", v.name());
     }
-    var events = counter("vrrp_events", "What happened to the instance, by event.");
+    var events = counter("vrrp_events", "Events of the VRRP instance, by type.");
     for (StatusReport.Vrrp v : instances) {
       for (Map.Entry<String, Long> e : v.counters().entrySet()) {
         events.add(e.getValue(), "instance", v.name(), "event", e.getKey());
@@ -110,11 +110,11 @@ public final class Metrics {
   }
 
   private void scripts(List<StatusReport.Script> scripts) throws IOException {
-    var good = gauge("script_up", "Whether the vrrp_script counts as passed.");
+    var good = gauge("script_up", "1 if the vrrp_script is up.");
     for (StatusReport.Script s : scripts) {
       good.add(s.result().equals("good") ? 1 : 0, "script", s.name());
     }
-    var flaps = counter("script_flaps", "How often the vrrp_script passed and no longer does.");
+    var flaps = counter("script_flaps", "Times that the vrrp_script went from up to down.");
     for (StatusReport.Script s : scripts) {
       flaps.add(s.flaps(), "script", s.name());
     }
@@ -128,13 +128,13 @@ public final class Metrics {
       }
     }
     var intervals =
-        gauge("bfd_interval_seconds", "Between packets as negotiated, by who sends them.");
+        gauge("bfd_interval_seconds", "Negotiated interval between BFD packets, by sender.");
     for (StatusReport.Bfd b : report.bfd()) {
       intervals.add(b.txMs() / 1e3, "session", b.name(), "sender", "we");
       intervals.add(b.rxMs() / 1e3, "session", b.name(), "sender", "neighbour");
     }
     var detection =
-        gauge("bfd_detection_seconds", "So long a silence of the neighbour counts as failure.");
+        gauge("bfd_detection_seconds", "Time without a packet after which the neighbour is declared down.");
     for (StatusReport.Bfd b : report.bfd()) {
       detection.add(b.detectionMs() / 1e3, "session", b.name());
     }
@@ -142,7 +142,7 @@ public final class Metrics {
     for (StatusReport.Bfd b : report.bfd()) {
       flaps.add(b.flaps(), "session", b.name());
     }
-    var dropped = counter("bfd_dropped_packets", "Packets that were dropped, by why.");
+    var dropped = counter("bfd_dropped_packets", "Dropped BFD packets, by reason.");
     for (StatusReport.Bfd b : report.bfd()) {
       dropped(dropped, b.name(), b.counters());
     }
@@ -166,44 +166,44 @@ public final class Metrics {
         states.add(state.equals(a.state()) ? 1 : 0, "address", a.address(), "state", state);
       }
     }
-    var exports = gauge("announce_exports", "BGP sessions that the address is exported by.");
+    var exports = gauge("announce_exports", "BGP sessions that export the address.");
     for (AnnounceReport.Address a : report.addresses()) {
       exports.add(a.exportedTo().size(), "address", a.address());
     }
   }
 
   private void site(SiteReport site) throws IOException {
-    gauge("site_drained", "1: an operator drains the site of this director.")
+    gauge("site_drained", "1 if this director's site is drained.")
         .add(site.state().equals("drained") ? 1 : 0, "site", site.name());
-    var healthy = gauge("site_address_healthy", "1: the site wants clients at the address.");
+    var healthy = gauge("site_address_healthy", "1 if the site accepts clients at the address.");
     for (SiteReport.Address a : site.addresses()) {
       healthy.add(a.healthy() ? 1 : 0, "site", site.name(), "address", a.address());
     }
   }
 
   private void sources(List<SourceReport> sources) throws IOException {
-    var up = gauge("source_up", "1: the name in DNS, or the file, gives a list of real servers.");
+    var up = gauge("source_up", "1 if the DNS name or file yields a valid list of real servers.");
     for (SourceReport s : sources) {
       up.add(s.fault() == null && s.answeredAt() != null ? 1 : 0, "source", s.source());
     }
-    var servers = gauge("source_servers", "The servers of its last good list.");
+    var servers = gauge("source_servers", "Servers in the last valid list.");
     for (SourceReport s : sources) {
       servers.add(s.servers(), "source", s.source());
     }
   }
 
   private void peers(List<StatusReport.Peer> peers) throws IOException {
-    var inStep = gauge("sync_in_step", "1: this way only changes of connections are on their way.");
+    var inStep = gauge("sync_in_step", "1 if connections are in sync in this direction.");
     for (StatusReport.Peer p : peers) {
       inStep.add(p.taking().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "in");
       inStep.add(p.giving().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "out");
     }
-    var told = counter("sync_connections", "Connections told of, repetitions included.");
+    var told = counter("sync_connections", "Connections transferred, including repetitions.");
     for (StatusReport.Peer p : peers) {
       told.add(p.taking().connections(), "peer", p.address(), "way", "in");
       told.add(p.giving().connections(), "peer", p.address(), "way", "out");
     }
-    var refused = counter("sync_refused_connections", "Told of by the peer and not taken, by why.");
+    var refused = counter("sync_refused_connections", "Connections from the peer that were rejected, by reason.");
     for (StatusReport.Peer p : peers) {
       refused.add(p.unknown(), "peer", p.address(), "reason", "unknown_service");
       refused.add(p.homeless(), "peer", p.address(), "reason", "no_room");
@@ -243,7 +243,7 @@ public final class Metrics {
         }
       }
       services(ofServices);
-      counter("service_dropped_packets", "Packets to the service that were dropped, by why.")
+      counter("service_dropped_packets", "Dropped packets to the service, by verdict.")
           .add(ofDrops, 0);
       reals(ofReals);
       drains.write(out);
@@ -287,27 +287,27 @@ public final class Metrics {
   private void services(SampleTable rows) throws IOException {
     gauge("service_up", "Whether the service has its quorum.").add(rows, 0);
     gauge("service_sorry_server", "Whether the sorry server takes all traffic.").add(rows, 1);
-    counter("service_connections", "Connections to the service.").add(rows, 2);
+    counter("service_connections", "Total connections to the service.").add(rows, 2);
     counter("service_in_packets", "Packets to the service.").add(rows, 3);
     counter("service_in_bytes", "Bytes to the service.").add(rows, 4);
   }
 
   private void reals(SampleTable rows) throws IOException {
-    gauge("real_up", "Whether the real server counts as alive.").add(rows, 0);
+    gauge("real_up", "1 if the real server is up.").add(rows, 0);
     gauge("real_weight", "The weight in effect.").add(rows, 1);
-    gauge("real_active_connections", "Connections that count as active.").add(rows, 2);
-    gauge("real_inactive_connections", "All other connections.").add(rows, 3);
-    counter("real_connections", "Connections to the real server.").add(rows, 4);
+    gauge("real_active_connections", "Established connections.").add(rows, 2);
+    gauge("real_inactive_connections", "Other entries in the connection table, such as closing connections.").add(rows, 3);
+    counter("real_connections", "Total connections to the real server.").add(rows, 4);
     counter("real_in_bytes", "Bytes to the real server.").add(rows, 5);
   }
 
   private void checks(SampleTable rows) throws IOException {
-    gauge("check_up", "Whether the check counts as passed.").add(rows, 0);
-    counter("check_tries", "Tries of the check.").add(rows, 1);
-    counter("check_failures", "Tries that failed.").add(rows, 2);
-    counter("check_downtime_seconds", "How long the check was down in all.")
+    gauge("check_up", "1 if the check is up.").add(rows, 0);
+    counter("check_tries", "Attempts of the check.").add(rows, 1);
+    counter("check_failures", "Failed attempts of the check.").add(rows, 2);
+    counter("check_downtime_seconds", "Total time that the check was down.")
         .add(rows, 3, (millis, to, at) -> PrometheusText.number(millis / 1e3, to, at));
-    gauge("check_last_duration_seconds", "How long the last try took.")
+    gauge("check_last_duration_seconds", "Duration of the last attempt.")
         .add(rows, 4, (micros, to, at) -> PrometheusText.number(micros / 1e3 / 1e3, to, at));
   }
 
@@ -316,7 +316,7 @@ public final class Metrics {
         out.family(
             "sluice_check_duration_seconds",
             PrometheusText.Type.HISTOGRAM,
-            "How long the tries of a service's checks took.");
+            "Duration of the check attempts of a service.");
     var ends = new byte[DurationHistogram.buckets()][];
     for (int i = 0; i < ends.length; i++) {
       long upper = DurationHistogram.upperNanos(i);
@@ -342,7 +342,7 @@ public final class Metrics {
 
   private void signs(List<StatusReport.Symptom> signs) throws IOException {
     var family =
-        gauge("client_trouble", "1 while a sign says that clients are not served, by its kind.");
+        gauge("client_trouble", "1 while a symptom shows that clients are not served, by kind.");
     for (StatusReport.Symptom s : signs) {
       String of = s.service() != null ? s.service() : s.vip() == null ? "" : s.vip();
       for (String real : s.reals().isEmpty() ? List.of("") : s.reals()) {
@@ -352,15 +352,15 @@ public final class Metrics {
   }
 
   private void engine(EngineLoad load) throws IOException {
-    gauge("checks", "Checks that run; equal ones are one.").add(load.checks());
-    gauge("checks_under_way", "Tries at this moment.").add(load.underWay());
-    gauge("checks_queued", "Tries that wait for a descriptor.").add(load.queued());
+    gauge("checks", "Running checks; identical ones are counted once.").add(load.checks());
+    gauge("checks_under_way", "Check attempts in progress.").add(load.underWay());
+    gauge("checks_queued", "Check attempts that wait for a file descriptor.").add(load.queued());
     var begin =
         new EngineLoad(0, 0, 0, 0, 0, 0, 0, 0, Collections.nCopies(load.lateness().size(), 0L));
     out.family(
             "sluice_check_lateness_seconds",
             PrometheusText.Type.SUMMARY,
-            "How late tries began since the start.")
+            "Start delay of check attempts since the daemon started.")
         .add(load.latenessNanos(begin, 0.5) / 1e9, "quantile", "0.5")
         .add(load.latenessNanos(begin, 0.99) / 1e9, "quantile", "0.99")
         .part("_sum", Labels.of(), PrometheusText.number(load.lateNanos() / 1e9))
@@ -368,29 +368,29 @@ public final class Metrics {
   }
 
   private void plane(StatusReport.Plane p) throws IOException {
-    var packets = counter("plane_packets", "Packets by what became of them.");
+    var packets = counter("plane_packets", "Packets by verdict.");
     for (Map.Entry<String, Long> e : p.verdicts().entrySet()) {
       packets.add(e.getValue(), "verdict", e.getKey());
     }
     Long untold = p.untold();
     if (untold != null) {
-      counter("plane_untold_packets", "Packets cut or dropped to keep the client's address true.")
+      counter("plane_untold_packets", "Packets trimmed or dropped to protect the client's address.")
           .add(untold);
     }
     StatusReport.ConnectionTable table = p.table();
     if (table != null) {
       gauge("plane_connections", "Entries of the connection table.").add(table.entries());
-      gauge("plane_connection_places", "Entries that it has places for.").add(table.places());
-      gauge("plane_connections_full", "1 if some gave way to newer ones in the last minute.")
+      gauge("plane_connection_places", "Capacity of the connection table.").add(table.places());
+      gauge("plane_connections_full", "1 if entries were evicted in the last minute because the table was full.")
           .add(table.full() ? 1 : 0);
     }
     List<StatusReport.LocalPorts> ports = p.localPorts();
     if (ports != null) {
-      var used = gauge("plane_local_ports_used", "Ports of full NAT to the server, in use.");
+      var used = gauge("plane_local_ports_used", "Local ports of full NAT to the server that are in use.");
       for (StatusReport.LocalPorts l : ports) {
         used.add(l.used(), "real", l.server(), "protocol", l.protocol());
       }
-      var all = gauge("plane_local_ports", "Ports of full NAT to the server, in all.");
+      var all = gauge("plane_local_ports", "Local ports of full NAT to the server, in total.");
       for (StatusReport.LocalPorts l : ports) {
         all.add(l.ports(), "real", l.server(), "protocol", l.protocol());
       }

@@ -139,7 +139,7 @@ public final class SnmpSubject implements Subject {
               instance,
               "SNMP has set '"
                   + InstanceSettings.words(setting)
-                  + "'; it holds until the next reload or start");
+                  + "'; it applies until the next reload or start");
           instances.accept(InstanceSettings.with(configuration.get(), instance, setting));
           return true;
         });

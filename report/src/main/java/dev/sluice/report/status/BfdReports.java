@@ -79,7 +79,7 @@ final class BfdReports {
         .forEach((port, holder) ->
             warnings.add(
                 BfdLogText.held(port, holder)
-                    + ": no BFD session runs here, and VRRP and checks go on without"));
+                    + ": no BFD session runs here; VRRP and checks continue without BFD"));
     for (BfdSnapshot.Session s : snapshot.sessions()) {
       if (!s.waitsFor().isEmpty() && snapshot.heldPorts().isEmpty()) {
         warnings.add("BFD session " + s.party().name() + " cannot run: " + s.waitsFor());

@@ -173,8 +173,8 @@ public final class StatusReports {
             first.add(
                 "virtual_server "
                     + Addresses.text(vip)
-                    + ": no client comes here, as neither a vrrp_instance nor a device has that"
-                    + " address; remedy: correct it, or write it into virtual_ipaddress"));
+                    + ": no client can reach it, because neither a vrrp_instance nor an interface"
+ + " has that address; remedy: correct it, or add it to virtual_ipaddress"));
     if (refusal != null) {
       first.add(refusal);
     }
@@ -240,7 +240,7 @@ public final class StatusReports {
         lines.add(
             "firewall: "
                 + vain.getFirst().fact()
-                + (others == 0 ? "" : " (and " + others + " more, which sluice doctor names)")
+                + (others == 0 ? "" : " (and " + others + " more, see sluice doctor)")
                 + "; remedy: "
                 + vain.getFirst().remedy());
       }

@@ -88,7 +88,7 @@ public final class Tracing {
     int bits = slash < 0 ? most : bits(text.substring(slash + 1));
     if (bits < 0 || bits > most) {
       throw new IllegalArgumentException(
-          "'" + text + "': a network's length is a number from 0 to " + most);
+          "'" + text + "': the prefix length must be a number from 0 to " + most);
     }
     return new Prefix(address, bits);
   }

@@ -128,7 +128,8 @@ public final class WhichAnswers {
     }
     return switch (reason) {
       case Reason.Connection(String word, long seconds) ->
-          "it has the client's connection from this port (%s), for another %d s without a packet"
+          ("the client has a connection to it from this port (%s), which expires after %d"
+ + " s without a packet")
               .formatted(word, seconds);
       case Reason.Persistence(long seconds) ->
           isSorryServer()
@@ -137,7 +138,7 @@ public final class WhichAnswers {
                   + clients(service.persistence().clientPrefix())
                   + " stays with it for another "
                   + seconds
-                  + " s, and longer with each new connection";
+                  + " s; each new connection extends that";
       case Reason.Scheduled _ -> isSorryServer() ? trouble() : schedule(service) + failsOpen();
     };
   }
@@ -159,23 +160,23 @@ public final class WhichAnswers {
         switch (scheduler) {
           case "sh", "mh", "maglev" ->
               scheduler
-                  + " always names it for this client"
+                  + " always selects it for this client"
                   + (port ? " and port" : "")
                   + ", while the servers stay the same"
                   + (port && asked.packet().clientPort() == 0
                       ? "; from another port it may be another one"
                       : "");
-          case "dh" -> "dh always names it for " + vip + ", while the servers stay the same";
+          case "dh" -> "dh always selects it for " + vip + ", while the servers stay the same";
           case "lblc", "lblcr" ->
-              scheduler + " names it for " + vip + ", until it has too many connections";
-          case "twos" -> "twos has drawn it by chance: the next connection may get another one";
-          default -> scheduler + " names it for the next new connection, as things are now";
+              scheduler + " selects it for " + vip + ", until it has too many connections";
+          case "twos" -> "twos picked it at random: the next connection may get another server";
+          default -> scheduler + " would select it for the next new connection";
         };
     if (of.features().onePacket()) {
-      return text + "; each datagram is scheduled by itself";
+      return text + "; each datagram is scheduled separately";
     }
     return "sip".equals(of.features().engine())
-        ? text + "; a call that the client has already stays with its server"
+        ? text + "; an existing call stays with its server"
         : text;
   }
 
@@ -190,13 +191,13 @@ public final class WhichAnswers {
       case "no_service" -> noService();
       case "no_server" -> noServer();
       case "removed" ->
-          "it was removed, and had the client's connection: packets are dropped until that is"
-              + " forgotten";
-      case "unresolved" -> "it is chosen, and no route leads to it; remedy: sluice doctor";
-      case "denied" -> "'allow' and 'deny' of the service keep the client out";
+          "the client's connection belongs to a removed server: packets are dropped"
+ + " until the entry expires";
+      case "unresolved" -> "it is selected, but there is no route to it; remedy: sluice doctor";
+      case "denied" -> "the service's 'allow' and 'deny' lists block this client";
       case "guarded" ->
-          "the service has as many new connections in this second as max_new_connections allows;"
-              + " the client's next try may succeed";
+          "the service has reached max_new_connections for this second; the client's"
+ + " next attempt may succeed";
       case "defended" ->
           "drop_packet of lvs_settings drops some new connections now; the client's next try may"
               + " succeed";
@@ -228,8 +229,8 @@ public final class WhichAnswers {
     return service != null && HASHING.contains(service.scheduler())
         ? "the server that "
             + service.scheduler()
-            + " names takes nobody new: its weight is 0, or it is at its limit"
-        : "no server takes anybody new: each has weight 0, or is at its limit";
+            + " selects accepts no new connections: its weight is 0, or it is at its limit"
+        : "no server accepts new connections: each has weight 0, or is at its limit";
   }
 
   /** Why clients do not come to this director. */

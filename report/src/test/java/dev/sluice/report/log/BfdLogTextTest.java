@@ -18,19 +18,19 @@ class BfdLogTextTest {
   @Test
   void silenceIsToldWithItsLength() {
     assertThat(BfdLogText.sentence(new BfdEvent.TimedOut(PARTY, Duration.ofMillis(151), 0)))
-        .isEqualTo("BFD session peer is down: nothing was heard of 192.0.2.2 for 151 ms");
+        .isEqualTo("BFD session peer is down: no packet from 192.0.2.2 for 151 ms");
   }
 
   @Test
   void aPathThatFailsOneWayIsToldApart() {
     assertThat(BfdLogText.sentence(new BfdEvent.PeerSaidDown(PARTY, BfdDiagnostic.TIMED_OUT)))
-        .isEqualTo("BFD session peer is down: 192.0.2.2 no longer hears us");
+        .isEqualTo("BFD session peer is down: 192.0.2.2 no longer receives our packets");
   }
 
   @Test
   void theHolderOfThePortIsNamed() {
     assertThat(BfdLogText.sentence(new BfdEvent.PortHeld(3784, "bfdd (process 12)")))
-        .startsWith("bfdd (process 12) has UDP port 3784, so that no BFD session runs here");
+        .startsWith("bfdd (process 12) has UDP port 3784, so no BFD session can run here");
   }
 
   @Test

@@ -65,7 +65,7 @@ class ServiceSnapshotsTest {
     director.configure(instance(100) + service() + service("192.0.2.11", "", ONE));
     assertThat(of(director).state(WEB))
         .extracting(StatusReport.Service::notForwarded)
-        .isEqualTo("the plane is not on eth0: another program has the hook");
+        .isEqualTo("the forwarding plane is not attached to eth0: another program has the hook");
     assertThat(of(director).state(key("192.0.2.11")))
         .extracting(StatusReport.Service::notForwarded)
         .isNull();

@@ -63,10 +63,10 @@ class WhichAnswersTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "rr     | rr names it for the next new connection, as things are now",
-        "dh     | dh always names it for 192.0.2.10, while the servers stay the same",
-        "maglev | maglev always names it for this client and port, while the servers stay the same;"
-            + " from another port it may be another one"
+        "rr     | rr would select it for the next new connection",
+        "dh     | dh always selects it for 192.0.2.10, while the servers stay the same",
+        "maglev | maglev always selects it for this client and port, while the servers"
+ + " stay the same; from another port it may be another one"
       })
   void theSchedulerSaysForHowLong(String scheduler, String explanation) {
     WhichAnswer answer =
@@ -93,8 +93,8 @@ class WhichAnswersTest {
     assertThat(answer.expiresSeconds()).isEqualTo(200);
     assertThat(answer.explanation())
         .isEqualTo(
-            "persistence: each client of its /24 stays with it for another 200 s, and longer with"
-                + " each new connection");
+            "persistence: each client of its /24 stays with it for another 200 s; each new"
+ + " connection extends that");
   }
 
   @Test
@@ -115,7 +115,7 @@ class WhichAnswersTest {
     assertThat(answer(asked(none, service("rr")), "\"state\":\"down\"").explanation())
         .isEqualTo("192.0.2.10:80/tcp is down: it has no server");
     assertThat(answer(asked(none, service("sh")), "\"state\":\"up\"").explanation())
-        .contains("the server that sh names takes nobody new");
+        .contains("the server that sh selects accepts no new");
   }
 
   @Test

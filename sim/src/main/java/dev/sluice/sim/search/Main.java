@@ -71,7 +71,7 @@ public final class Main {
 
   private static long number(String word) {
     if (!word.matches("[0-9]{1,18}")) {
-      throw new IllegalArgumentException("'" + word + "' is no number of up to 18 digits");
+      throw new IllegalArgumentException("'" + word + "' is not a number of up to 18 digits");
     }
     return Long.parseLong(word);
   }

@@ -82,7 +82,7 @@ public sealed interface ClusterEvent {
               + String.format(Locale.ROOT, " adds %+d to ", value)
               + spec.routers().get(r).instances().get(instance).settings().name();
       case NeighbourLost(int r, int neighbour) ->
-          name(spec, r) + ": BFD no longer hears " + name(spec, neighbour);
+          name(spec, r) + ": BFD lost contact with " + name(spec, neighbour);
       case Reloaded(int r, List<InstanceSettings> settings) ->
           name(spec, r)
               + " reloads "

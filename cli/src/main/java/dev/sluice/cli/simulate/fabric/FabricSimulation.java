@@ -54,8 +54,8 @@ public final class FabricSimulation {
         throw CommandException.usage(
             "simulate: "
                 + option
-                + " does not go with --runs: each lasts until all has settled, and a fault ends"
-                + " as in --kill a@5s..20s");
+                + " cannot be combined with --runs: each lasts until all has settled, and a"
+ + " fault ends as in --kill a@5s..20s");
       }
     }
     String word = request.runs();
@@ -77,7 +77,7 @@ public final class FabricSimulation {
     return CommandException.usage(
         "simulate: "
             + option
-            + " is for VRRP instances, and announced addresses are played here ('sluice help"
-            + " simulate')");
+            + " is for VRRP instances, and announced addresses are being simulated ('sluice"
+ + " help simulate')");
   }
 }

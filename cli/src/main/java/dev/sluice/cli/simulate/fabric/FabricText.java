@@ -137,7 +137,7 @@ final class FabricText {
         .filter(pool -> !pool.sources().isEmpty())
         .map(VirtualServer::key)
         .distinct()
-        .map(service -> service + ": servers from DNS or files are left out; write some down")
+        .map(service -> service + ": servers from DNS or files are not simulated; add static ones")
         .toList();
   }
 
@@ -155,12 +155,12 @@ final class FabricText {
       }
     }
     return directors.text()
-        + "\nit may take\n"
+        + "\nexpected delays\n"
         + new TextTable("  ")
-            .row(seconds(fabric.detectNanos()), "until routers miss a director (--detect)")
+            .row(seconds(fabric.detectNanos()), "until routers detect a failed director (--detect)")
             .row(seconds(Delays.SESSION), "until its BGP session is back")
             .row(seconds(longest(fabric, Delays::lease)), "until a dead daemon's leases end")
-            .row(seconds(longest(fabric, Delays::checks)), "until checks know of a server")
+            .row(seconds(longest(fabric, Delays::checks)), "until checks detect a server's state")
             .row(seconds(longest(fabric, Delays::announcing)), "from then to the announcement")
             .text();
   }
@@ -190,7 +190,7 @@ final class FabricText {
           (first ? "" : "outage ") + millis + (spread.possible() ? "" : ", and none could"));
     } else if (spread.lost() > 0) {
       remarks.add(
-          "%d%% of the clients go to %s in vain for %s"
+          "%d%% of the clients go to %s and are not served for %s"
               .formatted(Math.round(spread.lost() * 100), names(spread, false), millis));
     }
     if (spread.skewed()) {
@@ -212,7 +212,7 @@ final class FabricText {
             Addresses.text(finding.address()),
             seconds(finding.from()),
             seconds(finding.until()),
-            finding.nobody() ? "nobody carries it" : "a part of the clients gets no answer",
+            finding.nobody() ? "no director announces it" : "a part of the clients gets no answer",
             finding.cause());
   }
 

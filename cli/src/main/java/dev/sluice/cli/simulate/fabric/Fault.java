@@ -15,8 +15,8 @@ record Fault(Kind kind, String who, List<Set<String>> sides, long from, long unt
   enum Kind {
     KILL("--kill", "%s loses power", "%s has power"),
     STOP("--stop", "the daemon of %s is stopped", "the daemon of %s starts"),
-    CRASH("--crash", "the daemon of %s dies", "the daemon of %s starts"),
-    FREEZE("--freeze", "the daemon of %s stands still", "the daemon of %s goes on"),
+    CRASH("--crash", "the daemon of %s crashes", "the daemon of %s starts"),
+    FREEZE("--freeze", "the daemon of %s freezes", "the daemon of %s resumes"),
     CUT("--cut", "%s is cut off from the routers", "%s reaches the routers again"),
     PARTITION("--partition", "%s do not reach each other", "%s reach each other again"),
     DRAIN("--drain", "%s is drained", "%s is no longer drained");

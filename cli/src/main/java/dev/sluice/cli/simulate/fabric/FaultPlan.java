@@ -80,7 +80,7 @@ final class FaultPlan {
       for (String name : side.split(",", -1)) {
         machines.addAll(machines(fabric, item, name, true));
         if (!named.add(name)) {
-          throw item.bad(name + " stands there twice");
+          throw item.bad(name + " is listed twice");
         }
       }
       sides.add(machines);

@@ -61,7 +61,7 @@ final class KernelMapping {
 
   private static <T> T part(@Nullable T part) {
     if (part == null) {
-      throw new IllegalArgumentException("the change lacks what it is about");
+      throw new IllegalArgumentException("the change does not name its service or server");
     }
     return part;
   }
