@@ -140,8 +140,8 @@ public final class Announcer implements AutoCloseable {
           Addresses.text(back.getFirst())
               + (back.size() == 1 ? "" : " and " + (back.size() - 1) + " more")
               + ": announced again; routers had lost the route, as another program removed the"
- + " address or took its device down, or the daemon stalled for longer than"
- + " vip_lease; remedy: have network managers leave the devices sluice-* alone");
+              + " address or took its device down, or the daemon stalled for longer than"
+              + " vip_lease; remedy: have network managers leave the devices sluice-* alone");
     }
   }
 

@@ -740,7 +740,7 @@ public record StatusReport(
     /** The consequence for clients when the table is full. */
     public String fact() {
       return ("the connection table is full (%,d of %,d entries used): new connections evict"
- + " closing, short-lived and long idle ones")
+              + " closing, short-lived and long idle ones")
           .formatted(entries, places);
     }
 

@@ -185,7 +185,7 @@ public record Why(
             "it is on standby since "
                 + i.standsBackSince()
                 + " after a switchover or drain, and does not preempt; to end that: 'sluice"
- + " switchover "
+                + " switchover "
                 + i.name()
                 + " --back', or 'sluice undrain director' for all instances");
       }
@@ -229,7 +229,10 @@ public record Why(
     }
 
     private void preempt() {
-      add("preempt", false, i.preempt() ? "on" : "off: a running master is not preempted (nopreempt)");
+      add(
+          "preempt",
+          false,
+          i.preempt() ? "on" : "off: a running master is not preempted (nopreempt)");
       Long delay = i.preemptDelayMs();
       if (delay != null && delay > 0) {
         add("preempt_delay", false, seconds(delay) + " are left before we take over");
@@ -255,7 +258,9 @@ public record Why(
               + " is "
               + group.state()
               + (others.isEmpty() ? "" : ": " + String.join(", ", others))
-              + (i.waitsForGroup() ? "; our timer has expired, and we are waiting for the other members" : ""));
+              + (i.waitsForGroup()
+                  ? "; our timer has expired, and we are waiting for the other members"
+                  : ""));
     }
 
     private void timer() {
@@ -278,8 +283,7 @@ public record Why(
           switch (i.state()) {
             case "MASTER" -> "we are MASTER: ";
             case "BACKUP" ->
-                (i.master() == null ? "no MASTER is known" : i.master() + " is MASTER")
-                    + ": ";
+                (i.master() == null ? "no MASTER is known" : i.master() + " is MASTER") + ": ";
             default -> "we are in " + i.state() + " and cannot be MASTER: ";
           };
       // A group that holds us back decides after the election, which we had won.

@@ -174,7 +174,8 @@ class WhyTest {
     it.waitsForGroup = true;
     it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
     Why why = it.why(new SyncGroup("G", "BACKUP", List.of("VI_1", "VI_2")));
-    assertThat(why.verdict()).contains("our timer has expired, and we are waiting for the other members");
+    assertThat(why.verdict())
+        .contains("our timer has expired, and we are waiting for the other members");
   }
 
   @Test
@@ -196,10 +197,15 @@ class WhyTest {
     it.state = "FAULT";
     it.faults = List.of("BFD session peer is down");
     it.trackers =
-        List.of(new Tracker("bfd", "peer", 0, "down", "10.0.0.2 no longer receives our packets", 0, false));
+        List.of(
+            new Tracker(
+                "bfd", "peer", 0, "down", "10.0.0.2 no longer receives our packets", 0, false));
     assertThat(decisive(it.why()))
         .isEqualTo(
-            new Why.Term("fault", true, "BFD session peer is down: 10.0.0.2 no longer receives our packets"));
+            new Why.Term(
+                "fault",
+                true,
+                "BFD session peer is down: 10.0.0.2 no longer receives our packets"));
   }
 
   @Test

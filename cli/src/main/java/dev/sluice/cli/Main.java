@@ -85,9 +85,7 @@ public final class Main {
     terminal.complain(
         "internal error: "
             + e
-            + (debug
-                ? ""
-                : "; this is a bug in sluice: SLUICE_DEBUG=1 shows where it happened"));
+            + (debug ? "" : "; this is a bug in sluice: SLUICE_DEBUG=1 shows where it happened"));
     if (debug) {
       e.printStackTrace(terminal.err());
     }

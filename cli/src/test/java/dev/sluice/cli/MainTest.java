@@ -111,7 +111,7 @@ class MainTest {
             On a director:
               run              [-f FILE]           run the daemon in the foreground
               reload           [--force]           reload the configuration
-              diff             [FILE]              what a configuration file would change
+              diff             [FILE]              show what a configuration file would change
               apply            FILE [--confirm T]  activate another file, optionally on trial
               rollback                             restore the previous configuration
               stop                                 stop the daemon and wait until it has exited
@@ -170,10 +170,10 @@ class MainTest {
             Shows the state of the running daemon: problems first, then VRRP, peers, services and forwarding.
               -o, --output=FORM       table, wide or json (default: table)
                   --json              the same as -o json
-                  --watch[=TIME]      print again on every change, at most once a second (or
-                                        --watch=5s)
+                  --watch[=TIME]      print again on every change, at most once a second (or --watch=5s)
               -h, --help              this page
-                  --runtime-dir=DIR   the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default: /run/sluice)
+                  --runtime-dir=DIR   the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default:
+                                        /run/sluice)
             """);
     assertThat(CommandLine.run("status", "--help").out()).isEqualTo(help.out());
   }

@@ -70,11 +70,10 @@ class OutputTest {
     var answer =
         new ReloadAnswer("in_force", "/etc/s.conf", 3, 0, 0, changes, null, List.of("g keeps h"));
     assertThat(ReloadVerb.success(answer, false))
-        .isEqualTo(
-            "generation 3 of /etc/s.conf is active: a, b, c, d, e and 1 more\n  g keeps h");
+        .isEqualTo("generation 3 of /etc/s.conf is active: a, b, c, d, e and 1 more\n  g keeps h");
     assertThat(ReloadVerb.success(answer, true))
         .isEqualTo(
             "generation 3 of /etc/s.conf is active: 6 changes\n  a\n  b\n  c\n  d\n  e\n "
- + " f\n  g keeps h");
+                + " f\n  g keeps h");
   }
 }

@@ -154,7 +154,8 @@ final class CheckExtensionsTest {
         .singleElement()
         .satisfies(d -> {
           assertThat(d.code()).isEqualTo("through-vip");
-          assertThat(d.message()).contains("with NAT, clients also reach a server at its own address");
+          assertThat(d.message())
+              .contains("with NAT, clients also reach a server at its own address");
         });
     assertThat(load("lb_kind TUN\nthrough_vip", "TCP_CHECK {\n}").diagnostics())
         .extracting(Diagnostic::message)

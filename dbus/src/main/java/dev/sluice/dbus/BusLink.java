@@ -140,7 +140,7 @@ final class BusLink {
     } catch (IOException | RuntimeException e) {
       problem(
           ("the bus at %s cannot be used: %s; it is retried every second; remedy: start"
- + " the service dbus")
+                  + " the service dbus")
               .formatted(address, e.getMessage() == null ? e : e.getMessage()));
     } finally {
       owner = false;

@@ -182,7 +182,8 @@ final class DnsLookup {
     try {
       answer = ask(Name.fromString(origin.name(), Name.root), type);
     } catch (TextParseException e) {
-      throw new SourceException("it is not a valid DNS name: " + e.getMessage(), "correct the name");
+      throw new SourceException(
+          "it is not a valid DNS name: " + e.getMessage(), "correct the name");
     }
     if (answer.code() == Rcode.NXDOMAIN) {
       throw new SourceException(

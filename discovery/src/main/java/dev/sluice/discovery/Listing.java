@@ -55,8 +55,7 @@ record Listing(List<FoundServer> servers, @Nullable Doubt doubt) {
               "it lists no server with " + (ipv6 ? "IPv6" : "IPv4"),
               "if that is intended, remove the source from the configuration")
           : new SourceException(
-              "it lists only unusable addresses: " + name(refused, unusable),
-              NAME_SERVERS);
+              "it lists only unusable addresses: " + name(refused, unusable), NAME_SERVERS);
     }
     if (usable.size() > FoundServers.MOST_SERVERS) {
       throw new SourceException(

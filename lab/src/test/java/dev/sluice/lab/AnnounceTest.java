@@ -401,7 +401,7 @@ class AnnounceTest {
     Path key = lab.folder("key").resolve("sync.key");
     String rest = ConfigBlocks.connectionSync(key, "192.0.2.11") + maglev("", "192.0.2.21");
     withBird(fabric, 13, VIP, rest).start();
-    awaitWarning(lab, a, "remedy: write 'peer 192.0.2.13' into the block");
+    awaitWarning(lab, a, "remedy: add 'peer 192.0.2.13' to the block");
     a.process().awaitLog("shared again: 192.0.2.13 has no peer line", Lab.PATIENCE);
   }
 

@@ -132,7 +132,9 @@ class SwitchoverTest {
             host(lab, lan, "b", 2), keepalived, ConfigBlocks.instance(100, "1", VIP + "/24"));
     a.start();
     a.awaitMaster("web", VIP);
-    refused(a.verb("switchover", "web"), "use --force to leave the addresses to any router that responds");
+    refused(
+        a.verb("switchover", "web"),
+        "use --force to leave the addresses to any router that responds");
 
     Command.Result alone = a.verb("switchover", "web", "--force");
     assertThat(alone.status()).as(alone.err()).isEqualTo(1);

@@ -41,7 +41,8 @@ class UnreadyDirectorTest {
 
     a.start();
     awaitOutput(a, List.of("status"), "Trouble", "cannot forward");
-    awaitOutput(a, List.of("why", "service", VIP), "but the forwarding plane is not attached to eth0");
+    awaitOutput(
+        a, List.of("why", "service", VIP), "but the forwarding plane is not attached to eth0");
     a.awaitInStep();
     List.of(SERVERS).forEach(server -> a.awaitReal(server, "up"));
     long heard = advertsReceived(a);
@@ -84,14 +85,15 @@ class UnreadyDirectorTest {
         a,
         List.of("drain", "director"),
         "web cannot go: ",
-        "nothing has changed",
+        "nothing was changed",
         B,
         SERVICE,
         "quorum");
     Command.Result forced = a.verb("drain", "director", "--wait", "--force");
     assertThat(forced.status()).as(forced.err()).isZero();
     assertThat(forced.out() + forced.err()).contains(B + " is MASTER of web", SERVICE);
-    assertThat(forced.out()).contains("this director stays on standby until 'sluice undrain director'");
+    assertThat(forced.out())
+        .contains("this director stays on standby until 'sluice undrain director'");
     assertThat(pair.b.holds(VIP)).isTrue();
     assertThat(a.verb("status").out()).contains("on standby for");
 

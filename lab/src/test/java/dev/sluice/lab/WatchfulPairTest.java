@@ -41,6 +41,9 @@ class WatchfulPairTest {
     awaitState(a, "services", "same");
     assertThat(a.verb("diff", "--peer").orThrow())
         .contains("b (" + SyncedPair.B + ") has the same");
+    for (Director director : List.of(a, b)) {
+      lab.await("a calm status within 80 columns", () -> isCalmAndNarrow(director));
+    }
 
     b.verb("set", "real", SERVERS[0], "weight", "5").orThrow();
     Files.writeString(b.configurationFile(), "# edited\n", StandardOpenOption.APPEND);
@@ -140,5 +143,16 @@ class WatchfulPairTest {
         Lab.PATIENCE,
         () -> Stream.of(texts).allMatch(director.verb(verb).out()::contains),
         () -> director.verb(verb).out());
+  }
+
+  /** The path of the lab's configuration file may be of any length. */
+  private static boolean isCalmAndNarrow(Director director) {
+    String status = director.verb("status").out();
+    return status.contains("in sync")
+        && !status.contains("Trouble")
+        && status
+            .lines()
+            .allMatch(line ->
+                line.length() <= 80 || line.equals(director.configurationFile().toString()));
   }
 }

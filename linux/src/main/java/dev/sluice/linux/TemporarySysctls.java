@@ -226,7 +226,7 @@ public final class TemporarySysctls {
         LOG.log(
             System.Logger.Level.WARNING,
             "after a kill, changed sysctls would stay so: cannot write {0}: {1}; it is"
- + " retried every second",
+                + " retried every second",
             to,
             FileError.reason(e));
       }

@@ -100,7 +100,7 @@ public final class Tokens {
           LostState.report(
               file,
               ("the token %s is lost: %s is damaged; remedy: 'sluice token revoke %s', then"
- + " create a new one")
+                      + " create a new one")
                   .formatted(name, file, name));
         } else {
           LostState.withdraw(file);

@@ -68,7 +68,7 @@ class StuckDaemonTest {
           .isInstanceOf(NoDaemonException.class)
           .hasMessage(
               ("the daemon (process %d) does not answer: it is stopped; 'kill -CONT %d'"
- + " resumes it")
+                      + " resumes it")
                   .formatted(pid, pid));
       assertThatThrownBy(() -> Lines.ask(runtime, new Request.Reload(false)))
           .isInstanceOf(NoDaemonException.class)

@@ -207,7 +207,7 @@ final class SessionSockets implements AutoCloseable {
         engine.listener.on(
             new BfdEvent.Warning(
                 ("more than %d packets a second come to UDP port %d that belong to no session,"
- + " the last one from %s: the kernel now drops packets from unknown senders")
+                        + " the last one from %s: the kernel now drops packets from unknown senders")
                     .formatted(
                         UnmatchedPacketRate.MOST, port.key.number(), Addresses.text(sender))));
       }

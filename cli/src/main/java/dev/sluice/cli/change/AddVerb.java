@@ -18,9 +18,8 @@ public final class AddVerb implements Verb {
     ServiceChangeCall.declare(
         spec,
         "Adds a real server to a service immediately. It gets the settings and checks"
- + " of the service's first server.",
-        "'add service FILE' adds the virtual_server block in FILE; - reads standard"
- + " input.");
+            + " of the service's first server.",
+        "'add service FILE' adds the virtual_server block in FILE; - reads standard" + " input.");
     ServiceChangeCall.option(spec, "N", "weight of the real server (default: 1)", "--weight");
     ServiceChangeCall.option(spec, "NAME", "name of the real server (default: none)", "--name");
   }

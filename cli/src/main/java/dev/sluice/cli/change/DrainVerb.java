@@ -34,11 +34,11 @@ public final class DrainVerb implements Verb {
         "With --wait: exit status 3 if connections are left at the deadline.",
         "",
         "'drain director' gives the addresses of all VRRP instances to the other"
- + " directors, as 'sluice switchover' does for one. It asks them first: if one"
- + " instance cannot go, none does, and the exit status is 3. It stays on standby"
- + " until 'sluice undrain director', or until nobody else is MASTER. Announced"
- + " addresses get the class drain: routers send their clients to other"
- + " directors, as long as there is one.",
+            + " directors, as 'sluice switchover' does for one. It asks them first: if one"
+            + " instance cannot go, none does, and the exit status is 3. It stays on standby"
+            + " until 'sluice undrain director', or until nobody else is MASTER. Announced"
+            + " addresses get the class drain: routers send their clients to other"
+            + " directors, as long as there is one.",
         "",
         "'drain site NAME', on a director of any site, does that for the announced addresses of all"
             + " directors of the site, and its addresses are down for name servers, until 'sluice undrain site NAME'.");

@@ -12,7 +12,7 @@ public final class MaintenanceVerb implements Verb {
     ServiceChangeCall.declare(
         spec,
         "Stops new connections to a real server and pauses its health checks and"
- + " alerts until 'sluice undrain'. Existing connections continue.");
+            + " alerts until 'sluice undrain'. Existing connections continue.");
     ServiceChangeCall.declareKeep(spec);
   }
 

@@ -12,7 +12,7 @@ public final class RemoveVerb implements Verb {
     ServiceChangeCall.declare(
         spec,
         "Removes a real server or a service immediately. 'lost_server' decides how its"
- + " connections end; run 'sluice drain' first to let them finish.");
+            + " connections end; run 'sluice drain' first to let them finish.");
   }
 
   @Override

@@ -52,7 +52,7 @@ public final class ServiceChangeCall {
         .footer(
             "",
             "For a server or service, the change overrides the configuration file until"
- + " 'sluice reset', even across restarts.",
+                + " 'sluice reset', even across restarts.",
             "Exit status 1, or 3 for a director or site: it was refused, and nothing has changed.");
     word(spec, "0", "KIND", "real, service, director or site");
     spec.addPositional(
@@ -73,7 +73,7 @@ public final class ServiceChangeCall {
         .footer(
             "",
             "The change overrides the configuration file until 'sluice reset', even across"
- + " restarts.",
+                + " restarts.",
             "Exit status 1: it was refused, and nothing has changed.");
     option(
         spec,

@@ -12,8 +12,7 @@ public final class SetVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
         spec,
-        "Changes the weight of a real server, or of every server of a service,"
- + " immediately.",
+        "Changes the weight of a real server, or of every server of a service," + " immediately.",
         "The weight sets its share of new connections; 0 means none.");
     ServiceChangeCall.word(spec, "2", "weight", "the word 'weight'");
     ServiceChangeCall.word(spec, "3", "N", "0 or more");

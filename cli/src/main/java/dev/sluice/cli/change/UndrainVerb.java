@@ -22,8 +22,8 @@ public final class UndrainVerb implements Verb {
         spec,
         "Ends 'drain' and 'maintenance' of a real server, or of all servers of a service.",
         "'undrain director' takes the addresses again for which this director has the"
- + " highest priority. Exit status 3: it is not on standby, or connections would"
- + " break.",
+            + " highest priority. Exit status 3: it is not on standby, or connections would"
+            + " break.",
         "'undrain site NAME' lets all directors of that site take clients again.");
     spec.addOption(
         OptionSpec.builder("--wait")

@@ -30,7 +30,7 @@ public final class DaemonQuestion {
       throw CommandException.failed(
           e.unknown()
               ? "the daemon is older than this command and does not support it: restart the"
- + " daemon"
+                  + " daemon"
               : "the daemon answers: " + e.getMessage());
     }
   }

@@ -43,6 +43,7 @@ public final class DurationParser {
         return percent.doubleValue() / 100;
       }
     }
-    throw CommandException.usage(where + ": '" + text + "' is not a percentage: expected 5% or 0.5%");
+    throw CommandException.usage(
+        where + ": '" + text + "' is not a percentage: expected 5% or 0.5%");
   }
 }

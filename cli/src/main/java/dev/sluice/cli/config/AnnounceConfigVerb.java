@@ -20,8 +20,8 @@ public final class AnnounceConfigVerb implements Verb {
     spec.usageMessage()
         .description(
             "Prints the part of bird.conf or frr.conf that exports the addresses of the"
- + " 'announce' block, with an example BGP or OSPF session as a comment. The"
- + " output is the same for every director and address, and needs no running daemon.");
+                + " 'announce' block, with an example BGP or OSPF session as a comment. The"
+                + " output is the same for every director and address, and needs no running daemon.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")

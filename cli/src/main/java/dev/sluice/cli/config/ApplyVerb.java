@@ -23,13 +23,15 @@ public final class ApplyVerb implements Verb {
     spec.usageMessage()
         .description(
             "Activates FILE and installs it as the daemon's configuration file. The"
- + " previous file is kept next to it, and 'sluice rollback' restores it.",
+                + " previous file is kept next to it, and 'sluice rollback' restores it.",
             "With --confirm, FILE is only activated on trial: after that time the previous"
- + " configuration returns, unless you repeat the command without --confirm. A"
- + " change that locks you out therefore undoes itself. A reload or restart also"
- + " ends the trial.")
-        .footer("", "Exit status 1: the file was refused, and the previous configuration stays"
- + " active.");
+                + " configuration returns, unless you repeat the command without --confirm. A"
+                + " change that locks you out therefore undoes itself. A reload or restart also"
+                + " ends the trial.")
+        .footer(
+            "",
+            "Exit status 1: the file was refused, and the previous configuration stays"
+                + " active.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")

@@ -28,13 +28,13 @@ public final class CheckVerb implements Verb {
     spec.usageMessage()
         .description(
             "Checks a configuration as the daemon would read it, and reports each problem"
- + " with its position and a fix.")
+                + " with its position and a fix.")
         .footer(
             "",
             "Exit codes are keepalived's: 0 valid, 2 a keyword lacks its parameter, 4 a"
- + " file or an interface",
+                + " file or an interface",
             "is missing, 5 any other error, 6 scripts without script security, or no"
- + " configuration at all.");
+                + " configuration at all.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -54,7 +54,8 @@ public final class CheckVerb implements Verb {
         OptionSpec.builder("-i", "--config-id")
             .paramLabel("ID")
             .type(String.class)
-            .description("the ID that '@id ...' lines are compared with (default: the short host name)")
+            .description(
+                "the ID that '@id ...' lines are compared with (default: the short host name)")
             .build());
     spec.addOption(
         OptionSpec.builder("--plane")

@@ -23,7 +23,7 @@ public final class DiffVerb implements Verb {
     spec.usageMessage()
         .description(
             "Shows what a configuration file would change compared with the running"
- + " configuration.",
+                + " configuration.",
             "Without FILE, it compares the daemon's own file as it is on disk now.")
         .footer(
             "",
@@ -102,7 +102,10 @@ public final class DiffVerb implements Verb {
   /** A line for each change, then for each line of the file that would not count. */
   static void print(DiffAnswer answer, PrintStream out) {
     if (answer.changes().isEmpty() && answer.refused() == null) {
-      out.println(answer.configFile() + " matches the running configuration, generation " + answer.generation());
+      out.println(
+          answer.configFile()
+              + " matches the running configuration, generation "
+              + answer.generation());
     }
     answer.changes().forEach(out::println);
     answer.overridden().forEach(out::println);

@@ -31,7 +31,7 @@ public final class FmtVerb implements Verb {
     spec.usageMessage()
         .description(
             "Prints a configuration with one statement per line and indented blocks."
- + " Comments are kept, and the meaning does not change.")
+                + " Comments are kept, and the meaning does not change.")
         .footer("", "Exit codes: 0 done, 1 failed, 3 with --check: the file is not formatted.");
     spec.addPositional(
         PositionalParamSpec.builder()

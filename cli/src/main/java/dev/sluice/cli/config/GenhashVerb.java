@@ -102,7 +102,8 @@ public final class GenhashVerb implements Verb {
     try {
       return InetAddress.ofLiteral(text);
     } catch (IllegalArgumentException e) {
-      throw CommandException.usage("genhash: -s " + text + ": expected an address, not a host name");
+      throw CommandException.usage(
+          "genhash: -s " + text + ": expected an address, not a host name");
     }
   }
 

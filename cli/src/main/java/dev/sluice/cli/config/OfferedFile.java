@@ -60,7 +60,7 @@ final class OfferedFile implements AutoCloseable {
     } catch (AccessDeniedException e) {
       throw CommandException.failed(
           "only root and the daemon's user may pass it another configuration: run this"
- + " as root");
+              + " as root");
     } catch (IOException e) {
       offered.close();
       // Where no daemon runs, that is the reason.

@@ -24,10 +24,12 @@ public final class ReloadVerb implements Verb {
     spec.usageMessage()
         .description(
             "Makes the running daemon reread its configuration, as SIGHUP does, waits"
- + " until it is active,",
+                + " until it is active,",
             "and prints what changed. Everything else is left untouched.")
-        .footer("", "Exit status 1: the file was refused, and the previous configuration stays"
- + " active.");
+        .footer(
+            "",
+            "Exit status 1: the file was refused, and the previous configuration stays"
+                + " active.");
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)

@@ -21,8 +21,8 @@ public final class RollbackVerb implements Verb {
         .description(
             "Ends a trial ('apply --confirm') and restores the previous configuration.",
             "Without a trial, it restores the previously active configuration file, even"
- + " after an edit in place, a reload or a restart. A second rollback undoes the"
- + " first.",
+                + " after an edit in place, a reload or a restart. A second rollback undoes the"
+                + " first.",
             "The replaced file is kept as FILE.previous.")
         .footer("", "Exit status 3: there is nothing to roll back to.");
     Output.declare(spec);

@@ -58,7 +58,7 @@ public final class AdvertsCheck {
                   chain.place()
                       + (advert.incoming()
                           ? " drops the other routers' adverts (IP protocol 112), so this router also"
- + " becomes MASTER"
+                              + " becomes MASTER"
                           : " drops our adverts (IP protocol 112), so the other routers also become MASTER"),
                   chain.remedy()));
         }

@@ -182,7 +182,8 @@ final class ConfigurationCheck {
                 "ip_nonlocal_bind",
                 "a proxy that binds a VIP cannot start here while this machine is BACKUP",
                 "sysctl -w " + sysctl + "=1")
-            : Finding.ok("ip_nonlocal_bind", "a proxy can bind a VIP that this machine does not hold yet"));
+            : Finding.ok(
+                "ip_nonlocal_bind", "a proxy can bind a VIP that this machine does not hold yet"));
   }
 
   /** A rule about a VIP that is forwarded before netfilter sees it does nothing. */

@@ -255,7 +255,7 @@ public final class Doctor {
                 "rp_filter",
                 device.name()
                     + " is strict: packets that are not load-balanced are dropped if the return"
- + " route uses another interface",
+                    + " route uses another interface",
                 "sysctl -w net.ipv4.conf." + dotted(device) + ".rp_filter=2"));
       }
     }

@@ -39,16 +39,17 @@ public final class DoctorVerb implements Verb {
     spec.usageMessage()
         .description(
             "Checks this machine as a director: kernel, devices, sysctls, permissions,"
- + " conflicting daemons. Each line is ok, warn or",
+                + " conflicting daemons. Each line is ok, warn or",
             "fail, with the command that fixes it. Changes nothing. Exit code 3 if"
- + " anything fails. Without",
+                + " anything fails. Without",
             "a file it uses the running daemon's configuration, and checks that the"
- + " installed service is running.");
+                + " installed service is running.");
     spec.addOption(
         OptionSpec.builder("-f", "--use-file")
             .type(String.class)
             .paramLabel("FILE")
-            .description("check against this configuration: its interfaces, VIPs, router IDs and scripts")
+            .description(
+                "check against this configuration: its interfaces, VIPs, router IDs and scripts")
             .build());
     Output.declare(spec);
   }

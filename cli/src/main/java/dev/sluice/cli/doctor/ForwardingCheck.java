@@ -158,7 +158,7 @@ final class ForwardingCheck {
                     + ": '"
                     + rule.text()
                     + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
- + " so servers reply to the client's address and must route through this machine",
+                    + " so servers reply to the client's address and must route through this machine",
                 "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
                     + " the rule; or on each server: ip route replace default via "
                     + (ours == null ? "THIS MACHINE" : Addresses.text(ours))));
@@ -204,11 +204,13 @@ final class ForwardingCheck {
               + ": '"
               + rule.text()
               + "' marks packets only after the forwarding plane has seen them, so the service"
- + " receives none";
+              + " receives none";
       if (marking.matches().isEmpty()) {
         findings.add(
             Finding.fail(
-                subject, fact, where + "match … (this rule cannot be fully expressed as a match line)" + end));
+                subject,
+                fact,
+                where + "match … (this rule cannot be fully expressed as a match line)" + end));
       }
       marking.matches().forEach(m -> findings.add(Finding.fail(subject, fact, where + m + end)));
     }

@@ -53,7 +53,8 @@ public final class ServiceCheck {
       case RUNS -> findings.add(Finding.ok("daemon", "runs"));
       case FORBIDDEN ->
           findings.add(
-              Finding.warn("daemon", "is running, but this user may not query it", "run this as root"));
+              Finding.warn(
+                  "daemon", "is running, but this user may not query it", "run this as root"));
       case ABSENT -> {
         if (installed) {
           findings.add(
@@ -86,7 +87,8 @@ public final class ServiceCheck {
             Finding.fail(
                 "file",
                 Remedy.cut(report.refusal()),
-                Remedy.in(report.refusal()).orElse("fix the reported errors, then: sluice reload")));
+                Remedy.in(report.refusal())
+                    .orElse("fix the reported errors, then: sluice reload")));
   }
 
   /**

@@ -44,7 +44,8 @@ public final class DirectorCall {
     spec.addOption(
         OptionSpec.builder(FORCE)
             .type(boolean.class)
-            .description("director, site: proceed even if the others are not ready, and report what breaks")
+            .description(
+                "director, site: proceed even if the others are not ready, and report what breaks")
             .build());
   }
 

@@ -23,12 +23,12 @@ public final class SwitchoverVerb implements Verb {
     spec.usageMessage()
         .description(
             "Moves the virtual addresses of an instance and its sync group to another"
- + " director, and waits until that director holds them.",
+                + " director, and waits until that director holds them.",
             "It first asks that director over connection_sync, and refuses if it is not"
- + " ready, cannot forward, or lacks a quorum or a server that has connections"
- + " here. No connection breaks.",
+                + " ready, cannot forward, or lacks a quorum or a server that has connections"
+                + " here. No connection breaks.",
             "Afterwards this director stays on standby and does not preempt, whatever the"
- + " priorities, until --back or until no other director is MASTER.")
+                + " priorities, until --back or until no other director is MASTER.")
         .footer("", "Exit status 3: it was refused, and nothing has changed.");
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -50,7 +50,7 @@ public final class SwitchoverVerb implements Verb {
         spec,
         "--force",
         "proceed even if the other director is not ready or runs keepalived, and"
- + " report what breaks");
+            + " report what breaks");
     Output.declare(spec);
   }
 

@@ -24,7 +24,7 @@ public final class RealServerVerb implements Verb {
     spec.usageMessage()
         .description(
             "Sets this machine up to serve a VIP behind a director (direct routing or"
- + " tunnel): the VIP is added to lo as a host",
+                + " tunnel): the VIP is added to lo as a host",
             "address and hidden from ARP. Needs no daemon. 'remove' undoes it.");
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -53,7 +53,7 @@ public final class RealServerVerb implements Verb {
             .type(String.class)
             .description(
                 "write only the files of --persist, into the image mounted at DIR; this"
- + " machine is not changed")
+                    + " machine is not changed")
             .build());
   }
 

@@ -30,7 +30,7 @@ public final class DemoVerb implements Verb {
             .type(String.class)
             .description(
                 "another scenario: two nginx proxies that share a VIP, or two sites behind"
- + " BIRD routers that fail over to each other")
+                    + " BIRD routers that fail over to each other")
             .build());
     spec.addOption(
         OptionSpec.builder("--hold")

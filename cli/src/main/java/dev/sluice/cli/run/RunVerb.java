@@ -17,9 +17,9 @@ public final class RunVerb implements Verb {
     spec.usageMessage()
         .description(
             "Runs the daemon in the foreground and logs to standard error. 'sluice reload'"
- + " or SIGHUP rereads",
+                + " or SIGHUP rereads",
             "the configuration; 'sluice stop' or SIGTERM stops it. Without a file it"
- + " starts empty.")
+                + " starts empty.")
         .footer(
             "",
             "A faulty configuration prevents a start only where keepalived would not start either.",
@@ -29,7 +29,7 @@ public final class RunVerb implements Verb {
     text(
         spec,
         "auto, xdp, ipvs or none (default: lvs_plane, else auto, which uses xdp and"
- + " falls back to the kernel's IPVS if BPF is missing, too old or forbidden)",
+            + " falls back to the kernel's IPVS if BPF is missing, too old or forbidden)",
         "KIND",
         "--plane");
     text(

@@ -36,7 +36,7 @@ public final class StopVerb implements Verb {
     spec.usageMessage()
         .description(
             "Stops the running daemon, as SIGTERM does: it leaves MASTER and removes its"
- + " addresses",
+                + " addresses",
             "and services. Waits until the process has exited.");
     Output.declare(spec);
   }

@@ -22,8 +22,8 @@ public final class SyncKeyVerb implements Verb {
     spec.usageMessage()
         .description(
             "Creates the key file with which directors authenticate each other for"
- + " connection sync ('key FILE' in the connection_sync block). Copy the same"
- + " file to every director. It never expires.")
+                + " connection sync ('key FILE' in the connection_sync block). Copy the same"
+                + " file to every director. It never expires.")
         .footer(
             "",
             "To rotate the key without interrupting connection sync:",
@@ -48,10 +48,7 @@ public final class SyncKeyVerb implements Verb {
             .description("add a new key and keep the old one")
             .build());
     spec.addOption(
-        OptionSpec.builder(DROP_OLD)
-            .type(boolean.class)
-            .description("remove the old key")
-            .build());
+        OptionSpec.builder(DROP_OLD).type(boolean.class).description("remove the old key").build());
   }
 
   @Override
@@ -73,7 +70,7 @@ public final class SyncKeyVerb implements Verb {
         KeyChange.add(file);
         done =
             " now has the old and a new key: copy it to every director and reload each;"
- + " then run 'sluice sync-key "
+                + " then run 'sluice sync-key "
                 + DROP_OLD
                 + " "
                 + file

@@ -27,8 +27,9 @@ import picocli.CommandLine.ParseResult;
 public final class TokenVerb implements Verb {
   public static final List<String> ACTIONS = List.of("create", "list", "revoke");
 
-/** The words of the first releases. */
-private static final Map<String, String> ALIASES = Map.of("make", "create", "withdraw", "revoke");
+  /** The words of the first releases. */
+  private static final Map<String, String> ALIASES = Map.of("make", "create", "withdraw", "revoke");
+
   private static final String ADMIN = "--admin";
 
   @Override
@@ -36,8 +37,8 @@ private static final Map<String, String> ALIASES = Map.of("make", "create", "wit
     spec.usageMessage()
         .description(
             "Manages the tokens of the HTTP API, which clients send as 'Authorization:"
- + " Bearer TOKEN'. A token is valid from its creation until it is revoked; no"
- + " reload is needed.",
+                + " Bearer TOKEN'. A token is valid from its creation until it is revoked; no"
+                + " reload is needed.",
             "'create' prints the token once; the daemon stores only its hash.");
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -67,7 +68,7 @@ private static final Map<String, String> ALIASES = Map.of("make", "create", "wit
   @Override
   public int run(ParseResult line, Context context) {
     String typed = line.matchedPositionalValue(0, "");
-String action = ALIASES.getOrDefault(typed, typed);
+    String action = ALIASES.getOrDefault(typed, typed);
     if (!ACTIONS.contains(action)) {
       throw CommandException.usage(
           "token: expected 'create', 'list' or 'revoke', not '" + action + "'");
@@ -75,7 +76,9 @@ String action = ALIASES.getOrDefault(typed, typed);
     String name = line.matchedPositionalValue(1, "");
     if (action.equals("list") != name.isEmpty()) {
       throw CommandException.usage(
-          "token " + typed + (name.isEmpty() ? " needs a name, such as grafana" : " takes no name"));
+          "token "
+              + typed
+              + (name.isEmpty() ? " needs a name, such as grafana" : " takes no name"));
     }
     if (!name.isEmpty() && !Tokens.isName(name)) {
       throw CommandException.usage(
@@ -115,7 +118,8 @@ String action = ALIASES.getOrDefault(typed, typed);
     context
         .terminal()
         .err()
-        .println("save it now: it is not shown again. 'sluice token revoke " + name + "' revokes it");
+        .println(
+            "save it now: it is not shown again. 'sluice token revoke " + name + "' revokes it");
   }
 
   private static void list(Tokens tokens, Output output, Context context) throws IOException {

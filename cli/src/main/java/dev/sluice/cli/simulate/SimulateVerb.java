@@ -38,17 +38,17 @@ public final class SimulateVerb implements Verb {
             "Each TCP service gets 10 clients, which send once a second and reconnect every 20 seconds. All files with connection_sync are peers of each other.",
             "",
             "Each router is named after its file (a.conf is a), or after its directory if"
- + " the file names are equal. Instances with the same virtual_router_id and"
- + " address family form a group; if a router has several, the interface decides."
- + " Tracked scripts and processes count as healthy. All routers start at 0s"
- + " unless --start says otherwise.",
+                + " the file names are equal. Instances with the same virtual_router_id and"
+                + " address family form a group; if a router has several, the interface decides."
+                + " Tracked scripts and processes count as healthy. All routers start at 0s"
+                + " unless --start says otherwise.",
             "",
             "With --announced, or if the files have an announce block and no"
- + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
- + " ECMP routers. Then --kill, --stop, --start, --freeze and --partition also"
- + " accept a site's name; --kill, --start and --partition accept a server's"
- + " address; and every fault may have an end: --kill north@30s..60s. --one-way,"
- + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
+                + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
+                + " ECMP routers. Then --kill, --stop, --start, --freeze and --partition also"
+                + " accept a site's name; --kill, --start and --partition accept a server's"
+                + " address; and every fault may have an end: --kill north@30s..60s. --one-way,"
+                + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
         .footer(
             "",
             "A router's address decides between equal priorities. It is --address, else"
@@ -87,10 +87,19 @@ public final class SimulateVerb implements Verb {
         "a tracker adds this to the priority (a:VI_1:-20@4s)");
     spec.addOption(
         OptionSpec.builder("--announced")
-            .description("simulate announced addresses instead of VRRP; the next five options imply it")
+            .description(
+                "simulate announced addresses instead of VRRP; the next five options imply it")
             .build());
-    many(spec, "--crash", "ROUTER@TIME..TIME", "its daemon crashes; forwarding and address leases remain");
-    many(spec, "--cut", "ROUTER@TIME..TIME", "its uplink to the routers fails; for a site, all uplinks");
+    many(
+        spec,
+        "--crash",
+        "ROUTER@TIME..TIME",
+        "its daemon crashes; forwarding and address leases remain");
+    many(
+        spec,
+        "--cut",
+        "ROUTER@TIME..TIME",
+        "its uplink to the routers fails; for a site, all uplinks");
     many(
         spec,
         "--drain",

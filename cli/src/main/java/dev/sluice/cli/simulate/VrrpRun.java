@@ -150,7 +150,8 @@ final class VrrpRun implements Observer, Reach, Clients.Network {
 
   @Override
   public void bfdTimedOut(Machine machine, Machine neighbour) {
-    timeline.happened(cluster.now(), machine.name() + ": BFD lost contact with " + neighbour.name());
+    timeline.happened(
+        cluster.now(), machine.name() + ": BFD lost contact with " + neighbour.name());
   }
 
   @Override

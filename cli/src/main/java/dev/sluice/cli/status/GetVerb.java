@@ -36,8 +36,7 @@ public final class GetVerb implements Verb {
 
   @Override
   public void declare(CommandSpec spec) {
-    spec.usageMessage()
-        .description("Lists the running daemon's objects of one or more kinds.");
+    spec.usageMessage().description("Lists the running daemon's objects of one or more kinds.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0..*")

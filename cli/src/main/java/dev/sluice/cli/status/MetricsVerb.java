@@ -15,13 +15,12 @@ public final class MetricsVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
-        .description(
-            "Prints the running daemon's metrics in the Prometheus text format.");
+        .description("Prints the running daemon's metrics in the Prometheus text format.");
     spec.addOption(
         OptionSpec.builder(EXPORTER_NAMES)
             .description(
                 "also use the metric names of keepalived-exporter, keepalived_exporter and"
- + " node_exporter's IPVS collector, for existing dashboards")
+                    + " node_exporter's IPVS collector, for existing dashboards")
             .build());
   }
 

@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
 public final class StatusText {
   private static final String NONE = "  none\n";
 
+  /** Lines about what is healthy fit into this width; {@code -o wide} has the details. */
+  private static final int COLUMNS = 80;
+
   private final StatusReport report;
   private final Instant now;
   private final boolean wide;
@@ -101,7 +104,7 @@ public final class StatusText {
     if (!report.overrides().isEmpty()) {
       section(out, "Runtime overrides", overrides());
     }
-    section(out, "Plane", plane());
+    section(out, "Forwarding", plane());
     if (!report.scripts().isEmpty()) {
       section(out, "Scripts", scripts());
     }
@@ -114,23 +117,22 @@ public final class StatusText {
 
   private String head() {
     String file = report.configFile() == null ? "no configuration file" : report.configFile();
-    return "sluice "
-        + report.version()
-        + "  pid "
-        + report.pid()
-        + "  up "
-        + HumanUnits.since(report.startedAt(), now)
-        + "  generation "
-        + report.generation()
-        + "  "
-        + file
-        + "\n";
+    String daemon =
+        "sluice "
+            + report.version()
+            + "  pid "
+            + report.pid()
+            + "  up "
+            + HumanUnits.since(report.startedAt(), now)
+            + "  generation "
+            + report.generation();
+    return daemon + (daemon.length() + 2 + file.length() > COLUMNS ? "\n" : "  ") + file + "\n";
   }
 
   /** The instances; below one that is not as configured, why; then the groups. */
   String vrrp() {
     var table = new TextTable("  ");
-    instanceRows(table, true);
+    instanceRows(table);
     groupRows(table);
     return table.text();
   }
@@ -138,7 +140,11 @@ public final class StatusText {
   /** Instances and groups without their faults, which {@link TroubleText} shows above. */
   private String vrrpTold() {
     var table = new TextTable("  ");
-    instanceRows(table, wide);
+    if (wide) {
+      instanceRows(table);
+    } else {
+      report.vrrp().forEach(v -> briefRows(table, v));
+    }
     groupRows(table);
     return table.text() + loop();
   }
@@ -166,7 +172,7 @@ public final class StatusText {
   /** The instances alone. */
   String instances() {
     var table = new TextTable("  ");
-    instanceRows(table, true);
+    instanceRows(table);
     return table.text();
   }
 
@@ -177,7 +183,7 @@ public final class StatusText {
     return table.text();
   }
 
-  private void instanceRows(TextTable table, boolean faults) {
+  private void instanceRows(TextTable table) {
     for (Vrrp v : report.vrrp()) {
       table.row(
           v.name(),
@@ -186,23 +192,11 @@ public final class StatusText {
           "vrid " + v.vrid(),
           "v" + v.version(),
           v.interfaceName() == null ? "-" : v.interfaceName(),
-          "prio " + priority(v),
+          "priority " + priority(v),
           "master " + (v.master() == null ? "unknown" : v.master()),
           v.vips().isEmpty() ? "-" : String.join(" ", v.vips()));
-      if (v.priority() != v.effectivePriority() && !v.priorityTerms().isEmpty()) {
-        table.row("    priority " + v.effectivePriority() + ": " + list(v.priorityTerms()));
-      }
-      if (v.standsBackSince() != null) {
-        table.row(
-            "    on standby for "
-                + HumanUnits.since(v.standsBackSince(), now)
-                + " after a switchover or drain; to end it: 'sluice switchover "
-                + v.name()
-                + " --back', or 'sluice undrain director' for all instances");
-      }
-      if (faults) {
-        v.faults().forEach(fault -> table.row("    fault: " + fault));
-      }
+      deviations(table, v);
+      v.faults().forEach(fault -> table.row("    fault: " + fault));
       if (wide && !v.cause().isEmpty()) {
         table.row("    why: " + v.cause());
       }
@@ -215,16 +209,64 @@ public final class StatusText {
     }
   }
 
+  /** An instance, and below it its addresses. */
+  private void briefRows(TextTable table, Vrrp v) {
+    table.row(
+        v.name(),
+        v.state(),
+        "for " + HumanUnits.since(v.since(), now),
+        "priority " + priority(v),
+        v.interfaceName() == null ? "" : "on " + v.interfaceName());
+    var line = new StringBuilder("   ");
+    for (String vip : v.vips()) {
+      if (line.length() + vip.length() + 3 > COLUMNS) {
+        table.row(line.toString());
+        line.setLength(3);
+      }
+      line.append(' ').append(vip);
+    }
+    String master =
+        v.state().equals("MASTER")
+            ? ""
+            : v.master() == null ? " no master is known" : " master is " + v.master();
+    if (line.length() + master.length() + 3 > COLUMNS && !master.isEmpty()) {
+      table.row(line.toString());
+      line.setLength(3);
+    }
+    line.append(line.length() == 3 || master.isEmpty() ? master : " " + master);
+    if (line.length() > 3) {
+      table.row(line.toString());
+    }
+    deviations(table, v);
+  }
+
+  /** Why an instance is not as configured. */
+  private void deviations(TextTable table, Vrrp v) {
+    if (v.priority() != v.effectivePriority() && !v.priorityTerms().isEmpty()) {
+      table.row("    priority " + v.effectivePriority() + ": " + list(v.priorityTerms()));
+    }
+    if (v.standsBackSince() != null) {
+      table.row(
+          "    on standby for "
+              + HumanUnits.since(v.standsBackSince(), now)
+              + " after a switchover or drain; to end it: 'sluice switchover "
+              + v.name()
+              + " --back', or 'sluice undrain director' for all instances");
+    }
+  }
+
   private static String lease(Vrrp v) {
     int seconds = v.lease().seconds();
     return seconds == 0
         ? "addresses never expire (vip_lease 0)"
-        : "addresses are leased for "
+        : "addresses expire after "
             + seconds
-            + " s"
+            + " s without a running daemon"
             + (v.lease().runs()
                 ? ""
-                : v.state().equals("MASTER") ? " once another router has been seen" : " when MASTER");
+                : v.state().equals("MASTER")
+                    ? ", once another router has been seen"
+                    : ", when MASTER");
   }
 
   private void groupRows(TextTable table) {
@@ -292,11 +334,7 @@ public final class StatusText {
           HumanUnits.since(b.since(), now),
           "with " + b.neighbour(),
           b.reason().isEmpty()
-              ? "interval "
-                  + amount(b.txMs())
-                  + " ms, timeout "
-                  + amount(b.detectionMs())
-                  + " ms"
+              ? "interval " + amount(b.txMs()) + " ms, timeout " + amount(b.detectionMs()) + " ms"
               : b.reason(),
           failed(b.flaps()));
       if (wide && !counters(b.counters()).isEmpty()) {
@@ -327,7 +365,7 @@ public final class StatusText {
       if (s.sorryServer() != null) {
         out.append("      sorry server ")
             .append(s.sorryServer())
-            .append(s.sorryServerActive() ? " takes all traffic now\n" : " stands by\n");
+            .append(s.sorryServerActive() ? " takes all traffic now\n" : " is on standby\n");
       }
       if (s.failOpenActive()) {
         out.append("      ").append(ServerTrouble.FAILS_OPEN).append('\n');
@@ -409,8 +447,10 @@ public final class StatusText {
 
   private String serviceLine(Service s) {
     int up = 0;
+    long active = 0;
     for (Real real : s.reals()) {
       up += real.carriesTraffic() ? 1 : 0;
+      active += real.active();
     }
     return s.label()
         + "  "
@@ -428,11 +468,12 @@ public final class StatusText {
             : s.notForwarded() != null && !report.plane().kind().equals("none")
                 ? ", not forwarded"
                 : TroubleText.ofService(signsOf.apply(s)))
-        + "  quorum "
-        + s.quorum()
+        + (wide || s.quorum() > 1 ? "  quorum " + s.quorum() : "")
         + "  connections "
-        + HumanUnits.amount(s.connections())
-        + (wide ? traffic(s.inPackets(), s.inBytes()) : "")
+        + HumanUnits.amount(active)
+        + (wide
+            ? "  total " + HumanUnits.amount(s.connections()) + traffic(s.inPackets(), s.inBytes())
+            : "")
         + (s.persistence() == 0 ? "" : "  persistent " + persistence(s))
         + seen(s)
         + (s.synProxy() ? "  SYN proxy on" : "")
@@ -495,27 +536,39 @@ public final class StatusText {
             ? "weight " + r.weight()
             : "weight " + r.weight() + " of " + r.configuredWeight();
     String since = age(s, r);
-    table.row(
-        r.label(),
-        r.shownState().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since),
-        weight,
-        "active " + HumanUnits.amount(r.active()),
-        "inactive " + HumanUnits.amount(r.inactive()),
-        "total "
-            + HumanUnits.amount(r.connections())
-            + (wide ? traffic(r.inPackets(), r.inBytes()) : ""),
+    String state = r.shownState().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since);
+    String active = "active " + HumanUnits.amount(r.active());
+    String notes =
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
             + (r.reserve() ? "at another site, in reserve; " : "")
-            + (r.silent() ? "not answering clients (passive_check); " : "")
-            + (check == null ? "not checked" : evidence(check)));
+            + (r.silent() ? "not answering clients (passive_check); " : "");
+    String seen = check == null ? "not checked" : evidence(check);
+    if (wide) {
+      table.row(
+          r.label(),
+          state,
+          weight,
+          active,
+          "inactive " + HumanUnits.amount(r.inactive()),
+          "total " + HumanUnits.amount(r.connections()) + traffic(r.inPackets(), r.inBytes()),
+          notes + seen);
+    } else if (check != null && notes.isEmpty() && r.state().equals("up")) {
+      table.rowWithin(COLUMNS, r.label(), state, weight, active, result(check));
+    } else {
+      table.row(r.label(), state, weight, active, notes + seen);
+    }
   }
 
   /** What a check saw the last time. */
   public static String evidence(Check check) {
+    return result(check)
+        + (check.durationMs() > 0 ? " (" + HumanUnits.millis(check.durationMs()) + ")" : "");
+  }
+
+  private static String result(Check check) {
     return check.type()
         + ": "
-        + (check.evidence().isEmpty() ? "not yet" : Remedy.cut(check.evidence()))
-        + (check.durationMs() > 0 ? " (" + HumanUnits.millis(check.durationMs()) + ")" : "");
+        + (check.evidence().isEmpty() ? "not yet" : Remedy.cut(check.evidence()));
   }
 
   private static String traffic(long packets, long bytes) {
@@ -584,21 +637,33 @@ public final class StatusText {
   /** The hooks in use; the one that was asked for, only while the plane is attached nowhere. */
   private static String hooks(Plane plane) {
     List<String> hooks =
-        plane.interfaces().stream().map(Interface::hook).filter(h -> h != null).distinct().toList();
-    return hooks.isEmpty() ? plane.mode() + ", attached nowhere" : String.join(", ", hooks);
+        plane.interfaces().stream()
+            .map(Interface::hook)
+            .filter(h -> h != null)
+            .map(h -> h.startsWith("xdp") ? "XDP" : "tc")
+            .distinct()
+            .toList();
+    return hooks.isEmpty()
+        ? "not attached (mode " + plane.mode() + ")"
+        : "attached at " + String.join(" and ", hooks);
   }
 
   private String plane() {
     Plane plane = report.plane();
     var table = new TextTable("  ");
+    boolean bpf = plane.kind().equals("xdp");
     table.row(
-        plane.kind()
-            + (plane.kind().equals("xdp") ? " (" + hooks(plane) + ")" : "")
-            + (plane.reason() == null ? "" : ", as " + plane.reason())
+        (bpf ? "eBPF, " + hooks(plane) : plane.kind())
+            + (plane.reason() == null || (bpf && !wide) ? "" : ", as " + plane.reason())
             + (plane.adopted() ? ", adopted from the previous daemon" : "")
             + (plane.note() == null || plane.failed() ? "" : ": " + plane.note()));
     for (Interface i : plane.interfaces()) {
-      table.row("  " + i.name(), i.hook() == null ? "not attached" : i.hook(), i.reason());
+      String hook = i.hook();
+      table.rowWithin(
+          wide || plane.failed() ? Integer.MAX_VALUE : COLUMNS,
+          "  " + i.name(),
+          hook == null ? "not attached" : hook,
+          wide || hook == null ? i.reason() : "");
     }
     ConnectionTable connections = plane.table();
     if (wide && connections != null && connections.entries() > 0) {

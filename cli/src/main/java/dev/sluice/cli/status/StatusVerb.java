@@ -16,8 +16,9 @@ public final class StatusVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage()
-        .description("Shows the state of the running daemon: problems first, then VRRP, peers,"
- + " services and forwarding.");
+        .description(
+            "Shows the state of the running daemon: problems first, then VRRP, peers,"
+                + " services and forwarding.");
     Output.declare(spec);
     Watch.declare(spec);
   }

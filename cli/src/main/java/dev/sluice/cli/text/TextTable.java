@@ -12,7 +12,8 @@ public final class TextTable {
   private final List<Row> rows = new ArrayList<>();
   private final String indent;
 
-  private record Row(String indent, List<String> cells) {}
+  /** A row; its last cell is left out if the line would be wider than {@code limit}. */
+  private record Row(String indent, List<String> cells, int limit) {}
 
   /** A table whose lines start with {@code indent}. */
   public TextTable(String indent) {
@@ -21,13 +22,22 @@ public final class TextTable {
 
   /** Adds a row; rows may differ in length. */
   public TextTable row(String... cells) {
-    rows.add(new Row(indent, List.of(cells)));
+    rows.add(new Row(indent, List.of(cells), Integer.MAX_VALUE));
+    return this;
+  }
+
+  /**
+   * Adds a row whose last cell is a detail, which is shown only if the line fits into so many
+   * columns.
+   */
+  public TextTable rowWithin(int columns, String... cells) {
+    rows.add(new Row(indent, List.of(cells), columns));
     return this;
   }
 
   /** Adds a line of its own between rows, not indented. */
   public TextTable heading(String line) {
-    rows.add(new Row("", List.of(line)));
+    rows.add(new Row("", List.of(line), Integer.MAX_VALUE));
     return this;
   }
 
@@ -55,7 +65,9 @@ public final class TextTable {
       text.append(r.indent());
       for (int i = 0; i < row.size(); i++) {
         String cell = row.get(i);
-        text.append(cell);
+        if (i < row.size() - 1 || text.length() - begin + cell.length() <= r.limit()) {
+          text.append(cell);
+        }
         if (i < row.size() - 1) {
           text.repeat(' ', widths[i] - cell.length() + 2);
         }

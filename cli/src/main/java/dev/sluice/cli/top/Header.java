@@ -160,7 +160,7 @@ final class Header {
               + v.state()
               + " "
               + HumanUnits.since(v.since(), now)
-              + (v.standsBackSince() == null ? "" : " (is on standby)");
+              + (v.standsBackSince() == null ? "" : " (standby)");
       String more = "and " + (instances.size() - shown) + " more";
       boolean last = shown == instances.size() - 1;
       if (used + 2 + text.length() + (last ? 0 : 2 + more.length()) > columns) {
@@ -187,7 +187,7 @@ final class Header {
         table == null
             ? Span.of("")
             : new Span(
-                "connections " + amount(table.entries()) + "/" + HumanUnits.amount(table.places()),
+                "table " + amount(table.entries()) + "/" + HumanUnits.amount(table.places()),
                 table.full() ? Style.BAD : Style.PLAIN),
         Span.of(traffic.hasAnswers() ? flow("out", total.outPackets(), total.outBytes()) : ""));
   }

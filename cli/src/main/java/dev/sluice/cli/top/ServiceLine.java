@@ -131,7 +131,9 @@ public record ServiceLine(
     if (!signs.isEmpty()) {
       return signs.getFirst().fact();
     }
-    return servers.isEmpty() && s.state().equals("never_reached") ? "it receives no packets" : servers;
+    return servers.isEmpty() && s.state().equals("never_reached")
+        ? "it receives no packets"
+        : servers;
   }
 
   /** With its newline. */

@@ -34,7 +34,7 @@ public final class TopVerb implements Verb {
     spec.usageMessage()
         .description(
             "Shows the director, its services and their servers live: problems first, then"
- + " by connection and packet rate. '?' lists the keys.",
+                + " by connection and packet rate. '?' lists the keys.",
             "Without a terminal, or with TERM=dumb, it prints all services once.",
             "NO_COLOR=1 disables colours.");
   }

@@ -58,10 +58,12 @@ final class ManualPages {
     page.heading("DESCRIPTION")
         .text("One daemon does the work of keepalived and IPVS: it shares addresses with another")
         .text("machine by VRRP, checks servers, and forwards packets to them in eBPF.")
-        .paragraph("The systemd service sluice reads /etc/sluice/sluice.conf, which has the"
- + " syntax of")
-        .text("keepalived.conf. After a change 'sluice check /etc/sluice/sluice.conf'"
- + " reports what is")
+        .paragraph(
+            "The systemd service sluice reads /etc/sluice/sluice.conf, which has the"
+                + " syntax of")
+        .text(
+            "keepalived.conf. After a change 'sluice check /etc/sluice/sluice.conf'"
+                + " reports what is")
         .text("wrong, 'systemctl reload sluice' activates it, 'sluice status' shows what")
         .text("runs. 'systemctl stop sluice' hands the addresses over to the other machine first.");
     for (Verbs.Group group : Verbs.GROUPS) {
@@ -76,12 +78,13 @@ final class ManualPages {
         .term("2", "bad usage")
         .term("3", "the question was understood, and the answer is no");
     page.heading("ENVIRONMENT")
-        .term("SLUICE_RUNTIME_DIR", "runtime directory of the daemon, as --runtime-dir (default: /run/sluice)");
+        .term(
+            "SLUICE_RUNTIME_DIR",
+            "runtime directory of the daemon, as --runtime-dir (default: /run/sluice)");
     page.heading("FILES")
         .term("/etc/sluice/sluice.conf", "the service's configuration")
         .term("/run/sluice", "control sockets and pid file")
-        .term(
-            "/var/lib/sluice", "services added with ipvsadm, restored after a crash");
+        .term("/var/lib/sluice", "services added with ipvsadm, restored after a crash");
     return page.heading("SEE ALSO")
         .text(
             CONFIGURATION

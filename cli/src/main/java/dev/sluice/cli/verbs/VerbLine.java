@@ -65,7 +65,8 @@ public final class VerbLine {
         OptionSpec.builder("--runtime-dir")
             .paramLabel("DIR")
             .type(String.class)
-            .description("the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default: /run/sluice)")
+            .description(
+                "the daemon's runtime directory; or SLUICE_RUNTIME_DIR (default: /run/sluice)")
             .build());
     spec.usageMessage().width(100).autoWidth(false).sortOptions(false).sortSynopsis(false);
     var command = new CommandLine(spec);

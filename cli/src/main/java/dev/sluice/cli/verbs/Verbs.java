@@ -61,7 +61,8 @@ public final class Verbs {
                   new Entry("run", "[-f FILE]", "run the daemon in the foreground"),
                   new Entry("reload", "[--force]", "reload the configuration"),
                   new Entry("diff", "[FILE]", "show what a configuration file would change"),
-                  new Entry("apply", "FILE [--confirm T]", "activate another file, optionally on trial"),
+                  new Entry(
+                      "apply", "FILE [--confirm T]", "activate another file, optionally on trial"),
                   new Entry("rollback", "", "restore the previous configuration"),
                   new Entry("stop", "", "stop the daemon and wait until it has exited"),
                   new Entry(
@@ -78,7 +79,8 @@ public final class Verbs {
                       "which", "CLIENT VIP:PORT", "show which server a client would get, and why"),
                   new Entry("events", "[--since ID]", "show past events and follow new ones"),
                   new Entry("trace", "[--host ADDRESS]", "packets, verdicts and servers, live"),
-                  new Entry("simulate", "FILE FILE...", "simulate failures with your configuration"),
+                  new Entry(
+                      "simulate", "FILE FILE...", "simulate failures with your configuration"),
                   new Entry("genhash", "-s ADDRESS", "compute a page's digest for a health check"),
                   new Entry("sync-key", "FILE", "create the key for connection sync"),
                   new Entry("announce-config", "bird|frr", "print the BIRD or FRR configuration"),
@@ -87,14 +89,14 @@ public final class Verbs {
           new Group(
               "Runtime overrides",
               List.of(
-                  new Entry(
-                      "drain", "KIND [NAME]", "stop new connections to a server or director"),
+                  new Entry("drain", "KIND [NAME]", "stop new connections to a server or director"),
                   new Entry("maintenance", "KIND NAME", "drain a server and pause its checks"),
                   new Entry("undrain", "KIND [NAME]", "end a drain or maintenance"),
                   new Entry("set", "real NAME weight N", "change a weight"),
                   new Entry("add", "KIND NAME", "add a server or a service"),
                   new Entry("remove", "KIND NAME", "remove a server or a service"),
-                  new Entry("reset", "KIND [NAME]", "return to the configuration file's settings"))),
+                  new Entry(
+                      "reset", "KIND [NAME]", "return to the configuration file's settings"))),
           new Group(
               "On a real server",
               List.of(

@@ -24,8 +24,8 @@ public final class WhichVerb implements Verb {
     spec.usageMessage()
         .description(
             "Shows which server a client would get now, and why: an existing connection,"
- + " persistence, or the scheduler. Queries the forwarding plane and changes"
- + " nothing.",
+                + " persistence, or the scheduler. Queries the forwarding plane and changes"
+                + " nothing.",
             "Without the client's PORT, it assumes a new connection.")
         .footer("", "Exit status 3: this director would not forward the client's packets.");
     positional(spec, "0", "CLIENT[:PORT]", "its address, as 198.51.100.7 or [2001:db8::7]:51000");

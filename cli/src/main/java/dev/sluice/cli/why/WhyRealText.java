@@ -75,7 +75,7 @@ final class WhyRealText {
     if (r.reserve()) {
       text.append(
           "    it belongs to another site, and is in reserve until too few local servers"
- + " are up (borrow_below)\n");
+              + " are up (borrow_below)\n");
     }
     if (r.configuredWeight() == 0) {
       text.append(drained(p));
@@ -134,7 +134,7 @@ final class WhyRealText {
             .formatted(r.active(), r.inactive())
         + (p.protocol().equals("udp")
             ? "    a client that keeps sending from the same port stays on it; remove the"
- + " server to move it\n"
+                + " server to move it\n"
             : "")
         + "    with persistence its clients come back to it, unless lvs_settings has"
         + " expire_quiescent_template 1\n";

@@ -33,7 +33,7 @@ final class WhyServiceText {
           .append(
               s.synProxy()
                   ? "  its SYN proxy is on: servers only see clients that have completed the"
- + " handshake\n"
+                      + " handshake\n"
                   : "")
           .append(whereClientsGo(s));
     }

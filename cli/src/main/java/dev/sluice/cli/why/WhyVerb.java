@@ -35,13 +35,13 @@ public final class WhyVerb implements Verb {
     spec.usageMessage()
         .description(
             "Explains which router is master of an instance or virtual address, and why."
- + " The deciding factor is marked with '>'.",
+                + " The deciding factor is marked with '>'.",
             "For an announced address: each condition, and the routers that it is exported"
- + " to.",
+                + " to.",
             "For a real server: whether it gets traffic, the result of each check, and its"
- + " history.",
+                + " history.",
             "For a service: whether its clients are served, and if not, the evidence and"
- + " the fix.");
+                + " the fix.");
     positional(spec, "0", "KIND", "instance, vip, real or service");
     positional(spec, "1", "NAME", "its name, or its address");
     Output.declare(spec);

@@ -102,7 +102,7 @@ class WatchTest {
 
   @Test
   void theOptionTakesNoWordThatFollows() {
-    assertThat(CommandLine.run("get", "--watch", "moons").err()).contains("no kind 'moons'");
+    assertThat(CommandLine.run("get", "--watch", "moons").err()).contains("unknown kind 'moons'");
     assertThat(CommandLine.run("get", "groups", "--watch=soon").exitCode()).isEqualTo(2);
     assertThat(CommandLine.run("get", "groups", "--watch=1ms").err()).contains("100ms or more");
   }
@@ -143,6 +143,6 @@ class WatchTest {
     assertThat(Screen.frame("1\n2\n3\n4\n5\n6\n", WINDOW))
         .isEqualTo(
             "\033[H1\033[K\n2\033[K\n3\033[K\n... 3 more lines; enlarge the window to see"
- + " them\033[K\n\033[J");
+                + " them\033[K\n\033[J");
   }
 }

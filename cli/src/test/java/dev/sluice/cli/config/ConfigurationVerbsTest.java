@@ -132,8 +132,7 @@ class ConfigurationVerbsTest {
   @Test
   void whatRunsIsPutInPlace() throws IOException {
     CommandLine result = run("apply " + other);
-    assertThat(result.out())
-        .isEqualTo("generation 4 of file is active: vrrp_instance web added\n");
+    assertThat(result.out()).isEqualTo("generation 4 of file is active: vrrp_instance web added\n");
     assertThat(asked).containsExactly("apply new 60", "reload new");
     assertThat(inForce).hasContent("new");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(inForce)))

@@ -146,12 +146,12 @@ class DoctorTest {
     assertThat(machine.complaints().stream().filter(c -> c.contains("firewall")))
         .containsExactly(
             "WARN firewall: 192.0.2.10 is named by table inet filter, set blocked:"
- + " 'elements = { 203.0.113.1, 192.0.2.0/28 }'; packets of a virtual server"
- + " bypass the firewall -> write 'allow NET' or 'deny NET' into its virtual_server",
+                + " 'elements = { 203.0.113.1, 192.0.2.0/28 }'; packets of a virtual server"
+                + " bypass the firewall -> write 'allow NET' or 'deny NET' into its virtual_server",
             "WARN firewall: 192.0.2.10 is named by table inet filter, chain input: 'ip"
- + " daddr 192.0.2.10 tcp dport 80 ip saddr @blocked drop'; packets of a virtual"
- + " server bypass the firewall -> write 'allow NET' or 'deny NET' into its"
- + " virtual_server");
+                + " daddr 192.0.2.10 tcp dport 80 ip saddr @blocked drop'; packets of a virtual"
+                + " server bypass the firewall -> write 'allow NET' or 'deny NET' into its"
+                + " virtual_server");
     machine.firewall =
         List.of("*filter", ":INPUT ACCEPT [0:0]", "-A INPUT -d 192.0.2.10/32 -p tcp -j DROP");
     assertThat(machine.complaints())
@@ -255,7 +255,7 @@ class DoctorTest {
             c.startsWith("FAIL ip_forward")
                 && c.endsWith(
                     "; or 'lb_kind DR', if that is intended: virtual_server 10.50.0.100:80/tcp has"
- + " no lb_kind that is understood"));
+                        + " no lb_kind that is understood"));
   }
 
   /** With IPVS it is what makes servers answer that have another way out. */

@@ -85,7 +85,7 @@ class ServiceCheckTest {
     assertThat(said(findings))
         .containsExactly(
             "WARN connections: the connection table is full (130,984 of 131,072 entries"
- + " used): new connections evict closing, short-lived and long idle ones");
+                + " used): new connections evict closing, short-lived and long idle ones");
     assertThat(findings.getFirst().remedy()).contains("connections 131072");
     assertThat(ServiceCheck.examineTable(new ConnectionTable(130_984, 131_072, false))).isEmpty();
   }

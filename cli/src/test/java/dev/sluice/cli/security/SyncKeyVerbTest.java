@@ -17,7 +17,9 @@ class SyncKeyVerbTest {
     String file = folder.resolve("sync.key").toString();
     CommandLine made = CommandLine.run("sync-key", file);
     assertThat(made.exitCode()).as(made.err()).isZero();
-    assertThat(made.out()).startsWith(file + " was created: copy it to every director").hasLineCount(1);
+    assertThat(made.out())
+        .startsWith(file + " was created: copy it to every director")
+        .hasLineCount(1);
     ClusterKeys first = ClusterKeys.read(Path.of(file));
 
     CommandLine again = CommandLine.run("sync-key", file);

@@ -210,7 +210,8 @@ class SimulateAnnouncedTest {
         "",
         CHECK);
     assertThat(played("--kill a@20s", ExitCode.OK)).contains("MASTER");
-    assertThat(played("--kill a@20s --announced", ExitCode.OK)).contains("the routers detect the loss of a");
+    assertThat(played("--kill a@20s --announced", ExitCode.OK))
+        .contains("the routers detect the loss of a");
   }
 
   @Test

@@ -159,7 +159,8 @@ class SimulateTest {
     write("b", instance("VI_1", 51, 100, "fast_failover on"));
     assertThat(simulate("a.conf", "b.conf", "--kill", "a@5s").out())
         .contains(
-            "b: BFD lost contact with a", "b BACKUP -> MASTER: BFD lost contact with master 192.0.2.1")
+            "b: BFD lost contact with a",
+            "b BACKUP -> MASTER: BFD lost contact with master 192.0.2.1")
         .containsPattern("outage 1[4-9]\\d ms");
     assertThat(simulate("a.conf", "b.conf", "--freeze", "a@5s..5.1s").out())
         .doesNotContain("BFD", "outage");

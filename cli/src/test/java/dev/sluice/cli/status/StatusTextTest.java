@@ -228,26 +228,28 @@ public class StatusTextTest {
               VI_LONG_NAME is in FAULT: interface eth1 is down
 
             VRRP
-              VI_1          MASTER  2m30s  vrid 51  v2  eth0  prio 90 of 110  master 10.0.0.1  192.0.2.10/24 192.0.2.11/24
+              VI_1          MASTER  for 2m30s  priority 90 of 110  on eth0
+                  192.0.2.10/24 192.0.2.11/24
                   priority 90: base 110, -20 script chk
-              VI_LONG_NAME  FAULT   41s    vrid 7   v3  eth1  prio 100        master unknown   2001:db8::10/64
-              G             MASTER         group of VI_1, VI_LONG_NAME
+              VI_LONG_NAME  FAULT   for 41s    priority 100        on eth1
+                  2001:db8::10/64  no master is known
+              G             MASTER             group of VI_1, VI_LONG_NAME
 
             BFD
               left   UP    2m30s  with 10.0.0.2  interval 50 ms, timeout 150 ms
-              right  DOWN  41s    with 10.0.0.3  control detection time expired        failed 2 times
+              right  DOWN  41s    with 10.0.0.3  control detection time expired  failed 2 times
 
             Services
-              192.0.2.10:443/tcp  wrr DR  DEGRADED 1/2  quorum 1  connections 412k  persistent 300 s by /24
-                  sorry server 10.1.0.99:443 stands by
-                  10.1.0.11:443  UP 4d     weight 3       active 82  inactive 1.5k  total 82.0k  HTTP_GET: 200 for / (4.1 ms)
-                  10.1.0.13:443  DOWN 41s  weight 0 of 1  active 0   inactive 0     total 5      HTTP_GET: 503 for /, expected 200 (12.0 ms)
-              [2001:db8::10]:53/udp  rr DR  UP 1/1  quorum 1  connections 0
-                  [2001:db8::53]:53  UNCHECKED  weight 1  active 0  inactive 0  total 0  not checked
+              192.0.2.10:443/tcp  wrr DR  DEGRADED 1/2  connections 82  persistent 300 s by /24
+                  sorry server 10.1.0.99:443 is on standby
+                  10.1.0.11:443  UP 4d     weight 3       active 82  HTTP_GET: 200 for /
+                  10.1.0.13:443  DOWN 41s  weight 0 of 1  active 0   HTTP_GET: 503 for /, expected 200 (12.0 ms)
+              [2001:db8::10]:53/udp  rr DR  UP 1/1  connections 0
+                  [2001:db8::53]:53  UNCHECKED  weight 1  active 0  not checked
 
-            Plane
-              xdp (tcx), adopted from the previous daemon
-                eth0  tcx           veth is virtual
+            Forwarding
+              eBPF, attached at tc, adopted from the previous daemon
+                eth0  tcx
                 eth1  not attached  belongs to br0
 
             Scripts
@@ -260,12 +262,13 @@ public class StatusTextTest {
     String text = text(new StatusText(REPORT, NOW, true));
     assertThat(text)
         .contains("    received 2  sent 30\n")
-        .contains("    addresses are leased for 10 s\n")
+        .contains("    addresses expire after 10 s without a running daemon\n")
         .contains("    addresses never expire (vip_lease 0)\n")
         .contains("without real-time priority; unknown_vrid 3\n")
-        .contains("connections 412k  packets 1.2M  bytes 100G  persistent 300 s by /24\n")
+        .contains(
+            "quorum 1  connections 82  total 412k  packets 1.2M  bytes 100G  persistent 300 s by /24\n")
         .contains("    why: no advert from 10.0.0.2 for 3.6 s\n")
-        .contains("    1,200 of 1,048,576 entries used\n")
+        .contains("    connection table: 1,200 of 1,048,576 entries used\n")
         .contains("    DROP 1  FORWARD 12\n");
   }
 

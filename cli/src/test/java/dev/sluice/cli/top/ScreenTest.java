@@ -44,7 +44,7 @@ class ScreenTest {
             sluice 1.0  lb1  generation 42  plane xdp (native)  192.0.2.2 in sync
             warnings 1 (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
-            in  2.2M pkt/s  1.7G bit/s  connections  812k/4.2M  out  2.0M pkt/s 15.7G bit/s
+            in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M  out  2.0M pkt/s 15.7G bit/s
               SERVICE            STATE                 CONN/S  PKT/S ACTIVE WEIGHT  BIT/S
             > 192.0.2.10:443/tcp DEGRADED 1/3           18.2k   182k  83.1k     mh   146M
                 10.1.0.11:443    UP 4d                      0      0  82.0k    100      0
@@ -78,7 +78,7 @@ class ScreenTest {
             sluice 1.0  lb1  generation 42  plane xdp (native)
             warnings 1 (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
-            in  2.2M pkt/s  1.7G bit/s  connections  812k/4.2M
+            in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M
               SERVICE            STATE                 CONN/S  PKT/S
               192.0.2.10:443/tcp DEGRADED 1/3           18.2k   182k
                 10.1.0.11:443    UP 4d                      0      0

@@ -50,7 +50,8 @@ class ManualPagesTest {
         .contains("status) words=\"-o --output --json --watch -h --help --runtime-dir\"");
     assertThat(Files.readString(share.resolve("zsh/vendor-completions/_sluice")))
         .startsWith("#compdef sluice\n")
-        .contains("'why:explain the state of a VIP, service or server'", "(instance vip real service)");
+        .contains(
+            "'why:explain the state of a VIP, service or server'", "(instance vip real service)");
     assertThat(share.resolve("man/man8/sluice-run.8")).exists();
     assertThat(share.resolve("man/man5/sluice.conf.5")).exists();
     assertThat(share.resolve("sluice/keywords.json")).exists();

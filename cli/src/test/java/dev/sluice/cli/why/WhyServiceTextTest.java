@@ -54,9 +54,7 @@ class WhyServiceTextTest {
   /** Half of them may go to a dead server that nobody checks. */
   @Test
   void nothingIsKnownOfClientsByUdp() {
-    assertThat(why("udp", "up", "master", 0, 0))
-        .contains("cannot tell")
-        .doesNotContain("no sign");
+    assertThat(why("udp", "up", "master", 0, 0)).contains("cannot tell").doesNotContain("no sign");
   }
 
   @Test
@@ -124,7 +122,8 @@ class WhyServiceTextTest {
              "reals":[],"not_forwarded":"the forwarding plane is not attached to eth1: busy"}
             """);
     assertThat(WhyServiceText.of(WhyService.of(List.of(service), List.of(), null)))
-        .isEqualTo("192.0.2.1:80/tcp is up, but the forwarding plane is not attached to eth1: busy\n");
+        .isEqualTo(
+            "192.0.2.1:80/tcp is up, but the forwarding plane is not attached to eth1: busy\n");
   }
 
   @Test

@@ -68,7 +68,7 @@ final class RootTable {
         .lines("interface_up_down_delays", "INTERFACE DOWN [UP]", _ -> {}, RootTable::delay)
         .meaning(
             "Seconds (0..255) for which a link state must be stable before it applies; UP"
- + " defaults to 0.");
+                + " defaults to 0.");
   }
 
   private static void polled(ConfigurationBuilder b, Args args) {
@@ -174,7 +174,7 @@ final class RootTable {
                     child.get(0), new TrackGroup(child.get(0), child.subList(1, child.size()))))
         .meaning(
             "Instances affected by the loss of a static object; sluice restores the object"
- + " immediately instead.");
+                + " immediately instead.");
   }
 
   private static void dialects() {

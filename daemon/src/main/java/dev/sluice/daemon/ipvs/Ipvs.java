@@ -127,7 +127,7 @@ public final class Ipvs implements IpvsSource {
           LOG.log(
               System.Logger.Level.WARNING,
               "{0} was added with ipvsadm and is now in the configuration, which takes"
- + " precedence; the ipvsadm service returns if the configuration drops it",
+                  + " precedence; the ipvsadm service returns if the configuration drops it",
               key);
         }
       }

@@ -128,7 +128,7 @@ final class SyncPeers implements BiPredicate<SyncSettings, InetAddress> {
               + " sends on "
               + settings.device()
               + " are rejected, because VRRP knows no such router there; if it is the other"
- + " director, its VRRP has to send from that address, too");
+              + " director, its VRRP has to send from that address, too");
     }
     return warnings;
   }

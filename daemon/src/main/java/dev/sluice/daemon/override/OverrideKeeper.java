@@ -162,7 +162,8 @@ public final class OverrideKeeper {
     overrides.all().stream()
         .filter(o -> !overrides.concerns(o, file.pools()))
         .forEach(o ->
-            lines.add(OverrideText.name(o) + " is not in the file, so its override would be dropped"));
+            lines.add(
+                OverrideText.name(o) + " is not in the file, so its override would be dropped"));
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
     return lines;
   }

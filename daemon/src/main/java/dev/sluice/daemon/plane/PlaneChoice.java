@@ -172,7 +172,7 @@ public final class PlaneChoice implements PlaneFactory {
   private static String cost(Configuration of) {
     return of.hasSyncDaemon()
         ? "connections survive through lvs_sync_daemon if another director is MASTER"
- + " meanwhile, except those that stay idle during the "
+            + " meanwhile, except those that stay idle during the "
             + Waits.RELEARNING.toSeconds()
             + " s that this one waits for them"
         : "connections through this director end, as the new plane does not know them; with"

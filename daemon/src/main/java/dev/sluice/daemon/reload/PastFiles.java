@@ -73,7 +73,7 @@ final class PastFiles {
       LOG.log(
           again ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
           "''sluice rollback'' could not bring this configuration back after the next"
- + " one: cannot write {0}: {1}; it is retried every second",
+              + " one: cannot write {0}: {1}; it is retried every second",
           texts.current(),
           FileError.reason(e));
     }

@@ -116,7 +116,7 @@ public final class ReloadRule {
     Diagnostic unserved = first(news, d -> d.code().equals(LoadResult.UNSERVED_BY_IPVS));
     if (unserved != null && checkers) {
       return ("%s%s: nobody would be served; remedy: %s; if that is intended, 'sluice %s"
- + " --force'")
+              + " --force'")
           .formatted(place(unserved), unserved.message(), unserved.remedy(), verb);
     }
     if (next.configuration().global().files().reload().allowEmpty()) {

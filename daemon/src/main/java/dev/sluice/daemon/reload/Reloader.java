@@ -166,10 +166,14 @@ public final class Reloader {
         past.inForce(file);
       }
       case ReloadResult.Refused r ->
-          refusal = file + " was refused at " + now() + ", the previous configuration stays active: " + r.reason();
+          refusal =
+              file
+                  + " was refused at "
+                  + now()
+                  + ", the previous configuration stays active: "
+                  + r.reason();
       case ReloadResult.Halfway r -> {
-        refusal =
-            file + " could only be applied in part at " + now() + ": " + r.reason();
+        refusal = file + " could only be applied in part at " + now() + ": " + r.reason();
         trial = null;
       }
       case ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
@@ -242,7 +246,13 @@ public final class Reloader {
               + " the previous configuration could not be fully restored: "
               + result.answer().reason();
     } else if (ended.name.equals(file)) {
-      refusal = file + " was on trial until " + now() + ", " + why + ": the previous configuration is active again";
+      refusal =
+          file
+              + " was on trial until "
+              + now()
+              + ", "
+              + why
+              + ": the previous configuration is active again";
     }
     return result;
   }

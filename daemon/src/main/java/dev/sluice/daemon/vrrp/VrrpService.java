@@ -348,6 +348,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
   private void withoutHandover(String why) {
     journal.accept(
         new JournalEvent.Vrrp(
-            new VrrpEvent.Warning("", "no orderly handover, the addresses are removed immediately: " + why)));
+            new VrrpEvent.Warning(
+                "", "no orderly handover, the addresses are removed immediately: " + why)));
   }
 }

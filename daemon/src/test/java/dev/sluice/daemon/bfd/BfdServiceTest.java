@@ -116,13 +116,15 @@ class BfdServiceTest {
       speak(ADMIN_DOWN, MULTIHOP_PORT);
       speak(ADMIN_DOWN, MULTIHOP_PORT);
       Eventually.until("that it is no failure", () -> reported.size() > 1);
-      String held = " null:  127.0.0.2 shut the session down administratively, which is not a failure";
+      String held =
+          " null: 127.0.0.2 shut the session down administratively, which is not a failure";
       assertThat(reported.getLast()).isEqualTo("a" + held);
       apply(service, configuration("b", "multihop"));
       assertThat(reported.getLast()).as("under another name").isEqualTo("b" + held);
       speak(DOWN, MULTIHOP_PORT);
       Eventually.until("that it is switched on, in vain", () -> !reported.getLast().endsWith(held));
-      assertThat(reported.getLast()).isEqualTo("b false: 127.0.0.2 sends packets, but does not receive ours");
+      assertThat(reported.getLast())
+          .isEqualTo("b false: 127.0.0.2 sends packets, but does not receive ours");
     }
   }
 
@@ -150,7 +152,7 @@ class BfdServiceTest {
       speak();
       Eventually.until("why it is down", () -> reported.size() > 1);
       assertThat(reported.get(1))
-          .startsWith("a false: packets of 127.0.0.2 arrive but are dropped: TTL or hop limit");
+          .startsWith("a false: packets from 127.0.0.2 arrive but are dropped: TTL or hop limit");
       Eventually.until(
           "the end of the packets",
           () -> reported.getLast().equals("a false: no packets from 127.0.0.2"));

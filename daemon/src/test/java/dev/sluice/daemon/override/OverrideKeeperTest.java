@@ -85,7 +85,7 @@ class OverrideKeeperTest {
     assertThat(keeper.faults()).isEmpty();
     Path inTheWay = Files.createDirectories(folder.resolve("overrides.json/in the way"));
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
-    assertThat(keeper.await()).contains("lost when the daemon restarts", "overrides.json");
+    assertThat(keeper.await()).contains("lost with the next start", "overrides.json");
     assertThat(keeper.faults()).singleElement().asString().contains("lost", "overrides.json");
 
     Files.delete(inTheWay);

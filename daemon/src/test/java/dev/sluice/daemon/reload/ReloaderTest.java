@@ -196,7 +196,7 @@ class ReloaderTest {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(13));
     assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Halfway.class);
-    assertThat(reloader.refusal()).startsWith("after " + file + " asks for");
+    assertThat(reloader.refusal()).startsWith(file + " could only be applied in part");
     assertThat(reloader.rollback(2L, "time is up")).isInstanceOf(ReloadResult.NoTrial.class);
   }
 
@@ -284,7 +284,8 @@ class ReloaderTest {
         });
     assertThat(reloader.difference(null).changes()).isEmpty();
     Path _ = Files.writeString(file, "");
-    assertThat(reloader.difference(null).refused()).contains("everything that is running would be removed");
+    assertThat(reloader.difference(null).refused())
+        .contains("everything that is running would be removed");
     assertThat(engine.running.generation()).isEqualTo(1);
   }
 

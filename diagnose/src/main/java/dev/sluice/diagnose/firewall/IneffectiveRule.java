@@ -72,7 +72,7 @@ public record IneffectiveRule(String fact, String remedy) {
               new IneffectiveRule(
                   named
                       + "services receive their packets before this rule applies: what it redirects to"
- + " port "
+                      + " port "
                       + port
                       + " reaches no server",
                   "instead of the rule another virtual_server, for the port that it names, with"

@@ -76,7 +76,7 @@ final class DirectRoutingText {
         fact,
         whose(scope)
             + " answers this director but not the clients: it has no route to them, or a"
- + " firewall on it or on the return path drops the packets",
+            + " firewall on it or on the return path drops the packets",
         on(scope, way(scope, scene) + "  (shows the route of its replies)"),
         scene.exit() == null
             ? on(scope, "correct the route to the clients")

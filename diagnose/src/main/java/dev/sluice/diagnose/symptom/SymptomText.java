@@ -63,7 +63,8 @@ public final class SymptomText {
         kind,
         service(scope),
         fact,
-        whose(scope) + " is down according to its checks, and gets clients only because of fail_open",
+        whose(scope)
+            + " is down according to its checks, and gets clients only because of fail_open",
         "sluice why real " + server(scope),
         on(scope, "fix what the checks report"));
   }
@@ -87,7 +88,8 @@ public final class SymptomText {
           "unanswered",
           service(scope),
           fact + ", while older ones go on",
-          whose(scope) + " accepts no new connections: its backlog is full, or a firewall drops them",
+          whose(scope)
+              + " accepts no new connections: its backlog is full, or a firewall drops them",
           on(scope, listeners(scope) + "  (Recv-Q must be below Send-Q)"),
           on(scope, "restart the service"),
           on(scope, "open the firewall for port " + port(scope)));
@@ -157,7 +159,7 @@ public final class SymptomText {
         service(scope),
         fact + ", although the servers answer through this director",
         "the answers are lost between this director and the clients, by a firewall or"
- + " a wrong route; or this is a SYN flood",
+            + " a wrong route; or this is a SYN flood",
         client.isEmpty() ? "sluice trace" : "sluice trace --host " + client,
         client.isEmpty()
             ? "correct the route to the clients"
@@ -270,7 +272,7 @@ public final class SymptomText {
           "the real server "
               + who
               + " has the address and does not hide it (arp_ignore): clients that use its ARP"
- + " reply bypass this director";
+              + " reply bypass this director";
       remedy = "on " + who + ": sluice realserver add " + vip;
     } else {
       likely = who + " has the address, too: clients that use its ARP reply bypass this director";

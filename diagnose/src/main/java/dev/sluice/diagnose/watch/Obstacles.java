@@ -116,7 +116,7 @@ public final class Obstacles {
   public static String unreached(VirtualServer.Key service) {
     return service
         + " receives no packets: nftables and iptables set marks too late for it, and no"
- + " 'match' line sets this one; remedy: add the line that 'sluice doctor' shows";
+        + " 'match' line sets this one; remedy: add the line that 'sluice doctor' shows";
   }
 
   private static String unanswered(List<VirtualServer.Key> services, String sysctl) {

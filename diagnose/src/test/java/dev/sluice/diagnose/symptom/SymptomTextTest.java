@@ -256,7 +256,7 @@ class SymptomTextTest {
               .as(sign.toString())
               .isEqualTo(
                   "10.0.0.11 is down according to its checks, and gets clients only because of"
- + " fail_open");
+                      + " fail_open");
         }
       }
     }

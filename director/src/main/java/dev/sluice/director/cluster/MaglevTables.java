@@ -211,7 +211,7 @@ public final class MaglevTables {
         all.add(
             other
                 + " receives our connections but has no peer line here, so we do not receive its"
- + " own; remedy: add 'peer "
+                + " own; remedy: add 'peer "
                 + other
                 + "' to the block, and reload");
       }

@@ -26,7 +26,7 @@ public record ConnectionFate(long open, boolean shared, boolean sharedLikeIpvs, 
       return "of "
           + all
           + " those that the other directors have not received will break: see 'sluice get"
- + " peers'";
+          + " peers'";
     }
     if (sharedLikeIpvs) {
       return "of " + all + " those that lvs_sync_daemon has synchronized will survive";
@@ -35,7 +35,7 @@ public record ConnectionFate(long open, boolean shared, boolean sharedLikeIpvs, 
         ? "of "
             + all
             + " those for which the other directors choose the same server will survive"
- + " (sloppy_tcp)"
+            + " (sloppy_tcp)"
         : all
             + (open == 1 ? " breaks" : " break")
             + ": the other directors do not know them; connection_sync would share them";

@@ -54,7 +54,9 @@ final class Inquiry {
       }
       return silent.isEmpty()
           ? null
-          : silent.getFirst() + " did not report the health of its services in time" + SiteMove.FORCE;
+          : silent.getFirst()
+              + " did not report the health of its services in time"
+              + SiteMove.FORCE;
     }
 
     /** Adds the losses to a refusal that they may be the cause of. */

@@ -54,7 +54,7 @@ final class Outcomes {
             ? "%s stays MASTER for now: 'sluice why vrrp %s' says why"
                 .formatted(then.master(), first.name())
             : ("%s stays MASTER, as its priority is %s and ours %s; 'sluice switchover' there"
- + " hands the addresses over")
+                    + " hands the addresses over")
                 .formatted(then.master(), first.masterPriority(), first.priority()));
   }
 

@@ -126,7 +126,7 @@ sealed interface SuccessorChoice {
     if (all.isEmpty()) {
       return new Refusal(
           "no other director is known here; add it to connection_sync, or use --force to"
- + " leave the addresses to any router that responds",
+              + " leave the addresses to any router that responds",
           false);
     }
     // It may have yielded a moment ago, and would then take over before the one that is chosen.

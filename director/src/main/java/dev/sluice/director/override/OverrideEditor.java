@@ -264,7 +264,7 @@ public final class OverrideEditor {
           "there are "
               + MOST
               + " runtime overrides: move some into the configuration file, and 'sluice reset'"
- + " them");
+              + " them");
     }
     all.put(
         name,
@@ -281,7 +281,9 @@ public final class OverrideEditor {
       VirtualServer service = reader.apply(block);
       if (running.containsKey(service.key())) {
         throw new IllegalArgumentException(
-            "the service " + service.key() + " already exists: remove it first, or change its servers");
+            "the service "
+                + service.key()
+                + " already exists: remove it first, or change its servers");
       }
       ServerAddresses.requireUnicast(service);
       added.put(service.key(), service);

@@ -43,7 +43,7 @@ public final class ServerAddresses {
           "'"
               + typed
               + "' is not an address, with or without port: write it as 192.0.2.21,"
- + " 192.0.2.21:80 or [2001:db8::21]:80");
+              + " 192.0.2.21:80 or [2001:db8::21]:80");
     }
     InetSocketAddress server = ServiceNames.endpoint(typed, servicePort);
     requireUnicast(server.getAddress());
@@ -123,7 +123,7 @@ public final class ServerAddresses {
     boolean samePort = server.port() == service.port();
     if (server.address().equals(service.address()) && (samePort || !method.translates())) {
       return "this is the address of the service itself, so packets would loop; remove it,"
- + " and add the machines behind it";
+          + " and add the machines behind it";
     }
     if (samePort || method.translates() || server.port() == 0 || service.port() == 0) {
       return null;

@@ -118,7 +118,8 @@ final class ServiceNames {
           InetAddress.ofLiteral(address),
           whole ? port : Integer.parseInt(typed.substring(colon + 1)));
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("'" + typed + "' is not an address, with or without port", e);
+      throw new IllegalArgumentException(
+          "'" + typed + "' is not an address, with or without port", e);
     }
   }
 

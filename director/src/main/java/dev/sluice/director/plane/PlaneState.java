@@ -171,7 +171,10 @@ public final class PlaneState {
     Set<String> needed = devices.getOrDefault(address, Set.of());
     List<Plane.Attachment> its = refused.stream().filter(a -> needed.contains(a.name())).toList();
     if (!its.isEmpty() && its.size() == needed.size()) {
-      return "the forwarding plane is not attached to " + its.getFirst().name() + ": " + its.getFirst().reason();
+      return "the forwarding plane is not attached to "
+          + its.getFirst().name()
+          + ": "
+          + its.getFirst().reason();
     }
     return nowhere();
   }

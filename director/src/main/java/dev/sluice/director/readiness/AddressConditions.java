@@ -68,7 +68,10 @@ public final class AddressConditions {
       return new Condition(
           "plane",
           Effect.FAILS,
-          "the forwarding plane is not attached to any interface; " + first.name() + ": " + first.reason());
+          "the forwarding plane is not attached to any interface; "
+              + first.name()
+              + ": "
+              + first.reason());
     }
     // Which interface the routers send to is not known here.
     for (Plane.Attachment a : outward) {
@@ -112,7 +115,8 @@ public final class AddressConditions {
     }
     return refusal.isEmpty()
         ? new Condition("table", Effect.HOLDS, "active for " + some(names(services, _ -> true)))
-        : new Condition("table", Effect.WEAKENS, "the forwarding plane still uses an older table: " + refusal);
+        : new Condition(
+            "table", Effect.WEAKENS, "the forwarding plane still uses an older table: " + refusal);
   }
 
   /**

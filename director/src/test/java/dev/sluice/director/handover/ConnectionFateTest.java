@@ -10,7 +10,8 @@ class ConnectionFateTest {
     assertThat(new ConnectionFate(0, false, false, false).text(false)).isNull();
     assertThat(new ConnectionFate(4120, true, false, false).text(true)).isNull();
     assertThat(new ConnectionFate(4120, true, false, false).text(false))
-        .startsWith("of 4,120 connections those that the other directors have not received will break");
+        .startsWith(
+            "of 4,120 connections those that the other directors have not received will break");
     assertThat(new ConnectionFate(1, false, false, false).text(false))
         .startsWith("1 connection breaks: ")
         .contains("connection_sync");

@@ -210,7 +210,8 @@ class RefusalsTest {
     pair.fromB = summary -> TestPair.with(summary, silent);
     Said said = Said.of(pair.order(verb.order(false, false)));
     assertThat(said.result()).isEqualTo("refused");
-    assertThat(said.reasons()).startsWith(LB2 + "did not report the health of its services in time");
+    assertThat(said.reasons())
+        .startsWith(LB2 + "did not report the health of its services in time");
     assertThat(Said.of(pair.order(verb.order(true, false))).result()).isEqualTo("done");
   }
 

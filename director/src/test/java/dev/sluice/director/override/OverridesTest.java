@@ -215,7 +215,7 @@ class OverridesTest {
     assertThat(OverrideText.overridden(set, FILE))
         .containsExactly(
             "10.0.0.2:80 of 192.0.2.10:80/tcp keeps weight 5, and the file has 3; 'sluice"
- + " reset real 10.0.0.2:80 --service 192.0.2.10:80/tcp' removes the override");
+                + " reset real 10.0.0.2:80 --service 192.0.2.10:80/tcp' removes the override");
     assertThat(set.concerns(set.all().getFirst(), Map.of())).isFalse();
     Overrides drained = change(set, ServiceChange.of(Operation.DRAIN, "192.0.2.10:80", null));
     assertThat(OverrideText.overridden(drained, FILE))

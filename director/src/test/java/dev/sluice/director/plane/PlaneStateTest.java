@@ -102,7 +102,7 @@ class PlaneStateTest {
     assertThat(director.view().warnings())
         .containsExactly(
             "web cannot forward 192.0.2.10, and so does not preempt a running master: the"
- + " warning about the plane says why");
+                + " warning about the plane says why");
 
     director.interfaces = List.of(TestDirector.attached("eth0"));
     director.pass(1_000);

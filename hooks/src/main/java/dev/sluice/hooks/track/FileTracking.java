@@ -156,8 +156,7 @@ final class FileTracking implements AutoCloseable {
       });
     }
     for (Path path : found) {
-      warn.accept(
-          "track_file " + path + " changed without a notification: it is watched again");
+      warn.accept("track_file " + path + " changed without a notification: it is watched again");
       watch.remove(path);
       watch.add(path);
     }

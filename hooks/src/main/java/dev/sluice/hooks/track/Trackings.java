@@ -140,7 +140,8 @@ public final class Trackings implements AutoCloseable {
     } catch (ExecutionException e) {
       warn.accept("files and processes cannot be tracked: " + e.getCause());
     } catch (TimeoutException e) {
-      warn.accept("the first scan of tracked files and processes is slow; VRRP continues without it");
+      warn.accept(
+          "the first scan of tracked files and processes is slow; VRRP continues without it");
     }
   }
 

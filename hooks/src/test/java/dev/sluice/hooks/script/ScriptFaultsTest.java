@@ -52,8 +52,8 @@ class ScriptFaultsTest {
                     .formatted(plain)))
         .containsExactlyInAnyOrder(
             "x.conf:2:10: there is no script /certainly/not/there; vrrp_script absent is"
- + " disabled, and nothing tracks it; remedy: create it, or fix the path, then"
- + " reload",
+                + " disabled, and nothing tracks it; remedy: create it, or fix the path, then"
+                + " reload",
             "x.conf:5:10: "
                 + plain
                 + " is not executable; vrrp_script plain is disabled, and nothing tracks it;"
@@ -63,7 +63,7 @@ class ScriptFaultsTest {
             "x.conf:9:8: there is no user 'certainly-nobody'; ignored; the vrrp_script is left out,"
                 + " and nothing tracks it; remedy: create it: useradd -r certainly-nobody, then reload",
             "x.conf:22:17: there is no script /certainly/not/here; nothing is run; remedy:"
- + " create it, or fix the path, then reload");
+                + " create it, or fix the path, then reload");
   }
 
   @Test

@@ -185,7 +185,9 @@ class ProcessOverrunTest {
         });
         await("both again", () -> reported.getLast());
       }
-      assertThat(warnings).isNotEmpty().allMatch(text -> text.contains("the kernel's notifications were lost"));
+      assertThat(warnings)
+          .isNotEmpty()
+          .allMatch(text -> text.contains("the kernel's notifications were lost"));
       loop.execute(tracking::close);
     } finally {
       Files.deleteIfExists(folder.resolve("two"));

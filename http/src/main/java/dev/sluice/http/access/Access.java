@@ -54,7 +54,7 @@ public final class Access {
             "the token "
                 + token.name()
                 + " is read-only: 'sluice token create NAME --admin' creates one that may make"
- + " changes")
+                + " changes")
         : null;
   }
 }

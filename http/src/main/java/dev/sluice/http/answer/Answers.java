@@ -257,8 +257,9 @@ record Answers(DaemonApi daemon) {
     String service = wanted.service();
     if (client == null || service == null) {
       return new Refusal(
-          400, "'client' and 'service' are required, as in"
- + " ?client=198.51.100.7&service=192.0.2.10:80");
+          400,
+          "'client' and 'service' are required, as in"
+              + " ?client=198.51.100.7&service=192.0.2.10:80");
     }
     WhichQuestion question;
     try {

@@ -66,7 +66,8 @@ class HealthTest {
 
   @Test
   void aServiceThatIsNotForwardedIsNotServed() {
-    String refused = UP.replace("{", "{\"not_forwarded\":\"the forwarding plane is not attached to eth1\",");
+    String refused =
+        UP.replace("{", "{\"not_forwarded\":\"the forwarding plane is not attached to eth1\",");
     String reason = "192.0.2.10:80/tcp is up, but the forwarding plane is not attached to eth1";
     assertThat(reason(report(instance("MASTER"), false, refused))).isEqualTo(reason);
 

@@ -118,7 +118,7 @@ final class OpenApiDocument {
     get(
             "/api/v1/overview",
             "getOverview",
-            "The cluster at one glance: directors, what needs a human, services without servers",
+            "The cluster at one glance: directors, warnings, services without servers",
             schema(Overview.class))
         .parameters(
             query(
@@ -164,7 +164,7 @@ final class OpenApiDocument {
     get(
             "/api/v1/why/{kind}/{name}",
             "why",
-            "What decided on the state of an object, and what proves it",
+            "Why an object has its state, with the evidence",
             map("oneOf", reasons.stream().map(this::schema).toList()))
         .parameters(
             path(
@@ -245,7 +245,7 @@ final class OpenApiDocument {
     command(
             "/api/v1/changes",
             "changeServices",
-            "Change servers and services over the configuration file, all or nothing",
+            "Set runtime overrides of servers and services, all or nothing",
             ServiceChangesAnswer.class)
         .body(schema(ServiceChanges.class));
     command(
@@ -281,13 +281,13 @@ final class OpenApiDocument {
     command(
         "/api/v1/reload",
         "reload",
-        "Have the daemon read its configuration again",
+        "Reload the configuration",
         ReloadAnswer.class,
-        query("force", "also if nothing of what runs is left", "boolean"));
+        query("force", "also if everything that is running would be removed", "boolean"));
     command(
         "/api/v1/rollback",
         "rollback",
-        "End a trial; without one, bring the configuration file before the present one back",
+        "End a trial; without one, restore the previous configuration file",
         ReloadAnswer.class);
     Map<String, Object> visitor = json(schema(Visitor.class));
     add("get", Visitors.PATH, "getSession", "Who asks", visitor);

@@ -59,10 +59,10 @@ final class IpvsTexts {
   /** Names entries that are not ours. */
   static String foreign(List<String> entries) {
     return "IPVS has entries that other programs created, which are left unchanged and"
- + " unchecked: "
+        + " unchecked: "
         + some(entries)
         + "; put them into the configuration, or remove them with the program that"
- + " created them";
+        + " created them";
   }
 
   private static String some(List<String> things) {

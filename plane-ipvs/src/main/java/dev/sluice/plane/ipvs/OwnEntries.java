@@ -178,7 +178,10 @@ final class OwnEntries {
       }
     } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
       LOG.log(
-          System.Logger.Level.WARNING, "{0} has an invalid line, which is ignored: {1}", file, line);
+          System.Logger.Level.WARNING,
+          "{0} has an invalid line, which is ignored: {1}",
+          file,
+          line);
     }
   }
 

@@ -239,7 +239,9 @@ final class Attachments implements AutoCloseable {
       return "neither an Ethernet nor a layer 3 device";
     }
     if (link.masterIndex() != 0) {
-      return "belongs to the device with index " + link.masterIndex() + ", where the plane is attached";
+      return "belongs to the device with index "
+          + link.masterIndex()
+          + ", where the plane is attached";
     }
     return null;
   }

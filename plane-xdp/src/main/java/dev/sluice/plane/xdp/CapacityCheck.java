@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class CapacityCheck {
   static final String SCHEDULES =
       "the scheduler tables are full: an mh or maglev service uses 4,093 slots, any"
- + " other at least one per server";
+          + " other at least one per server";
 
   private static final String AGAIN =
       "; removed entries are freed two minutes after their last connection";

@@ -47,7 +47,8 @@ record HookChoice(Hook hook, String reason) {
 
   private static List<HookChoice> automatic(Link link, boolean trunk, BooleanSupplier redirects) {
     if (link.kind() != null) {
-      return byTc(link.kind() + " is a virtual device: tc preserves segmentation and checksum offloads");
+      return byTc(
+          link.kind() + " is a virtual device: tc preserves segmentation and checksum offloads");
     }
     if (trunk) {
       return byTc("carries VLANs: drivers strip the tags before XDP, but tc still sees them");

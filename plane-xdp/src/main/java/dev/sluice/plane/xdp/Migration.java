@@ -234,7 +234,7 @@ final class Migration {
     LOG.log(
         System.Logger.Level.INFO,
         "the forwarding plane was replaced by one for {0} connections, {1} services"
- + " and {2} real servers: {3} connections were kept, {4} did not fit",
+            + " and {2} real servers: {3} connections were kept, {4} did not fit",
         size.connections(),
         size.services(),
         size.reals(),

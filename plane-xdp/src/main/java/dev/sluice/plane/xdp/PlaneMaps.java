@@ -394,8 +394,7 @@ final class PlaneMaps implements AutoCloseable {
     } else {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the running plane cannot be adopted and is replaced: {0}; its connections are"
- + " lost",
+          "the running plane cannot be adopted and is replaced: {0}; its connections are" + " lost",
           obstacle);
     }
     return Map.of();

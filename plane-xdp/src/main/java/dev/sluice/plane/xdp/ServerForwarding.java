@@ -206,7 +206,7 @@ final class ServerForwarding {
     boolean moved = key.port() != 0 && service.port() != 0 && key.port() != service.port();
     if (real.method().translates() && loopback && moved) {
       return "the kernel does not deliver external packets to a loopback address; remedy:"
- + " use another address of this machine, and let the server listen there";
+          + " use another address of this machine, and let the server listen there";
     }
     if (service.mark() == 0 && service.address().isLoopbackAddress() && !loopback) {
       boolean here = hops.use(key.address()).local();

@@ -48,7 +48,7 @@ final class UnsupportedServices {
         return no(
             s,
             "ops does not track connections, so replies to a local address cannot be"
- + " matched to a client",
+                + " matched to a client",
             "lb_kind FNAT without ops, or another lb_kind");
       }
       if (r.method() == ForwardingMethod.FULLNAT && key.protocol() == Protocol.SCTP) {

@@ -77,7 +77,8 @@ class PlaneNetworkTest {
     try (Net net = new Net()) {
       LabProcess plane = net.daemon("run", "wrr", "172.29.90.11=2", "172.29.90.12=1");
       plane.awaitLog("ready, adopted false", PATIENCE);
-      assertThat(plane.log()).contains("without a table []", "hook=tcx", "veth is a virtual device");
+      assertThat(plane.log())
+          .contains("without a table []", "hook=tcx", "veth is a virtual device");
       var before = net.director.counters("eth0");
       Probe.Summary s = net.ask(30);
       assertThat(s.failures()).isEmpty();
@@ -178,7 +179,7 @@ class PlaneNetworkTest {
 
       LabProcess second = net.daemon("run", "rr", "172.29.90.12=1", "172.29.90.11=1");
       second.awaitLog("ready, adopted false", PATIENCE);
-      assertThat(second.log()).contains("connections go on");
+      assertThat(second.log()).contains("connections were kept");
       assertThat(lasting.samples(Long.MIN_VALUE)).as("the download has not ended").isEmpty();
       steady.awaitAnswers(100, PATIENCE);
       assertThat(steady.summary(Long.MIN_VALUE).failures()).isEmpty();

@@ -54,7 +54,7 @@ public final class BfdLogText {
       case BfdEvent.PortHeld(int port, String holder) ->
           held(port, holder)
               + ", so no BFD session can run here; VRRP and checks continue without BFD; stop"
- + " that program, or remove bfd_instance and fast_failover from the configuration";
+              + " that program, or remove bfd_instance and fast_failover from the configuration";
       case BfdEvent.PortFree(int port) -> "UDP port " + port + " is free: BFD sessions run";
       case BfdEvent.SessionWaits(BfdEvent.Party party, String reason) ->
           session(party) + " cannot run: " + reason + "; it is retried every second";

@@ -146,9 +146,7 @@ public final class LogText {
       case JournalEvent.Passive e -> passive(e);
       case JournalEvent.SignSeen e -> say(Level.WARNING, e.sign().sentence());
       case JournalEvent.SignGone e ->
-          say(
-              Level.INFO,
-              e.sign().subject() + ": resolved: " + e.sign().kind().replace('_', ' '));
+          say(Level.INFO, e.sign().subject() + ": resolved: " + e.sign().kind().replace('_', ' '));
     };
   }
 
@@ -400,7 +398,10 @@ public final class LogText {
       case PoolEvent.SorryServerOut e ->
           say(
               Level.INFO,
-              service(e.service(), names) + ": the sorry server " + e.sorry() + " no longer gets traffic");
+              service(e.service(), names)
+                  + ": the sorry server "
+                  + e.sorry()
+                  + " no longer gets traffic");
     };
   }
 

@@ -17,7 +17,7 @@ final class ForwardingMetrics {
             "sluice_service_not_forwarded",
             PrometheusText.Type.GAUGE,
             "1 while this director cannot forward the service; the label says where its"
- + " clients go.");
+                + " clients go.");
     for (ServiceSnapshot s : services) {
       if (s.unforwarded() != null) {
 

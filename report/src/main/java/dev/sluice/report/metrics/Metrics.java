@@ -134,7 +134,9 @@ public final class Metrics {
       intervals.add(b.rxMs() / 1e3, "session", b.name(), "sender", "neighbour");
     }
     var detection =
-        gauge("bfd_detection_seconds", "Time without a packet after which the neighbour is declared down.");
+        gauge(
+            "bfd_detection_seconds",
+            "Time without a packet after which the neighbour is declared down.");
     for (StatusReport.Bfd b : report.bfd()) {
       detection.add(b.detectionMs() / 1e3, "session", b.name());
     }
@@ -203,7 +205,9 @@ public final class Metrics {
       told.add(p.taking().connections(), "peer", p.address(), "way", "in");
       told.add(p.giving().connections(), "peer", p.address(), "way", "out");
     }
-    var refused = counter("sync_refused_connections", "Connections from the peer that were rejected, by reason.");
+    var refused =
+        counter(
+            "sync_refused_connections", "Connections from the peer that were rejected, by reason.");
     for (StatusReport.Peer p : peers) {
       refused.add(p.unknown(), "peer", p.address(), "reason", "unknown_service");
       refused.add(p.homeless(), "peer", p.address(), "reason", "no_room");
@@ -296,7 +300,10 @@ public final class Metrics {
     gauge("real_up", "1 if the real server is up.").add(rows, 0);
     gauge("real_weight", "The weight in effect.").add(rows, 1);
     gauge("real_active_connections", "Established connections.").add(rows, 2);
-    gauge("real_inactive_connections", "Other entries in the connection table, such as closing connections.").add(rows, 3);
+    gauge(
+            "real_inactive_connections",
+            "Other entries in the connection table, such as closing connections.")
+        .add(rows, 3);
     counter("real_connections", "Total connections to the real server.").add(rows, 4);
     counter("real_in_bytes", "Bytes to the real server.").add(rows, 5);
   }
@@ -381,12 +388,15 @@ public final class Metrics {
     if (table != null) {
       gauge("plane_connections", "Entries of the connection table.").add(table.entries());
       gauge("plane_connection_places", "Capacity of the connection table.").add(table.places());
-      gauge("plane_connections_full", "1 if entries were evicted in the last minute because the table was full.")
+      gauge(
+              "plane_connections_full",
+              "1 if entries were evicted in the last minute because the table was full.")
           .add(table.full() ? 1 : 0);
     }
     List<StatusReport.LocalPorts> ports = p.localPorts();
     if (ports != null) {
-      var used = gauge("plane_local_ports_used", "Local ports of full NAT to the server that are in use.");
+      var used =
+          gauge("plane_local_ports_used", "Local ports of full NAT to the server that are in use.");
       for (StatusReport.LocalPorts l : ports) {
         used.add(l.used(), "real", l.server(), "protocol", l.protocol());
       }

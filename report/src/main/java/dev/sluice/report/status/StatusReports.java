@@ -174,7 +174,7 @@ public final class StatusReports {
                 "virtual_server "
                     + Addresses.text(vip)
                     + ": no client can reach it, because neither a vrrp_instance nor an interface"
- + " has that address; remedy: correct it, or add it to virtual_ipaddress"));
+                    + " has that address; remedy: correct it, or add it to virtual_ipaddress"));
     if (refusal != null) {
       first.add(refusal);
     }

@@ -129,7 +129,7 @@ public final class WhichAnswers {
     return switch (reason) {
       case Reason.Connection(String word, long seconds) ->
           ("the client has a connection to it from this port (%s), which expires after %d"
- + " s without a packet")
+                  + " s without a packet")
               .formatted(word, seconds);
       case Reason.Persistence(long seconds) ->
           isSorryServer()
@@ -192,12 +192,12 @@ public final class WhichAnswers {
       case "no_server" -> noServer();
       case "removed" ->
           "the client's connection belongs to a removed server: packets are dropped"
- + " until the entry expires";
+              + " until the entry expires";
       case "unresolved" -> "it is selected, but there is no route to it; remedy: sluice doctor";
       case "denied" -> "the service's 'allow' and 'deny' lists block this client";
       case "guarded" ->
           "the service has reached max_new_connections for this second; the client's"
- + " next attempt may succeed";
+              + " next attempt may succeed";
       case "defended" ->
           "drop_packet of lvs_settings drops some new connections now; the client's next try may"
               + " succeed";

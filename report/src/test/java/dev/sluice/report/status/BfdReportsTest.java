@@ -52,8 +52,8 @@ class BfdReportsTest {
   @Test
   void anotherPasswordIsNoSilence() {
     String expected =
-        "packets of 192.0.2.12 arrive but are dropped: the password or the digest does"
- + " not match";
+        "packets from 192.0.2.12 arrive but are dropped: the password or the digest does"
+            + " not match";
     assertThat(reason(0, BfdCounter.AUTH_FAILED)).isEqualTo(expected);
     assertThat(reason(1, BfdCounter.AUTH_FAILED)).isEqualTo(expected);
   }
@@ -66,7 +66,7 @@ class BfdReportsTest {
     StatusReport.Bfd report = report(BfdState.ADMIN_DOWN, counters, null);
     assertThat(report.flaps()).isOne();
     assertThat(report.reason())
-        .isEqualTo(" 192.0.2.12 shut the session down administratively, which is not a failure");
+        .isEqualTo("192.0.2.12 shut the session down administratively, which is not a failure");
   }
 
   @Test

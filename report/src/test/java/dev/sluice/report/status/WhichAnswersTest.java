@@ -66,7 +66,7 @@ class WhichAnswersTest {
         "rr     | rr would select it for the next new connection",
         "dh     | dh always selects it for 192.0.2.10, while the servers stay the same",
         "maglev | maglev always selects it for this client and port, while the servers"
- + " stay the same; from another port it may be another one"
+            + " stay the same; from another port it may be another one"
       })
   void theSchedulerSaysForHowLong(String scheduler, String explanation) {
     WhichAnswer answer =
@@ -94,7 +94,7 @@ class WhichAnswersTest {
     assertThat(answer.explanation())
         .isEqualTo(
             "persistence: each client of its /24 stays with it for another 200 s; each new"
- + " connection extends that");
+                + " connection extends that");
   }
 
   @Test

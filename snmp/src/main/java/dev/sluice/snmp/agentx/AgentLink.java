@@ -97,7 +97,7 @@ public final class AgentLink implements AutoCloseable {
               + " cannot be used: "
               + message
               + "; it is retried every second; remedy: start snmpd with 'master agentx' in its"
- + " configuration, or write its agentXSocket as snmp_socket");
+              + " configuration, or write its agentXSocket as snmp_socket");
     }
   }
 

@@ -70,7 +70,7 @@ final class PeerAcceptor implements Runnable {
             + " has TCP port "
             + port
             + ", so that peers cannot receive connections from this director: stop that"
- + " program, or choose another port in connection_sync on all directors"
+            + " program, or choose another port in connection_sync on all directors"
         : "TCP port " + port + " cannot be opened for peers: " + e.getMessage();
   }
 

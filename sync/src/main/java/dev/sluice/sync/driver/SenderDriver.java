@@ -79,7 +79,8 @@ final class SenderDriver implements Runnable {
     DirectionStatus status = shared.receivers.comes(from, theirs.director(), link);
     if (status == null) {
       link.end(
-          ConnectedReceivers.MOST + " directors already receive our connections, which is the maximum");
+          ConnectedReceivers.MOST
+              + " directors already receive our connections, which is the maximum");
       return;
     }
     shared.keys.check(link);

@@ -22,7 +22,7 @@ public final class KeyChange {
       throw new KeyFileException(
           file
               + " already exists and was not changed; to rotate the key, --add adds a new one,"
- + " and --drop-old removes the old one");
+              + " and --drop-old removes the old one");
     }
     KeyFile.write(file, List.of(NewKey.make(KeyFile.folder(file), 1)), null);
   }
@@ -34,7 +34,7 @@ public final class KeyChange {
       throw new KeyFileException(
           file
               + " already has an old and a new key and was not changed: once every director"
- + " has this file, --drop-old removes the old one");
+              + " has this file, --drop-old removes the old one");
     }
     List<ClusterKey> both = new ArrayList<>(keys);
     both.add(NewKey.make(KeyFile.folder(file), keys.getLast().number() + 1));

@@ -93,7 +93,7 @@ final class KeyFile {
     } catch (NoSuchFileException e) {
       remedy =
           "there is no such file: copy it from another director, or, if none has one"
- + " yet, create it with 'sluice sync-key "
+              + " yet, create it with 'sluice sync-key "
               + file
               + "'";
     } catch (AccessDeniedException e) {
@@ -108,7 +108,7 @@ final class KeyFile {
     return new KeyFileException(
         file
             + " is damaged, or not a key file: copy it from another director, or remove it"
- + " and create a new one for all with 'sluice sync-key "
+            + " and create a new one for all with 'sluice sync-key "
             + file
             + "'");
   }

@@ -272,7 +272,8 @@ class CodecTest {
     refused("00000004 0c 33 02 96", "told of a VRRP instance out of turn");
     refused("00000004 0b 00 ffff", "tells of 65535 VRRP instances");
     refused("00000004 0b 00 0001 00000005 0c 33 02 96 04", "an address that is cut off");
-    refused("00000011 01 00000000 0001 0001 0102030405060708", "does not speak sluice's sync protocol");
+    refused(
+        "00000011 01 00000000 0001 0001 0102030405060708", "does not speak sluice's sync protocol");
     refused("0000000d 07 01 00 c350 0000 0096 c6336407", "invalid connection entry");
     refused(web + "0000000f 07 01 04 c350 ffffffff 0096 c6336407", "invalid connection entry");
     refused(web + "0000000d 07 01 10 c350 0000 0096 c6336407", "invalid connection entry");

@@ -318,7 +318,7 @@ class IpvsSyncDaemonNetnsTest {
       assertThat(a.warnings.element())
           .isEqualTo(
               "the master sync daemon waits: there is no interface eth0; it starts"
- + " automatically when the interface appears");
+                  + " automatically when the interface appears");
       Segment segment = lab.segment("lan");
       join(segment, b.host, 2);
       Await.until("the backup", PATIENCE, () -> heard(b.host, "224.0.0.81"));

@@ -138,7 +138,9 @@ final class LastAdverts implements AutoCloseable {
     String damage = damage(image, ours);
     if (damage != null) {
       LostState.setAside(
-          file, "this router starts as BACKUP, because the record of its last adverts is lost", damage);
+          file,
+          "this router starts as BACKUP, because the record of its last adverts is lost",
+          damage);
     }
     if (damage != null || !ours) {
       return;

@@ -461,8 +461,8 @@ final class VrrpEngine implements AutoCloseable {
       String text =
           Addresses.text(advert.source())
               + " was first seen right after this router's own first advert; if it was MASTER"
- + " before, a firewall here may accept only established traffic: run 'sluice"
- + " doctor'";
+              + " before, a firewall here may accept only established traffic: run 'sluice"
+              + " doctor'";
       tell(new VrrpEvent.Warning(instance.name(), text));
     }
   }

@@ -204,7 +204,8 @@ final class MasterRules {
           state,
           advert,
           false,
-          Addresses.text(advert.source()) + " took over while this daemon stalled, and stays because of nopreempt",
+          Addresses.text(advert.source())
+              + " took over while this daemon stalled, and stays because of nopreempt",
           now,
           out);
     }

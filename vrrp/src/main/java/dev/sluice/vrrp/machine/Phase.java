@@ -186,7 +186,7 @@ public sealed interface Phase {
     DELAYED("has the lower priority: we take over after preempt_delay"),
     UNPREPARED(
         "has the lower priority: we take over once its connections are in sync and"
- + " dead servers have been rechecked"),
+            + " dead servers have been rechecked"),
     LOWER("has the lower priority: we take over when the timer expires");
 
     final String words;

@@ -24,8 +24,7 @@ class InterfaceStatusTest {
   @CsvSource({
     "0x80,",
     "0x44,",
-    "0xc0, source address fd77::1 cannot be used yet: duplicate address detection"
- + " is running",
+    "0xc0, source address fd77::1 cannot be used yet: duplicate address detection" + " is running",
     "0xc8, 'source address fd77::1 cannot be used: another machine on the link has it, too'"
   })
   void aSourceIsThereWhenTheKernelSaysSo(String flags, @Nullable String fault) {

@@ -121,7 +121,8 @@ final class TestNet implements AutoCloseable {
     long deadline = System.nanoTime() + PATIENCE.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("waited and are not served for: " + what + "; there is " + instead.get());
+        throw new AssertionError(
+            "waited and are not served for: " + what + "; there is " + instead.get());
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }

@@ -55,7 +55,7 @@ public final class FabricSimulation {
             "simulate: "
                 + option
                 + " cannot be combined with --runs: each lasts until all has settled, and a"
- + " fault ends as in --kill a@5s..20s");
+                + " fault ends as in --kill a@5s..20s");
       }
     }
     String word = request.runs();
@@ -78,6 +78,6 @@ public final class FabricSimulation {
         "simulate: "
             + option
             + " is for VRRP instances, and announced addresses are being simulated ('sluice"
- + " help simulate')");
+            + " help simulate')");
   }
 }

@@ -66,7 +66,10 @@ final class RouterSession {
         () -> {
           if (linkedSince == since) {
             established = up;
-            world.tell(up ? director + " has established its BGP session" : "the routers detect the loss of " + director);
+            world.tell(
+                up
+                    ? director + " has established its BGP session"
+                    : "the routers detect the loss of " + director);
             learn(Map.of());
             export();
           }

@@ -95,8 +95,7 @@ public final class AddressLine {
           Word value = args.require("an interface after dev");
           if (value != null && device != null) {
             args.diagnostics()
-                .error(
-                    value.at(), "given-twice", "dev is given twice", "it is ignored", "");
+                .error(value.at(), "given-twice", "dev is given twice", "it is ignored", "");
             disputed = true;
           } else if (value == null) {
             disputed = true;

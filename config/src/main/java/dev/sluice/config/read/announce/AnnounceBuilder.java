@@ -66,7 +66,7 @@ public final class AnnounceBuilder {
         .since("sluice")
         .meaning(
             "Virtual addresses that BIRD or FRR announces to the routers, so that several"
- + " directors serve them at the same time.");
+                + " directors serve them at the same time.");
   }
 
   /** What it says; null, with a warning, when it has no address. */
@@ -236,14 +236,15 @@ public final class AnnounceBuilder {
         .standard("bird")
         .meaning(
             "The BGP or OSPF daemon; sluice announce-config prints its part of the"
- + " configuration.");
+                + " configuration.");
     TABLE
         .row("control_socket", Types.text("FILE", LONGEST_SOCKET), (b, v) -> b.socket = Path.of(v))
         .absentIsError()
         .since("sluice")
         .standard("/run/bird/bird.ctl, or /run/frr/bgpd.vty")
-        .meaning("Socket on which sluice asks the routing daemon what it exports; it sends no"
- + " commands.");
+        .meaning(
+            "Socket on which sluice asks the routing daemon what it exports; it sends no"
+                + " commands.");
     TABLE
         .row("hold_up", Types.seconds("0", "3600"), (b, v) -> b.holdUp = v)
         .absentIsError()
@@ -251,7 +252,7 @@ public final class AnnounceBuilder {
         .standard("3")
         .meaning(
             "Seconds for which forwarding and quorum must be stable before an address is"
- + " announced.");
+                + " announced.");
     TABLE
         .row("vip_lease", Types.integer(3, 3600), (b, v) -> b.lease = v.intValue())
         .absentIsError()

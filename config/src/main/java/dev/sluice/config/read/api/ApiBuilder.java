@@ -42,7 +42,7 @@ public final class ApiBuilder {
         .since("sluice")
         .meaning(
             "Serves health, metrics and the JSON API over HTTP. There may be several"
- + " blocks, each with its own certificate.");
+                + " blocks, each with its own certificate.");
   }
 
   /** What all blocks say together; null: nothing. */
@@ -136,8 +136,9 @@ public final class ApiBuilder {
             (b, v, a) -> b.listen.putIfAbsent(v, a.words().get(1).at()))
         .absentIsError()
         .since("sluice")
-        .meaning("Address to listen on; may be repeated. Outside loopback it requires TLS or"
- + " plain.");
+        .meaning(
+            "Address to listen on; may be repeated. Outside loopback it requires TLS or"
+                + " plain.");
     TABLE
         .rowAt(
             "certificate",
@@ -150,7 +151,7 @@ public final class ApiBuilder {
         .since("sluice")
         .meaning(
             "PEM file with the certificate and its intermediates, like certbot's"
- + " fullchain.pem. Reread when it changes.");
+                + " fullchain.pem. Reread when it changes.");
     TABLE
         .row("key", Types.text("FILE"), (b, v) -> b.key = v)
         .absentIsError()

@@ -192,8 +192,7 @@ public final class CheckSettings {
    * same here.
    */
   private static ValueType<Integer> outerRetry() {
-    return Types.fromOne(
-        "no retry; keepalived ignores it here", "write it into each check");
+    return Types.fromOne("no retry; keepalived ignores it here", "write it into each check");
   }
 
   /** For checks that connect, and for each {@code host} of an SMTP_CHECK. */

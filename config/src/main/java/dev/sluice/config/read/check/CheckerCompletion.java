@@ -149,7 +149,7 @@ public final class CheckerCompletion {
           c.at,
           "mysql-without-user",
           "MYSQL_CHECK has no user, so it logs in as sluice, and a refused login counts"
- + " as success",
+              + " as success",
           "MariaDB writes each refusal into its error log",
           "on the servers: CREATE USER sluice; it needs no password and no privileges");
     }

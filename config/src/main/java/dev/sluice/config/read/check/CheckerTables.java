@@ -21,8 +21,10 @@ public final class CheckerTables {
     checker(table, Kind.SMTP, "Checks that a mail server sends its greeting.");
     checker(table, Kind.DNS, "Checks that a name server responds.");
     checker(
-        table, Kind.UDP, "Checks that the server answers ARP and returns no ICMP error, or sends the"
- + " expected reply.");
+        table,
+        Kind.UDP,
+        "Checks that the server answers ARP and returns no ICMP error, or sends the"
+            + " expected reply.");
     checker(table, Kind.PING, "Checks that the server answers a ping.");
     checker(table, Kind.FILE, "Adjusts the weight by a number in a file.");
     checker(table, Kind.BFD, "Checks that a BFD session is up.");

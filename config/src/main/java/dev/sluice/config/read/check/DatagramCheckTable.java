@@ -63,8 +63,7 @@ final class DatagramCheckTable {
               b.details().reply = v.pattern().isEmpty() ? null : v;
             })
         .fromOutside()
-        .meaning(
-            "Require a reply that starts with these bytes; X matches any digit.");
+        .meaning("Require a reply that starts with these bytes; X matches any digit.");
     table
         .row(
             "min_reply_length",

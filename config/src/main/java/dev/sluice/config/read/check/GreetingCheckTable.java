@@ -56,10 +56,10 @@ final class GreetingCheckTable {
               switch (kind) {
                 case MYSQL ->
                     "Log in as this user, without a password. The default is sluice, and then a"
- + " refused login counts as success.";
+                        + " refused login counts as success.";
                 case POSTGRESQL ->
                     "Log in as this user, up to the password request. Without a user, a refused"
- + " login counts as success.";
+                        + " login counts as success.";
                 default -> "User name for the password.";
               });
     }

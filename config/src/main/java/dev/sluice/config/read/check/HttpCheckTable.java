@@ -178,7 +178,7 @@ final class HttpCheckTable {
         .fromOutside()
         .meaning(
             "Verify the server's certificate against the ca of the SSL block, or else"
- + " Java's trust store, and against the name that enable_sni or sni_name sends.");
+                + " Java's trust store, and against the name that enable_sni or sni_name sends.");
   }
 
   /** The request, and further conditions for the answer. */
@@ -196,7 +196,7 @@ final class HttpCheckTable {
         .secret(Secrecy.HEADER_VALUE)
         .meaning(
             "A request header, in quotes; may be repeated. Replaces a default header of"
- + " that name.");
+                + " that name.");
     table
         .row("body", Types.text("TEXT"), (b, v) -> b.body = v)
         .since(OWN)
@@ -212,8 +212,9 @@ final class HttpCheckTable {
         .row("json_match", JSON, (b, v) -> b.json = v)
         .since(OWN)
         .fromOutside()
-        .meaning("The response must be JSON with this value at this path, as in"
- + " $.checks[0].status UP.");
+        .meaning(
+            "The response must be JSON with this value at this path, as in"
+                + " $.checks[0].status UP.");
     table
         .row("redirects", Types.integer(0, 20), (b, v) -> b.redirects = v.intValue())
         .since(OWN)

@@ -51,8 +51,9 @@ final class LocalCheckTable {
               b.details().reverse = v.reverse();
             })
         .standard("the track_file's")
-        .meaning("Multiplier for the number; with 0, any number other than 0 takes the server"
- + " down.");
+        .meaning(
+            "Multiplier for the number; with 0, any number other than 0 takes the server"
+                + " down.");
   }
 
   static void bfd(Block<CheckerBuilder> table) {

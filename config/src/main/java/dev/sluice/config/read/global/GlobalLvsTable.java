@@ -90,8 +90,9 @@ final class GlobalLvsTable {
             (b, v) -> b.maxAutoPriority = v.intValue())
         .noEffect()
         .standard("0")
-        .meaning("Highest real-time priority to switch to when timers run late; -1 also"
- + " disables the log message.");
+        .meaning(
+            "Highest real-time priority to switch to when timers run late; -1 also"
+                + " disables the log message.");
     table
         .row(
             "min_auto_priority_delay",
@@ -219,7 +220,7 @@ final class GlobalLvsTable {
         .since("sluice")
         .meaning(
             "Allow a reload that removes everything. Without this line it is refused,"
- + " because the file may be half written.");
+                + " because the file may be half written.");
   }
 
   static void lvs(Block<GlobalBuilder> table) {
@@ -234,8 +235,8 @@ final class GlobalLvsTable {
         .standard("auto")
         .meaning(
             "The forwarding plane: sluice's eBPF programs or the kernel's IPVS; auto uses"
- + " IPVS if BPF is missing, too old or forbidden. A change takes effect at the"
- + " next start; --plane overrides it.");
+                + " IPVS if BPF is missing, too old or forbidden. A change takes effect at the"
+                + " next start; --plane overrides it.");
     table
         .rowAt(
             "lvs_timeouts",
@@ -248,7 +249,7 @@ final class GlobalLvsTable {
         .absentIsError()
         .meaning(
             "Idle timeouts of connections, in seconds; timeout_tcp and similar lines in"
- + " lvs_settings take precedence.");
+                + " lvs_settings take precedence.");
     table
         .flag("lvs_flush", b -> b.flush = true)
         .notYet()
@@ -270,7 +271,7 @@ final class GlobalLvsTable {
         .absentIsError()
         .meaning(
             "Share connections with the kernel's IPVS sync protocol, for pairs in which a"
- + " director forwards with IPVS. Between XDP directors use connection_sync.");
+                + " director forwards with IPVS. Between XDP directors use connection_sync.");
     table
         .row(
             "nftables_ipvs",
@@ -369,7 +370,10 @@ final class GlobalLvsTable {
           InetAddress parsed = address == null ? null : AddressLiterals.host(args, address);
           if (address != null && (parsed == null || !parsed.isMulticastAddress())) {
             args.invalid(
-                address, "not-multicast", "'" + address.text() + "' is not a multicast address", "");
+                address,
+                "not-multicast",
+                "'" + address.text() + "' is not a multicast address",
+                "");
           } else {
             group = parsed;
           }

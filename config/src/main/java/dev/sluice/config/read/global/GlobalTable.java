@@ -209,7 +209,7 @@ public final class GlobalTable {
             })
         .meaning(
             "Interfaces may be missing at startup; at runtime they may always disappear,"
- + " return and change.");
+                + " return and change.");
     group("vrrp_mcast_group4", "224.0.0.18", true);
     group("vrrp_mcast_group6", "ff02::12", false);
     garp();
@@ -348,14 +348,14 @@ public final class GlobalTable {
         .standard("0")
         .meaning(
             "Interval in seconds of gratuitous ARP for addresses on VMACs without adverts;"
- + " all: on every VMAC.");
+                + " all: on every VMAC.");
     TABLE
         .row("vip_lease", Types.integer(0, 86400), (b, v) -> b.vipLease = v.intValue())
         .since("sluice")
         .standard("10 s; 0: for ever")
         .meaning(
             "How long the kernel keeps a virtual address that a killed or hung daemon no"
- + " longer renews. It applies once another router of the group has been seen.");
+                + " longer renews. It applies once another router of the group has been seen.");
   }
 
   private static void machinery() {

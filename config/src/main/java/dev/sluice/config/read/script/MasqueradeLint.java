@@ -46,7 +46,7 @@ final class MasqueradeLint {
                 + " masquerades"
                 + (inArguments ? "" : ": '" + rule.group().strip() + "'"),
             "packets to real servers bypass netfilter here, so servers see the clients'"
- + " addresses and must reply through this director",
+                + " addresses and must reply through this director",
             "lb_kind FNAT instead of NAT: servers see an address of this director, as with the"
                 + " rule");
         return;

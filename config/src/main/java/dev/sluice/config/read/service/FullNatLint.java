@@ -78,7 +78,9 @@ final class FullNatLint {
       diagnostics.lint(
           b.tellsAt,
           "client-address-twice",
-          "virtual_server " + b.label() + " has several lines that pass the client's address to servers",
+          "virtual_server "
+              + b.label()
+              + " has several lines that pass the client's address to servers",
           "only this last one applies",
           "proxy_protocol or toa, whichever the servers expect");
     }

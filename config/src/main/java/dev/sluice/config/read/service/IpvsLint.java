@@ -92,7 +92,11 @@ public final class IpvsLint {
         Diagnostics.Effect.NONE,
         LoadResult.UNSERVED_BY_IPVS,
         b.at,
-        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS does not support",
+        "virtual_server "
+            + b.label()
+            + " has "
+            + what
+            + ", which the kernel's IPVS does not support",
         "nobody is served",
         remedy + OR_XDP);
   }
@@ -123,7 +127,11 @@ public final class IpvsLint {
   private void ignored(VirtualServerBuilder b, String what, String remedy) {
     ignored(
         b.at,
-        "virtual_server " + b.label() + " has " + what + ", which the kernel's IPVS does not support",
+        "virtual_server "
+            + b.label()
+            + " has "
+            + what
+            + ", which the kernel's IPVS does not support",
         "the service runs without it",
         remedy + OR_XDP);
   }

@@ -32,7 +32,7 @@ final class LocalAddresses implements ValueType<List<InetAddress>> {
         .fromOutside()
         .meaning(
             "With lb_kind FNAT: the source addresses of packets to the servers; may be"
- + " repeated. Each supports about 36,000 connections per server.");
+                + " repeated. Each supports about 36,000 connections per server.");
     table
         .rowAt(
             "laddr_group_name",

@@ -69,11 +69,7 @@ final class RealServerCompletion {
         diagnostics.error(
             r.at,
             "duplicate-real",
-            "real_server "
-                + Addresses.text(real.address())
-                + " "
-                + real.port()
-                + " is given twice",
+            "real_server " + Addresses.text(real.address()) + " " + real.port() + " is given twice",
             "the second one is left out",
             "",
             Diagnostics.first(Diagnostics.position(first.at)));

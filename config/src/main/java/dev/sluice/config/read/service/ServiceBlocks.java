@@ -63,7 +63,7 @@ public final class ServiceBlocks {
         .since("sluice")
         .meaning(
             "Addresses for laddr_group_name, as in Alibaba's LVS and DPVS. If a device is"
- + " given, sluice adds the address to it.");
+                + " given, sluice adds the address to it.");
     ClientGroups.blocks(root);
     root.block(
             "SSL",
@@ -73,7 +73,7 @@ public final class ServiceBlocks {
             (b, child, context) -> b.certificate = child.build(context))
         .meaning(
             "The client certificate for SSL_GET; the server's certificate is only verified"
- + " with verify.");
+                + " with verify.");
     root.block(
             "connection_sync",
             "",
@@ -86,7 +86,6 @@ public final class ServiceBlocks {
             },
             (b, child, context) -> {})
         .since("sluice")
-        .meaning(
-            "Synchronizes connections between directors, so that they survive a failover.");
+        .meaning("Synchronizes connections between directors, so that they survive a failover.");
   }
 }

@@ -121,7 +121,7 @@ public final class ServiceLint {
           "ops-nat",
           "answers of virtual_server " + b.label() + " come from the servers' own addresses",
           "ops does not track connections, so replies are not translated and clients"
- + " discard them",
+              + " discard them",
           "lb_kind DR, or no ops");
     }
     return !b.reals.isEmpty() && !checked;

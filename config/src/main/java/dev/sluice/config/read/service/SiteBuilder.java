@@ -39,8 +39,7 @@ public final class SiteBuilder {
     root.block(
             "site", "NAME", TABLE, SiteBuilder::open, (b, child, context) -> b.site = child.build())
         .since("sluice")
-        .meaning(
-            "The data centre of this director: its own servers, and when to use other sites.");
+        .meaning("The data centre of this director: its own servers, and when to use other sites.");
   }
 
   private static @Nullable SiteBuilder open(ConfigurationBuilder config, Args args) {
@@ -217,14 +216,14 @@ public final class SiteBuilder {
         .standard("all servers")
         .meaning(
             "Real servers in these networks are the site's own; the others are in reserve."
- + " May be repeated.");
+                + " May be repeated.");
     TABLE
         .row("quorum", new Servers(), (b, v) -> b.quorum = v)
         .since("sluice")
         .standard("1")
         .meaning(
             "If a service has fewer own servers, clients should go to another site: the"
- + " address is announced as drain and reported down to DNS.");
+                + " address is announced as drain and reported down to DNS.");
     TABLE
         .row("borrow_below", new Servers(), (b, v) -> b.borrowBelow = v)
         .since("sluice")

@@ -36,8 +36,8 @@ final class SynProxies {
         .fromOutside()
         .meaning(
             "With lb_kind NAT or FNAT and TCP: the director answers SYNs with cookies, and"
- + " contacts a server only after the client completes the handshake. auto: only"
- + " while more than RATE connections a second (1000) stay half open.");
+                + " contacts a server only after the client completes the handshake. auto: only"
+                + " while more than RATE connections a second (1000) stay half open.");
   }
 
   /** {@code on}, {@code off}, or {@code auto [RATE]}. */

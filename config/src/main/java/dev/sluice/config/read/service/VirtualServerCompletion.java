@@ -84,7 +84,9 @@ public final class VirtualServerCompletion {
           diagnostics.error(
               b.at,
               "server-source",
-              "only the first block of virtual_server " + server.key() + " can use server discovery",
+              "only the first block of virtual_server "
+                  + server.key()
+                  + " can use server discovery",
               "those of this one are left out",
               "put all real servers into one block");
         }
@@ -372,7 +374,7 @@ public final class VirtualServerCompletion {
           "fail-open-and-sorry",
           "fail_open and sorry_server both say where traffic goes when servers are down",
           "fail_open takes precedence; the sorry server is only used if the quorum is"
- + " lost without it",
+              + " lost without it",
           "keep one of them");
     }
     Site.Tiers tiers = config.site == null ? null : config.site.tiers();

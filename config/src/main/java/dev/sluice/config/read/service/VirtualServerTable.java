@@ -224,7 +224,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Pause checks while no interface except loopback has the address; servers keep"
- + " their state.");
+                + " their state.");
   }
 
   private static void schedulerFlag(String scheduler, String end) {
@@ -412,7 +412,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "With lb_kind DR: TCP-based checks connect to the virtual address on each real"
- + " server, as forwarded packets do, which proves that it has the address.");
+                + " server, as forwarded packets do, which proves that it has the address.");
     TABLE
         .row("slow_start", Types.seconds(), (b, v) -> b.slowStart = v)
         .since("sluice")
@@ -420,7 +420,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Seconds over which a recovered server's weight ramps up, in ten steps; not at"
- + " daemon startup.");
+                + " daemon startup.");
     TABLE
         .rowAt("fail_open", FailOpenLine.TYPE, (b, v, a) -> b.failOpen = v)
         .since("sluice")
@@ -428,7 +428,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "If fewer servers than this are up, all servers get traffic until the second"
- + " number is reached.");
+                + " number is reached.");
     TABLE
         .row("passive_check", Types.integer(0, 1_000_000), (b, v) -> b.passive = v.intValue())
         .since("sluice")
@@ -436,7 +436,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Temporarily stop new connections to a server that establishes none while the"
- + " others would have established this many; 0: never.");
+                + " others would have established this many; 0: never.");
   }
 
   /** Beyond keepalived. */
@@ -465,9 +465,9 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "What happens to connections whose server was removed or died: packets are"
- + " dropped until the entry expires, the client is reset, or another server is"
- + " chosen. By default no client is reset while all servers are down, because"
- + " they may come back.");
+                + " dropped until the entry expires, the client is reset, or another server is"
+                + " chosen. By default no client is reset while all servers are down, because"
+                + " they may come back.");
     TABLE
         .row(
             "max_new_connections",
@@ -478,7 +478,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Maximum new connections per second; the excess is dropped, and those clients"
- + " retry. Existing connections are not affected.");
+                + " retry. Existing connections are not affected.");
     SynProxies.rows(TABLE);
     DrainKeywords.rows(TABLE);
     TABLE
@@ -493,7 +493,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Clients in these networks may not open connections; the longest matching"
- + " prefix of allow and deny decides.");
+                + " prefix of allow and deny decides.");
     ClientGroups.rows(TABLE);
   }
 
@@ -508,8 +508,7 @@ public final class VirtualServerTable {
   }
 
   private static void dialects() {
-    String alibaba =
-        "a keyword of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
+    String alibaba = "a keyword of Alibaba's LVS and DPVS; sluice ignores it, as keepalived does";
     for (String keyword :
         List.of(
             "vip_bind_dev",
@@ -543,8 +542,8 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "A backend server. To discover servers, write dns NAME [PORT], srv NAME [PORT]"
- + " or file PATH [PORT], optionally followed by nameserver ADDRESS [PORT] and"
- + " interval SECONDS.");
+                + " or file PATH [PORT], optionally followed by nameserver ADDRESS [PORT] and"
+                + " interval SECONDS.");
     defaults();
     own();
     ours();

@@ -41,7 +41,7 @@ final class BfdAuthenticationLines {
         .since("sluice")
         .meaning(
             "The authentication type, which must match the other end; simple sends the"
- + " password in clear text. Needs auth_pass.");
+                + " password in clear text. Needs auth_pass.");
     TrackerTables.BFD
         .rowAt(
             "auth_pass",
@@ -54,7 +54,7 @@ final class BfdAuthenticationLines {
         .secret(Secrecy.VALUE)
         .meaning(
             "PASSWORD [KEY_ID]; the ID defaults to 1. At most 16 bytes, or 20 with SHA1."
- + " To rotate it, give several lines: the first is sent, and all are accepted.");
+                + " To rotate it, give several lines: the first is sent, and all are accepted.");
   }
 
   private void password(String password, Args args) {

@@ -84,8 +84,8 @@ public final class TrackRows {
             })
         .meaning(
             "bfd_instances whose failure is a FAULT, or changes the priority. With fused"
- + " (sluice only), a BACKUP takes over immediately when the session with the"
- + " master times out.");
+                + " (sluice only), a BACKUP takes over immediately when the session with the"
+                + " master times out.");
   }
 
   private static void interfaceLine(Trackers trackers, Args args) {

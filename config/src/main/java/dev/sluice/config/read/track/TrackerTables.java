@@ -69,7 +69,7 @@ final class TrackerTables {
         .standard("exact, when parameters are given,")
         .meaning(
             "partial: the process may have further parameters; initial: the last one may"
- + " also be longer. Without a value: exactly these parameters, or none.");
+                + " also be longer. Without a value: exactly these parameters, or none.");
     PROCESS
         .flag("full_command", b -> b.fullCommand = true)
         .meaning("Compare the whole command, not the process's short name.");
@@ -136,7 +136,8 @@ final class TrackerTables {
     BFD.row("multiplier", Types.integer(1, 255), (b, v) -> b.multiplier = v.intValue())
         .standard("5")
         .meaning("Missed packets after which the session is down.");
-    BFD.flag("passive", b -> b.passive = true).meaning("Wait for the neighbour to start the session.");
+    BFD.flag("passive", b -> b.passive = true)
+        .meaning("Wait for the neighbour to start the session.");
     BFD.row("ttl", Types.integer(1, 255), (b, v) -> b.ttl = v.intValue())
         .alias("hoplimit")
         .standard("255")

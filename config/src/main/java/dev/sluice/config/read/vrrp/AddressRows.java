@@ -24,7 +24,7 @@ final class AddressRows {
             (b, args) -> address(b, args, false))
         .meaning(
             "The addresses that the MASTER holds and advertises. If one names another"
- + " device, that device's failure is a FAULT, unless it has no_track.");
+                + " device, that device's failure is a FAULT, unless it has no_track.");
     table
         .lines(
             "virtual_ipaddress_excluded",
@@ -64,8 +64,9 @@ final class AddressRows {
         .meaning("Routing rules that exist while MASTER.");
     table
         .flag("promote_secondaries", b -> b.promoteSecondaries = true)
-        .meaning("Set the interface's sysctl, so that a secondary address is promoted when the"
- + " primary is removed.");
+        .meaning(
+            "Set the interface's sysctl, so that a secondary address is promoted when the"
+                + " primary is removed.");
   }
 
   private static void address(InstanceBuilder b, Args args, boolean excluded) {

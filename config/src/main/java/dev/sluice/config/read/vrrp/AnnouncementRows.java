@@ -56,7 +56,7 @@ final class AnnouncementRows {
         .standard("vrrp_garp_extra_if")
         .meaning(
             "Interval in seconds of gratuitous ARP for addresses on VMACs without adverts;"
- + " all: on every VMAC of the daemon.");
+                + " all: on every VMAC of the daemon.");
     table
         .row("vip_lease", Types.integer(0, 86400), (b, v) -> b.vipLease = v.intValue())
         .since("sluice")

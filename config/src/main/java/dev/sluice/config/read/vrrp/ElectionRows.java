@@ -68,14 +68,14 @@ final class ElectionRows {
         .standard("on with exactly one unicast_peer")
         .meaning(
             "Take over immediately, without skew time, when the MASTER resigns; for pairs."
- + " If set explicitly, also when the MASTER's priority falls below ours.");
+                + " If set explicitly, also when the MASTER's priority falls below ours.");
     table
         .row("fast_failover", Types.optionalBool(), (b, v) -> b.fastFailover = v)
         .since("sluice")
         .standard("off")
         .meaning(
             "Run BFD with the other routers that also set it: a BACKUP takes over after"
- + " 0.2 s, regardless of advert_int. Works only on the same link.");
+                + " 0.2 s, regardless of advert_int. Works only on the same link.");
     table
         .row("track_quorum", Types.optionalBool(), (b, v) -> b.trackQuorum = v)
         .since("sluice")
@@ -85,8 +85,9 @@ final class ElectionRows {
     table
         .flag("nopreempt_strict", b -> b.nopreemptStrict = true)
         .since("sluice")
-        .meaning("Like nopreempt; in addition, a MASTER ignores a new router's higher priority"
- + " for three adverts.");
+        .meaning(
+            "Like nopreempt; in addition, a MASTER ignores a new router's higher priority"
+                + " for three adverts.");
     table
         .rowAt(
             "owner_ignore_adverts",

@@ -90,7 +90,7 @@ final class InstanceCompletion {
           b.stateAt,
           "ah-master",
           "state MASTER cannot be combined with auth_type AH: the sequence number must"
- + " be learned first",
+              + " be learned first",
           "BACKUP is used",
           "write state BACKUP");
       master = false;
@@ -278,11 +278,7 @@ final class InstanceCompletion {
             "");
       } else if (!seen.add(peer.address())) {
         diagnostics.error(
-            word.at(),
-            "duplicate",
-            "peer " + word.text() + " is given twice",
-            "it is ignored",
-            "");
+            word.at(), "duplicate", "peer " + word.text() + " is given twice", "it is ignored", "");
       } else {
         peers.add(peer);
       }
@@ -360,7 +356,10 @@ final class InstanceCompletion {
     boolean accept = b.accept != null ? b.accept : priority == 255 || !strict;
     if (accept && priority != 255 && strict && version == 2) {
       corrected(
-          b.at, "strict", "accept cannot be combined with version 2 in strict mode", "it is cleared");
+          b.at,
+          "strict",
+          "accept cannot be combined with version 2 in strict mode",
+          "it is cleared");
       accept = false;
     }
     if (!accept && b.accept == null && InstanceTable.noAcceptIsNotBuilt()) {

@@ -25,8 +25,8 @@ final class NotifyRows {
         .secret(Secrecy.ARGUMENTS)
         .meaning(
             "Run when the interface is deleted, or a reload removes the instance. Even"
- + " without a command, it makes notify and the pipes report DELETED instead of"
- + " FAULT.");
+                + " without a command, it makes notify and the pipes report DELETED instead of"
+                + " FAULT.");
     notify(
         table,
         "notify",

@@ -228,7 +228,8 @@ public final class KernelRequestBuilder {
     try {
       return Integer.decode(text);
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(what + " " + text + " is not a number; names are unknown", e);
+      throw new IllegalArgumentException(
+          what + " " + text + " is not a number; names are unknown", e);
     }
   }
 

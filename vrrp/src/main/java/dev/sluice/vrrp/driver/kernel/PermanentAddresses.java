@@ -46,7 +46,7 @@ final class PermanentAddresses {
               holding.owner,
               address.words()
                   + " is the machine's own address, and stays here in every state; to let it fail"
- + " over, give the interface another source address"));
+                  + " over, give the interface another source address"));
     }
   }
 }

@@ -245,7 +245,7 @@ public final class Repair {
               holding.owner,
               holding.object.words()
                   + " is repeatedly removed by another program, and restored at most once a"
- + " second: find out what else manages the interface"));
+                  + " second: find out what else manages the interface"));
     }
     return at;
   }
