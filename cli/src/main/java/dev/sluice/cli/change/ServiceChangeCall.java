@@ -212,7 +212,7 @@ public final class ServiceChangeCall {
 
   public static String text(ServiceChangesAnswer answer) {
     if (answer.changes().isEmpty()) {
-      return "nothing to change: it is like that\n" + peers(answer);
+      return "nothing to change\n" + peers(answer);
     }
     var text = new StringBuilder();
     if (answer.dryRun()) {

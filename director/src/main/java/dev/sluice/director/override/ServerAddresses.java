@@ -76,7 +76,7 @@ public final class ServerAddresses {
       throw new IllegalArgumentException(
           "the first server of "
               + service.key()
-              + " is checked by a script, which knows only that one: write the new server into the"
+              + " is checked by a script that is specific to it: add the new server to the"
               + " configuration file");
     }
   }

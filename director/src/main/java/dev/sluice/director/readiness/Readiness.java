@@ -126,7 +126,7 @@ public final class Readiness {
     }
     all.add(new Held(Hold.CONNECTIONS, connections()));
     addWait(all, Hold.CHANGES, "the runtime overrides of the peers are awaited");
-    addWait(all, Hold.RECHECK, "servers that count as down are being tried again");
+    addWait(all, Hold.RECHECK, "servers that are down are being checked again");
     String drain = drains.reason();
     if (drain != null) {
       all.add(new Held(Hold.DRAIN, new Condition("drain", Effect.WEAKENS, drain)));

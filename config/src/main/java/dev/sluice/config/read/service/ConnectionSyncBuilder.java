@@ -159,8 +159,8 @@ public final class ConnectionSyncBuilder {
         .since("sluice")
         .standard("10")
         .meaning(
-            "The longest wait for the others' connections, and for another try of dead servers: before"
-                + " preempting a MASTER or announcing an address, and after a split brain.");
+            "Longest wait for the peers' connections and for a recheck of dead servers,"
+                + " before preempting a MASTER or announcing an address, and after a split brain.");
     TABLE
         .flag("share_changes", b -> b.shareChanges = true)
         .absentIsError()
