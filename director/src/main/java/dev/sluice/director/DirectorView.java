@@ -164,7 +164,7 @@ public final class DirectorView {
 
   /** Since when an operator drains this director; null: nobody does. */
   public @Nullable Instant drainedSince() {
-    return parts.drains().directorSince();
+    return parts.standing().drainedSince();
   }
 
   /** The sites that are drained, and since when. */

@@ -8,8 +8,11 @@ import dev.sluice.director.site.SiteHealth;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpStatus;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** What this director tells its peers about its own drain and its site's. */
 public record OwnStanding(
@@ -18,23 +21,33 @@ public record OwnStanding(
   public DrainStanding get() {
     Site own = drains.site();
     return new DrainStanding(
-        isDrained(),
+        drainedSince() != null,
         own == null ? List.of() : own.tiers().networks(),
         site.isAtHome(),
         clients.report());
   }
 
-  private boolean isDrained() {
-    return drains.directorSince() != null
-        || (!instances.all().isEmpty()
-            && instances.all().stream().allMatch(i -> i.standsBackSince() != null));
+  /**
+   * Since when this director is drained; with VRRP alone, all its instances stand back. Null: it is
+   * not.
+   */
+  public @Nullable Instant drainedSince() {
+    if (drains.directorSince() != null
+        || instances.all().stream().anyMatch(i -> i.standsBackSince() == null)) {
+      return drains.directorSince();
+    }
+    return instances.all().stream()
+        .map(VrrpStatus.Instance::standsBackSince)
+        .filter(Objects::nonNull)
+        .max(Instant::compareTo)
+        .orElse(null);
   }
 
   /** What needs a human, in sentences. */
   public List<String> warnings() {
     List<DirectorSummary> others =
         peers.all().stream().map(SyncSnapshot.Peer::summary).filter(Objects::nonNull).toList();
-    return isDrained()
+    return drainedSince() != null
             && !others.isEmpty()
             && others.stream().allMatch(its -> its.standing() != null && its.standing().drained())
         ? List.of(

@@ -78,7 +78,7 @@ public final class Cluster {
   }
 
   boolean answers(Machine from, InetAddress server) {
-    return from.linked() && reach.server(from, server);
+    return from.linked() && reach.server(from, server) && reach.isHealthy(server);
   }
 
   long answerNanos(InetAddress server) {

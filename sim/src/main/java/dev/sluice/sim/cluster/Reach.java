@@ -29,6 +29,11 @@ public interface Reach {
   /** Whether a real server, or another host that is no director, answers this machine. */
   boolean server(Machine from, InetAddress server);
 
+  /** Whether the checks of a server that answers pass. */
+  default boolean isHealthy(InetAddress server) {
+    return true;
+  }
+
   /** The time that a server takes for a check, beyond that on the wire. */
   default long answerNanos(InetAddress server) {
     return 0;

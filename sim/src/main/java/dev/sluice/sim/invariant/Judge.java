@@ -46,6 +46,7 @@ public final class Judge {
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world));
+    world.watch(new DrainInvariant(world));
   }
 
   /**

@@ -127,6 +127,7 @@ final class ReadinessInvariant implements Watcher {
     for (int i = 0; service != null && i < servers.size(); i++) {
       InetAddress server = servers.get(i);
       if (!mayBeDown(i, machine)
+          && !isDrained(i)
           && service.reals().stream()
               .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {
         throw new Violation(
@@ -201,5 +202,12 @@ final class ReadinessInvariant implements Watcher {
                 || (fault.kind().cutsOff() && fault.director() == director))) {
       throw new Violation(Invariant.READINESS, deed + ", although none of its servers answers");
     }
+  }
+
+  private boolean isDrained(int server) {
+    return story.any(
+        world.now() - Time.SECOND,
+        world.now(),
+        fault -> fault.kind() == Fault.Kind.DRAIN_SERVER && fault.detail() == server);
   }
 }

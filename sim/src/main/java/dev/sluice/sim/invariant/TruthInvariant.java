@@ -43,7 +43,11 @@ final class TruthInvariant {
     long now = world.now();
     long changed =
         story.lastChange(
-            now, fault -> fault.director() == machine.index() || fault.kind() == Kind.SERVER_DIES);
+            now,
+            fault ->
+                fault.director() == machine.index()
+                    || fault.kind() == Kind.SERVER_DIES
+                    || fault.kind() == Kind.DRAIN_SERVER);
     return now - changed > story.checksNanos()
         && !machine.frozen()
         && !machine.stopping()
@@ -94,7 +98,10 @@ final class TruthInvariant {
               .anyMatch(real -> real.weight() > 0 && real.key().address().equals(server.address()));
       // The servers of another site are only borrowed.
       boolean spare = answers && story.layout().kind() == Layout.Kind.SITES;
-      require(machine, used == answers || spare, "a wrong state of a server");
+      require(
+          machine,
+          used == (answers && server.admin() == null) || spare,
+          "a wrong state of a server");
     }
     boolean here = machine.holds(address) || machine.announced().containsKey(address);
     if (here && view.holds(address, Purpose.HEALTH).isEmpty()) {

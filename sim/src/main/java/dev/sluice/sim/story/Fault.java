@@ -47,6 +47,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     SERVER_DIES("X dies", "X is back"),
     /** The detail is the server, or {@link #ALL_SERVERS}. */
     BLIND("D no longer reaches X", "D reaches X again"),
+    /** On every director that runs; the detail is the server. */
+    DRAIN_SERVER("X is drained", "X is undrained"),
+    /** It goes on serving; the detail is the server. */
+    SERVER_SHUTS_DOWN("X fails its checks", "X passes its checks"),
     /** The detail is the step in seconds. */
     CLOCK_STEP("the wall clock of D jumps by X s", "the wall clock of D jumps back"),
     SWITCHOVER("on D: switchoverX", "on D: switchover --backX"),
@@ -128,7 +132,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     String x =
         switch (kind) {
           case ONE_WAY -> Layout.name(detail);
-          case SERVER_REMOVED, SERVER_DIES, BLIND ->
+          case SERVER_REMOVED, SERVER_DIES, BLIND, DRAIN_SERVER, SERVER_SHUTS_DOWN ->
               detail == ALL_SERVERS ? "its servers" : Addresses.text(layout.servers().get(detail));
           case SWITCHOVER, DRAIN, DRAIN_SITE -> detail == FORCED ? " --force" : "";
           default -> String.valueOf(detail);

@@ -1,8 +1,10 @@
 package dev.sluice.sim.world;
 
 import dev.sluice.api.DirectorOrder;
+import dev.sluice.api.ServiceChange;
 import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.director.port.Order;
+import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
@@ -56,7 +58,15 @@ final class FaultInjector {
       case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
       case ISOLATION, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
-      case SERVER_DIES, BLIND -> {}
+      case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN -> {}
+      case DRAIN_SERVER -> {
+        var change =
+            ServiceChange.of(
+                begins ? ServiceChange.Operation.DRAIN : ServiceChange.Operation.UNDRAIN,
+                null,
+                Addresses.text(story.layout().servers().get(fault.detail())));
+        world.machines().forEach(each -> each.change(change, true, _ -> {}));
+      }
     }
   }
 

@@ -74,4 +74,15 @@ public final class Network implements Reach {
   private static boolean cutsOff(Fault fault, Machine machine) {
     return fault.kind().cutsOff() && fault.director() == machine.index();
   }
+
+  @Override
+  public boolean isHealthy(InetAddress server) {
+    for (Fault fault : active) {
+      if (fault.kind() == Fault.Kind.SERVER_SHUTS_DOWN
+          && story.layout().servers().get(fault.detail()).equals(server)) {
+        return false;
+      }
+    }
+    return true;
+  }
 }
