@@ -44,7 +44,7 @@ public record DirectorAnswer(
     reasons.addAll(clients.waitingFor());
     reasons.addAll(clients.notes());
     if (!clients.done() && !clients.futile()) {
-      reasons.add("the order holds until 'sluice undrain site " + site + "'");
+      reasons.add("the drain stays active until 'sluice undrain site " + site + "'");
     }
     return new DirectorAnswer(
         clients.done() ? "done" : "nobody",

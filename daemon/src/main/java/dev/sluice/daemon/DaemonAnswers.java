@@ -242,8 +242,8 @@ final class DaemonAnswers implements DaemonApi {
         + CurrentNetns.name(here)
         + ", and this command runs in "
         + CurrentNetns.name(wanted)
-        + ". For a daemon of this namespace give both a directory of their own: --runtime-dir DIR."
-        + " To change the table of that one all the same: --runtime-dir "
+        + ". For a daemon of this namespace give both a directory of their own:"
+        + " --runtime-dir DIR. To change that daemon's table anyway: --runtime-dir "
         + runtimeDir.directory();
   }
 }

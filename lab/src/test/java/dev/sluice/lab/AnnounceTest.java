@@ -113,7 +113,7 @@ class AnnounceTest {
     awaitWarning(lab, a, "BIRD does not answer at " + bird.socket());
     awaitWarning(lab, a, VIP + " is withdrawn: no quorum in " + VIP + ":80/tcp");
     assertThat(a.verb("why", "vip", VIP).out())
-        .contains(VIP + " is withdrawn since", "> quorum", "remedy: systemctl start bird");
+        .contains(VIP + " is withdrawn for", "> quorum", "remedy: systemctl start bird");
 
     LabProcess _ = bird.start(fabric.birdOf(host, 11));
     fabric.awaitNextHops(VIP6, 11);

@@ -51,7 +51,7 @@ class ReloadAndStopTest {
     assertThat(broken.status()).isEqualTo(1);
     assertThat(broken.out()).isEmpty();
     assertThat(broken.err())
-        .contains(director.configurationFile() + ":1", "generation 4 runs on")
+        .contains(director.configurationFile() + ":1", "generation 4 stays active")
         .hasLineCount(1);
     assertThat(director.verb("reload", "--json").out()).contains("\"result\":\"refused\"");
     assertThat(director.verb("status").out()).contains("was refused at");

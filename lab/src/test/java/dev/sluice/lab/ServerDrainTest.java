@@ -86,7 +86,7 @@ class ServerDrainTest {
       assertThat(last.status()).isEqualTo(1);
       assertThat(last.err()).contains("0 healthy servers left");
       assertThat(a.verb("drain", "real", SECOND, "--dry-run").err())
-          .contains("the last living server");
+          .contains("the last healthy server");
 
       lab.await(
           "the addresses to leave a",

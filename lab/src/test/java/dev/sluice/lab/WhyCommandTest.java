@@ -29,12 +29,12 @@ class WhyCommandTest {
     assertThat(decisive(low).get("text").text())
         .isEqualTo("10.90.0.2 has the higher priority (150 against our 100)");
     assertThat(low.verb("why", "instance", "web").out())
-        .startsWith("web is BACKUP since ")
+        .startsWith("web is BACKUP for ")
         .contains("  > election ", "Decisions", "INIT -> BACKUP");
     assertThat(why(high).get("verdict").text()).startsWith("we are MASTER: no master heard");
 
     // The address's owner is explained by its instance; what does not exist is said so.
-    assertThat(high.verb("why", "vip", VIP).out()).startsWith("web is MASTER since ");
+    assertThat(high.verb("why", "vip", VIP).out()).startsWith("web is MASTER for ");
     assertThat(high.verb("why", "instance", "wep").err()).contains("did you mean 'web'?");
 
     high.host().ip("link", "set", "eth0", "down");

@@ -91,7 +91,7 @@ public record StuckDaemon(long pid, String fact, String remedy) {
               "its thread "
                   + task.getValue().name()
                   + " waits in the kernel for a disk or another device",
-              "'dmesg' may say for which; it goes on when that answers");
+              "'dmesg' may say for which; it resumes when that device responds");
         }
       }
       return null;

@@ -29,8 +29,8 @@ public final class DrainVerb implements Verb {
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declareWithDirector(
         spec,
-        "Gives a real server no new connections, not even of persistent clients; the present ones"
-            + " go on. 'sluice undrain' ends it.",
+        "Stops new connections to a real server, even from persistent clients;"
+            + " existing ones continue. 'sluice undrain' ends it.",
         "With --wait: exit status 3 if connections are left at the deadline.",
         "",
         "'drain director' gives the addresses of all VRRP instances to the other"

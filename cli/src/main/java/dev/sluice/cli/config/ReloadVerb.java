@@ -111,7 +111,7 @@ public final class ReloadVerb implements Verb {
               ? "nothing to reload, generation "
               : answer.configFile() + " was refused, generation ")
           + answer.generation()
-          + " runs on: "
+          + " stays active: "
           + answer.reason();
     }
     return answer.configFile()

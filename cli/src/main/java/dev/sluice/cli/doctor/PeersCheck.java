@@ -43,9 +43,10 @@ public final class PeersCheck {
     if (peer.taking().state().equals("in_step") && peer.giving().state().equals("in_step")) {
       return Finding.ok(
           SUBJECT,
-          "are known here and on "
+          "are in sync with "
               + peer.address()
-              + "; to ask whether the backup can serve them, run 'sluice drain director --dry-run' on the master");
+              + "; to check that the backup can serve them, run 'sluice drain director"
+              + " --dry-run' on the master");
     }
     return Finding.warn(
         SUBJECT,

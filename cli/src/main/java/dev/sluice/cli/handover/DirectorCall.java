@@ -221,7 +221,7 @@ public final class DirectorCall {
         + (back
             ? ""
             : one.others().isEmpty()
-                ? "; its clients stay unless routers hear of another director"
+                ? "; its clients stay unless routers learn a route to another director"
                 : "; its clients go to " + String.join(", ", one.others()));
   }
 

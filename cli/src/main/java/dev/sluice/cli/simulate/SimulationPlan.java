@@ -109,7 +109,7 @@ final class SimulationPlan {
     TimedItem item = TimedItem.of("--one-way", text);
     String[] names = item.what().split(",", -1);
     if (names.length != 2) {
-      throw item.bad("name two routers: in a,b the second no longer hears the first");
+      throw item.bad("name two routers: in a,b the second receives nothing from the first");
     }
     cut(item, router(item, names[0]), router(item, names[1]));
   }

@@ -54,7 +54,7 @@ public final class AnnounceText {
     var text =
         new StringBuilder(a.address())
             .append(withdrawn ? " is withdrawn" : " is announced as " + a.state())
-            .append(" since ")
+            .append(" for ")
             .append(HumanUnits.since(a.since(), now))
             .append(": ")
             .append(Remedy.cut(a.reason()))

@@ -24,7 +24,7 @@ final class SiteText {
           other.name(),
           other.drained() ? "DRAINED" : "",
           other.directors().isEmpty()
-              ? "no director is heard"
+              ? "no director is reachable"
               : String.join(", ", other.directors()));
     }
     var text = new StringBuilder(table.text());

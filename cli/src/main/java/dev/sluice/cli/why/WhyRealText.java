@@ -66,7 +66,8 @@ final class WhyRealText {
     }
     if (r.drain() != null || r.state().equals("draining") || r.state().equals("maintenance")) {
       text.append(
-          "    an operator keeps new clients from it; %d active and %d inactive connections are left;"
+          ("    it is drained and gets no new clients; %d active and %d inactive"
+                      + " connections are left;")
                   .formatted(r.active(), r.inactive())
               + " 'sluice undrain real "
               + WhyReal.endpoint(r.address(), r.port())

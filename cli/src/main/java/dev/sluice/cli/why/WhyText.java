@@ -22,7 +22,7 @@ final class WhyText {
    * The answer, then its terms, then what was decided, then the changes of state.
    *
    * <pre>
-   * VI_1 is BACKUP since 3m; 10.0.0.2 is MASTER: 10.0.0.2 has the higher priority (150 against …
+   * VI_1 is BACKUP for 3m; 10.0.0.2 is MASTER: 10.0.0.2 has the higher priority (150 against …
    *     fault     none
    *     priority  100 = base 100
    *   > election  10.0.0.2 has the higher priority (150 against our 100)
@@ -33,7 +33,7 @@ final class WhyText {
     text.append(why.instance())
         .append(" is ")
         .append(why.state())
-        .append(" since ")
+        .append(" for ")
         .append(HumanUnits.since(why.since(), now))
         .append("; ")
         .append(why.verdict());

@@ -99,7 +99,7 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
     String sorry = "the sorry server gets its new clients";
     if (left.isEmpty()) {
       return Optional.of(
-          "warning: this takes out the last living server of "
+          "warning: this takes out the last healthy server of "
               + service.key()
               + ": "
               + (service.sorry() == null ? "new clients are not served" : sorry));

@@ -51,7 +51,8 @@ public record OwnStanding(
             && !others.isEmpty()
             && others.stream().allMatch(its -> its.standing() != null && its.standing().drained())
         ? List.of(
-            "every director is drained, and one of them serves all the same; remedy: 'sluice undrain director' on one that stays")
+            "every director is drained, and one of them serves anyway; remedy: 'sluice"
+                + " undrain director' on one that stays")
         : List.of();
   }
 }

@@ -192,7 +192,7 @@ final class DirectorRules {
           && its != null
           && its.standing() != null
           && its.standing().drained()) {
-        return "warning: %s (%s) is drained, too, and gets the clients all the same: do not stop it"
+        return "warning: %s (%s) is drained, too, and gets the clients anyway: do not stop it"
             .formatted(its.name(), Addresses.text(peer.address()));
       }
     }

@@ -89,7 +89,7 @@ final class Outcomes {
             ? null
             : "not confirmed by "
                 + unconfirmed.stream().map(Addresses::text).collect(Collectors.joining(", "))
-                + ": a director gets the order as soon as it reaches one that has it";
+                + ": a director learns of it as soon as it reaches one that knows";
     boolean undrained = plan.comesBack() && plan.drain() instanceof Plan.OfDirector;
     String result = result(order, plan, moves);
     return new Order.Drained(
@@ -119,11 +119,11 @@ final class Outcomes {
     String reason =
         "clients still come here after "
             + seconds
-            + " s, and are served: the routers hear of no other director, or not of the class;"
-            + " compare the routing daemon's file with "
+            + " s, and are served: the routers have no route to another director, or ignore"
+            + " the class; compare the routing daemon's file with "
             + RouterView.configCommand(
                 announced.settings().routingDaemon(), announced.router().sessions())
-            + ". The order holds until 'sluice undrain "
+            + ". The drain stays active until 'sluice undrain "
             + what
             + "'";
     return new Order.Drained(

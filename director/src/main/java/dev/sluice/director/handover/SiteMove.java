@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param weak addresses that the site may carry as drain, because nobody is better off
  */
 record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<InetAddress> weak) {
-  static final String FORCE = "; --force does it all the same";
+  static final String FORCE = "; --force does it anyway";
 
   /**
    * A director.
@@ -58,14 +58,15 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<In
                       + other
                       + "' first")
               .orElse(
-                  "no director of another site is heard here: connection_sync needs a peer line for those of all sites, and 'sluice get peers' says why one is away")
+                  "no director of another site is reachable: connection_sync needs a peer line"
+                      + " for the directors of all sites, and 'sluice get peers' says why one is down")
           + FORCE;
     }
     return directors.stream()
         .filter(d -> !d.inStep)
         .findFirst()
         .map(d ->
-            "connections are not in step with " + d.name + ": 'sluice get peers' says why" + FORCE)
+            "connections are not in sync with " + d.name + ": 'sluice get peers' says why" + FORCE)
         .orElse(null);
   }
 

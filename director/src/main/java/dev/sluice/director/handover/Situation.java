@@ -80,7 +80,7 @@ public record Situation(
     List<Peer> all = peers.all();
     if (all.stream().noneMatch(peer -> peer.taking().stage() == Stage.IN_STEP)
         || all.stream().anyMatch(peer -> peer.taking().stage() == Stage.SNAPSHOT)) {
-      return "not all connections of the other director are known here, and they would break:"
+      return "the other director's connections are not all in sync here, and would break:"
           + " 'sluice get peers' says why"
           + SiteMove.FORCE;
     }

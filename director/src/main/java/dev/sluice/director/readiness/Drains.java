@@ -121,10 +121,8 @@ public final class Drains {
   /** The order that sends the clients of announced addresses away, in words; null: none does. */
   public @Nullable String reason() {
     if (isSiteDrained()) {
-      return "an operator drains the site, until 'undrain site " + siteName() + "'";
+      return "the site is drained, until 'undrain site " + siteName() + "'";
     }
-    return directorSince == null
-        ? null
-        : "an operator drains this director, until 'undrain director'";
+    return directorSince == null ? null : "this director is drained, until 'undrain director'";
   }
 }

@@ -304,7 +304,7 @@ class ServerDrainsTest {
         .contains("0 healthy servers");
     director.check(false, Blocks.TWO);
     assertThat(left(director, first).warning())
-        .contains("the last living server of 192.0.2.10:80/tcp");
+        .contains("the last healthy server of 192.0.2.10:80/tcp");
     assertThat(left(director, first.keeping(1)).refusal()).isNotNull();
     TestDirector strict = master(Blocks.service("192.0.2.10", "quorum 2", Blocks.ONE, Blocks.TWO));
     assertThat(left(strict, first).warning()).contains("below its quorum of 2");

@@ -36,7 +36,7 @@ class SiteMoveTest {
   @Test
   void theOtherSiteHasToKnowTheConnections() {
     assertThat(with(new Director("b", "south", VIP, false), SiteOrders.NONE).obstacle())
-        .contains("not in step with b");
+        .contains("not in sync with b");
   }
 
   @Test

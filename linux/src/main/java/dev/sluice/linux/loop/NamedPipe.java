@@ -90,8 +90,8 @@ public final class NamedPipe implements AutoCloseable {
             path
                 + " exists and belongs to "
                 + Files.getOwner(opened).getName()
-                + ", who may not get what is written there: remove it, or name its owner behind"
-                + " it");
+                + ", who may not get what is written there: remove it, or give its owner after"
+                + " the path");
       }
       if (created) {
         Path _ = Files.setPosixFilePermissions(opened, permissions);

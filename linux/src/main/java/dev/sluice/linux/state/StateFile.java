@@ -254,7 +254,7 @@ public final class StateFile {
     String why = isWritten() ? refusal : "the disk does not answer";
     return why == null
         ? null
-        : "in force, and lost with the next start of the daemon: cannot write "
+        : "active, but lost with the next start of the daemon: cannot write "
             + path
             + ": "
             + why

@@ -25,7 +25,7 @@ final class SyncLogText {
       case SyncEvent.InStep e ->
           "connections of "
               + Addresses.text(e.peer())
-              + " are known here"
+              + " are in sync"
               + (e.snapshot() ? "" : " again")
               + ": "
               + e.connections()

@@ -28,7 +28,9 @@ public final class DrainMetrics {
   void write(PrometheusText out) throws IOException {
     var states =
         gauge(
-            out, "real_drain_state", "1 for the state of a server that an operator has taken out.");
+            out,
+            "real_drain_state",
+            "1 for the state of a server that is drained or in maintenance.");
     for (Server s : servers) {
       states.add(1, "service", s.service(), "real", s.real(), "state", s.drain().state());
     }
@@ -56,14 +58,14 @@ public final class DrainMetrics {
       gauge(
               out,
               "director_drained_since_seconds",
-              "When an operator drained this director, in seconds since 1970.")
+              "Time at which this director was drained, in seconds since the epoch.")
           .add(director.getEpochSecond());
     }
     var since =
         gauge(
             out,
             "site_drained_since_seconds",
-            "When an operator drained the site, in seconds since 1970.");
+            "Time at which the site was drained, in seconds since the epoch.");
     for (var site : sites.entrySet()) {
       since.add(site.getValue().getEpochSecond(), "site", site.getKey());
     }

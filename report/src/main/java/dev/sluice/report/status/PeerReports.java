@@ -78,7 +78,7 @@ final class PeerReports {
             PREFIX
                 + "connections of "
                 + peer
-                + " are not known here, and would break if it failed: "
+                + " are not in sync here, and would break if it failed: "
                 + p.taking().reason());
       } else if (p.tried() && p.giving().stage() == SyncSnapshot.Stage.APART) {
         warnings.add(

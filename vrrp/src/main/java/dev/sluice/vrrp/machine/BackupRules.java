@@ -122,7 +122,9 @@ final class BackupRules {
     }
     InstanceState next = state.in(backup);
     if (answered) {
-      next = decided(next, now, "speaks, though BFD does not hear it: it stays", backup);
+      next =
+          decided(
+              next, now, "still sends adverts although its BFD session is down: it stays", backup);
     }
     // Our own priority may have moved meanwhile, or a delay ended: then it is news, too.
     return news || answered || judgement != before.judgement()

@@ -207,7 +207,7 @@ class VrrpMachineTest {
   }
 
   @Test
-  @DisplayName("a living master stays until its connections are known here, a dead one does not")
+  @DisplayName("a living master stays until its connections are in sync, a dead one does not")
   void connectionsFirst() {
     Bench bench = Bench.started(settings().priority(150));
     bench.give(new MachineEvent.ConnectionsAwaited(60 * SECOND));

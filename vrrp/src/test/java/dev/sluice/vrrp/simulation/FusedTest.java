@@ -100,7 +100,7 @@ class FusedTest {
     assertThat(cluster.state(B, 0))
         .isNotNull()
         .extracting(InstanceState::decisions, InstanceOfAssertFactories.LIST)
-        .anyMatch(decision -> decision.toString().contains("BFD does not hear it"));
+        .anyMatch(decision -> decision.toString().contains("BFD session is down"));
   }
 
   @Test
