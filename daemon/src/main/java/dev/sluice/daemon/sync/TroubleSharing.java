@@ -18,21 +18,17 @@ import java.util.function.Supplier;
 /** Collects this daemon's warnings now and then, for the director to tell its peers. */
 public final class TroubleSharing {
   private static final long LEAST_PAUSE_NANOS = 1_500_000_000L;
-  private static final long MOST_PAUSE_NANOS = 30_000_000_000L;
-
-  private static final int MANY_WARNINGS = 100;
-
-  /** With few warnings, a slow collection only means that the machine was busy. */
-  private static final long CALM_PAUSE_NANOS = 5_000_000_000L;
+  private static final long MOST_PAUSE_NANOS = 20_000_000_000L;
 
   /** Within these limits, collecting takes this part of the time. */
-  private static final int SHARE = 100;
+  private static final int SHARE = 200;
 
   private final SyncSource sync;
   private final Supplier<List<String>> warnings;
   private final Consumer<Input> director;
   private final Executor thread;
   private final AtomicBoolean collecting = new AtomicBoolean();
+  private volatile long lastNanos;
   private volatile long dueAt = System.nanoTime();
 
   /**
@@ -59,7 +55,7 @@ public final class TroubleSharing {
   private boolean hasListener() {
     SyncSnapshot now = sync.snapshot();
     return now != null
-        && now.peers().stream().anyMatch(p -> p.giving().stage() != SyncSnapshot.Stage.APART);
+        && now.peers().stream().anyMatch(p -> p.summary() != null && p.summary().report() != null);
   }
 
   private void collect() {
@@ -74,8 +70,10 @@ public final class TroubleSharing {
         }
       }
       director.accept(new Input.Warnings(Version.CURRENT, first, count));
-      long most = count > MANY_WARNINGS ? MOST_PAUSE_NANOS : CALM_PAUSE_NANOS;
-      pause = Math.clamp((System.nanoTime() - began) * SHARE, pause, most);
+      long took = System.nanoTime() - began;
+      // A single slow collection only means that the machine was busy.
+      pause = Math.clamp(Math.min(took, lastNanos) * SHARE, pause, MOST_PAUSE_NANOS);
+      lastNanos = took;
     } catch (BusyException | RejectedExecutionException _) {
       // The daemon reloads or stops; the peers keep what they have.
     } finally {
