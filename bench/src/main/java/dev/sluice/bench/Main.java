@@ -66,6 +66,7 @@ public final class Main {
     ALL.put("scale-large", ScaleBench::large);
     ALL.put("scale-checked", ScaleBench::checked);
     ALL.put("control-changes", ControlBench::changes);
+    ALL.put("control-shared", ControlBench::shared);
     ALL.put("control-moves", ControlBench::moves);
     ALL.put("sync", SyncBench::run);
     ALL.put("fabric", FabricBench::run);

@@ -38,10 +38,7 @@ public final class ControlBench {
     var many = new ManyServices(SERVICES, false);
     try (Lan lan = new Lan();
         Table table = run.figures("%,d services of 10 servers".formatted(SERVICES))) {
-      Host host = lan.host("a", 1);
-      host.ip("route", "add", "local", ManyServices.VIPS, "dev", "lo");
-      host.ip("route", "add", ManyServices.NEAR, "dev", "eth0");
-      host.ip("route", "add", ManyServices.FAR, "dev", "eth0");
+      Host host = routed(lan.host("a", 1));
       Director director =
           Director.sluice(host, run.launcher(), many.text(1))
               .options("--api", "127.0.0.1:" + PORT)
@@ -49,8 +46,7 @@ public final class ControlBench {
       lan.lab.await(
           "the last service",
           () -> director.verb("ipvsadm", "-Ln", "-t", many.lastVip() + ":80").status() == 0);
-      Command.Result made = director.verb("token", "make", "bench", "--admin");
-      String token = made.orThrow().strip().lines().toList().getLast().strip();
+      String token = token(director);
       Run.pass(Duration.ofSeconds(5));
       var took = new ArrayList<Double>();
       for (int i = 0; i < run.number(200, 50); i++) {
@@ -68,6 +64,71 @@ public final class ControlBench {
       }
       table.row("a scrape, ms", Spread.of(took));
     }
+  }
+
+  /**
+   * Measures changes with {@code share_changes}: the answer comes when both planes have the table.
+   */
+  public static void shared(Run run) {
+    var many = new ManyServices(SERVICES, false);
+    try (Lan lan = new Lan();
+        Table table =
+            run.figures("two directors, %,d services of 10 servers".formatted(SERVICES))) {
+      Path key = lan.lab.folder("key").resolve("sync.key");
+      String file =
+          ConfigBlocks.connectionSync(key, lan.address(1), lan.address(2))
+                  .replace("}", "  share_changes\n}")
+              + many.text(1);
+      Host host = routed(lan.host("a", 1));
+      Director a =
+          Director.sluice(host, run.launcher(), file).options("--api", "127.0.0.1:" + PORT);
+      Director b = Director.sluice(routed(lan.host("b", 2)), run.launcher(), file);
+      String _ = a.verb("sync-key", key.toString()).orThrow();
+      a.start();
+      b.start();
+      lan.lab.await(
+          "both to be in sync",
+          () ->
+              a.verb("drain", "service", many.lastVip(), "--dry-run").out().contains("also on")
+                  && b.verb("ipvsadm", "-Ln", "-t", many.lastVip() + ":80").status() == 0);
+      String token = token(a);
+      Run.pass(Duration.ofSeconds(5));
+      var weights = new ArrayList<Double>();
+      var drains = new ArrayList<Double>();
+      for (int i = 0; i < run.number(200, 50); i++) {
+        weights.add(
+            sharedChange(
+                host,
+                token,
+                "\"set\",\"service\":\"%s:80\",\"weight\":%d"
+                    .formatted(many.lastVip(), 2 + i % 5)));
+        drains.add(
+            sharedChange(
+                host,
+                token,
+                "\"%s\",\"real\":\"10.96.128.1\"".formatted(i % 2 == 0 ? "drain" : "undrain")));
+      }
+      table.row("a weight active on both, by HTTP, ms", Spread.of(weights));
+      table.row("a drain or undrain in all services active on both, ms", Spread.of(drains));
+    }
+  }
+
+  private static double sharedChange(Host host, String token, String operation) {
+    Run.pass(PACE);
+    String body = "{\"changes\":[{\"operation\":" + operation + "}]}";
+    return ask(host, "POST /api/v1/changes", token, body, "\"state\":\"applied\"");
+  }
+
+  private static Host routed(Host host) {
+    host.ip("route", "add", "local", ManyServices.VIPS, "dev", "lo");
+    host.ip("route", "add", ManyServices.NEAR, "dev", "eth0");
+    host.ip("route", "add", ManyServices.FAR, "dev", "eth0");
+    return host;
+  }
+
+  private static String token(Director director) {
+    Command.Result made = director.verb("token", "make", "bench", "--admin");
+    return made.orThrow().strip().lines().toList().getLast().strip();
   }
 
   /** Sends a request from this machine to itself; answers the milliseconds until the end of it. */

@@ -12,9 +12,13 @@ import dev.sluice.api.ServiceOverrides;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.director.override.OverrideEditor;
+import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Shortage;
 import dev.sluice.director.plan.TableResult;
+import dev.sluice.director.port.Effect;
+import dev.sluice.sync.ChangeVersion;
+import dev.sluice.sync.SharedChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -249,5 +253,30 @@ class OverrideKeeperTest {
     String block = BLOCK.formatted("real_server 192.0.2.9 80 {\n}", "");
     assertThat(add(keeper, block).note()).contains("the service itself");
     assertThat(keeper.await()).isNull();
+  }
+
+  @Test
+  void theFileOfAReleaseOpensWholeAndThenKeepsSharedChanges() throws IOException {
+    Files.writeString(
+        folder.resolve("overrides.json"),
+"""
+{"overrides":[{"service":"192.0.2.9:80/tcp","real":"10.0.0.5:80","weight":3,"admin":"drain",\
+"since":"2026-11-01T12:00:00Z","deadline":null,"then":null,"added":false,"removed":false,"block":null}]}
+""");
+    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    keeper.load();
+    assertThat(keeper.all()).extracting(ServiceOverride::weight).containsExactly(3);
+
+    var item = new SharedChange.Item("", "192.0.2.9:80/tcp", "", SharedChange.Aspect.PRESENCE);
+    var version = new ChangeVersion(5, Long.MIN_VALUE, Map.of(Long.MAX_VALUE, 4L));
+    var shared =
+        List.of(
+            new SharedChange(item, "x".repeat(32_750), version, "ann"),
+            new SharedChange(item.at("north"), null, version, "bob"));
+    keeper.store(new Effect.StoreOverrides(Overrides.NONE, shared));
+    assertThat(keeper.await()).isNull();
+    var next = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    next.load();
+    assertThat(next.shared()).isEqualTo(shared);
   }
 }

@@ -82,8 +82,13 @@ final class DirectorThread {
               new Environment.Predecessor(left, left, false),
               true,
               machine.announced());
+      boolean isReload = configured;
       configured = true;
       give(new Input.Configured(setup.configuration(), setup.plan(), Map.of(), environment));
+      if (isReload && view().changeScope().shared()) {
+        settle();
+        give(new Input.FileComplete());
+      }
     });
   }
 
@@ -100,6 +105,9 @@ final class DirectorThread {
       }
       settle();
       ChangeScope scope = local ? view().changeScope().local() : view().changeScope();
+      if (!local && !scope.shared()) {
+        return; // a reload has overtaken it
+      }
       ChangeRecorder.Result made;
       try {
         made =

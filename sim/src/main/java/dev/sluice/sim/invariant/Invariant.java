@@ -8,6 +8,7 @@ public enum Invariant {
   RECOVERY("once the faults have stopped, each address is served and the cluster comes to rest"),
   SENDERS("only a director that serves a connection, or hands it over, sends it to its peers"),
   TRUTH("what a director reports agrees with what happens to packets"),
+  CHANGES("shared changes reach every director, and one that was replaced never returns"),
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
   DRAINS("a server is reported as drained when it has no connection left, and only then"),

@@ -20,6 +20,7 @@ public final class Judge {
   private final TruthInvariant truth;
   private final RecoveryInvariant recovery;
   private final DriftInvariant drift;
+  private final ChangeInvariant shared;
   private final SplittableRandom random;
 
   /**
@@ -42,7 +43,9 @@ public final class Judge {
     world.watch(new HandoverInvariant(world, orders));
     var quorums = new QuorumInvariant(world, findings);
     world.watch(quorums);
-    world.watch(new ReadinessInvariant(world, orders, quorums, findings));
+    this.shared = new ChangeInvariant(world, findings);
+    world.watch(shared);
+    world.watch(new ReadinessInvariant(world, orders, quorums, shared, findings));
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world));
@@ -66,6 +69,10 @@ public final class Judge {
         String unrest = recovery.unrest();
         Invariant broken = unrest == null ? Invariant.DRIFT : Invariant.RECOVERY;
         unrest = unrest == null ? drift.unrest() : unrest;
+        if (unrest == null) {
+          broken = Invariant.CHANGES;
+          unrest = shared.unrest();
+        }
         if (unrest == null) {
           break;
         }

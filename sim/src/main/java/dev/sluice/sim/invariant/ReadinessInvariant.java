@@ -33,6 +33,7 @@ final class ReadinessInvariant implements Watcher {
   private final Story story;
   private final Orders orders;
   private final QuorumInvariant quorums;
+  private final ChangeInvariant changes;
   private final Findings findings;
   private final Map<Listener, Heard> heard = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
@@ -42,7 +43,13 @@ final class ReadinessInvariant implements Watcher {
   /** {@code first}: from then on it has heard this master without a break. */
   private record Heard(Machine master, long first, long last) {}
 
-  ReadinessInvariant(World world, Orders orders, QuorumInvariant quorums, Findings findings) {
+  ReadinessInvariant(
+      World world,
+      Orders orders,
+      QuorumInvariant quorums,
+      ChangeInvariant changes,
+      Findings findings) {
+    this.changes = changes;
     this.world = world;
     this.story = world.story();
     this.orders = orders;
@@ -118,6 +125,7 @@ final class ReadinessInvariant implements Watcher {
     if (orders.planned() != null || orders.isForcing()) {
       return;
     }
+    changes.requireCaughtUp(machine, last.master, deed);
     if (story.layout().has(Layout.Option.HA_SUSPEND)) {
       return; // the checks begin with the takeover
     }

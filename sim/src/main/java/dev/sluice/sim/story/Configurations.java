@@ -32,7 +32,13 @@ public final class Configurations {
 
   /** {@code without}: the index of a server that is left out; -1: none. */
   private record File(
-      Layout layout, int director, boolean renamed, int without, boolean added, boolean raised) {}
+      Layout layout,
+      int director,
+      boolean renamed,
+      int without,
+      boolean added,
+      boolean raised,
+      boolean shares) {}
 
   /** A director's configuration under the reloads that are the case at this time. */
   public Setup of(Story story, int director, long now) {
@@ -49,7 +55,9 @@ public final class Configurations {
             story.any(now, now, fault -> fault.is(Fault.Kind.RENAME, director)),
             without,
             story.any(now, now, fault -> fault.is(Fault.Kind.SERVICE_ADDED, director)),
-            story.any(now, now, fault -> fault.is(Fault.Kind.PRIORITY_RAISED, director)));
+            story.any(now, now, fault -> fault.is(Fault.Kind.PRIORITY_RAISED, director)),
+            story.layout().has(Option.SHARE_CHANGES)
+                && !story.any(now, now, fault -> fault.is(Fault.Kind.SHARING_OFF, director)));
     if (parsed.size() > MOST_KEPT) {
       parsed.clear();
     }
@@ -84,7 +92,12 @@ public final class Configurations {
       text.append(block("site " + Layout.site(file.director), network, "quorum 1"));
     }
     if (layout.has(Option.CONNECTION_SYNC)) {
-      text.append(block("connection_sync", "key /etc/sluice/sync.key", peers(file, "peer ")));
+      text.append(
+          block(
+              "connection_sync",
+              "key /etc/sluice/sync.key",
+              peers(file, "peer "),
+              file.shares ? "share_changes" : ""));
     }
     if (layout.has(Option.SLOPPY_TCP)) {
       text.append(block("lvs_settings", "sloppy_tcp 1"));
@@ -93,7 +106,30 @@ public final class Configurations {
     if (file.added) {
       text.append(service(file, addresses.getLast(), 443));
     }
+    if (layout.has(Option.SHARE_CHANGES)) {
+      text.append(managed(file));
+    }
     return text.toString();
+  }
+
+  private static String managed(File file) {
+    var servers = new StringBuilder();
+    for (int i = 0; i < file.layout.servers().size(); i++) {
+      if (i != file.without) {
+        servers.append(
+            block(
+                "real_server "
+                    + Addresses.text(file.layout.servers().get(i))
+                    + " "
+                    + Layout.MANAGED.port()));
+      }
+    }
+    return block(
+        "virtual_server " + Addresses.text(Layout.MANAGED.address()) + " " + Layout.MANAGED.port(),
+        "lb_algo wrr",
+        "lb_kind DR",
+        "protocol TCP",
+        servers.toString());
   }
 
   /** A rename exchanges the names of two instances. */

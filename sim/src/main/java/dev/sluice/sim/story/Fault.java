@@ -16,9 +16,12 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
   /** The detail of an order with {@code --force}. */
   public static final int FORCED = 1;
 
+  /** The detail of a {@link Kind#POWER_CUT} after which the state directory is empty. */
+  public static final int NEW_DISK = 1;
+
   /** What happens. In the words, D is the director and X the detail. */
   public enum Kind {
-    POWER_CUT("D loses power", "D has power again"),
+    POWER_CUT("D loses powerX", "D has power again"),
     KILL("the daemon of D is killed", "the daemon of D starts"),
     STOP("the daemon of D is stopped", "the daemon of D starts"),
     FREEZE("the daemon of D is frozen", "the daemon of D goes on"),
@@ -53,6 +56,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     SERVER_SHUTS_DOWN("X fails its checks", "X passes its checks"),
     /** The detail is the step in seconds. */
     CLOCK_STEP("the wall clock of D jumps by X s", "the wall clock of D jumps back"),
+    SHARING_OFF("a reload takes share_changes from D", "a reload gives share_changes back to D"),
+    /** The detail of these three is a server of {@link Layout#MANAGED}. */
+    SHARED_DRAIN("on D: drain real X", "on D: undrain real X"),
+    WEIGHT_SET("on D: set a weight of X", "on D: reset real X"),
+    SERVER_TAKEN_OUT("on D: remove real X", "on D: add real X"),
     SWITCHOVER("on D: switchoverX", "on D: switchover --backX"),
     DRAIN("on D: drain directorX", "on D: undrain directorX"),
     /** Of that director's site. */
@@ -69,6 +77,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     /** Whether it is an operator's order. */
     public boolean isOrder() {
       return this == SWITCHOVER || this == DRAIN || this == DRAIN_SITE;
+    }
+
+    /** Whether it is a runtime override. */
+    public boolean isChange() {
+      return this == SHARED_DRAIN || this == WEIGHT_SET || this == SERVER_TAKEN_OUT;
     }
 
     /** Whether a new daemon starts at its end. */
@@ -99,6 +112,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
 
   public boolean is(Kind wanted, int of) {
     return kind == wanted && director == of;
+  }
+
+  /** Whether the director's state directory is lost by it. */
+  public boolean losesDisk() {
+    return kind == Kind.POWER_CUT && detail == NEW_DISK;
   }
 
   /** Whether packets of connection sync are lost by it. */
@@ -132,6 +150,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     String x =
         switch (kind) {
           case ONE_WAY -> Layout.name(detail);
+          case POWER_CUT -> losesDisk() ? " and its disk" : "";
+          case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT ->
+              Layout.managed(layout.servers().get(detail));
           case SERVER_REMOVED, SERVER_DIES, BLIND, DRAIN_SERVER, SERVER_SHUTS_DOWN ->
               detail == ALL_SERVERS ? "its servers" : Addresses.text(layout.servers().get(detail));
           case SWITCHOVER, DRAIN, DRAIN_SITE -> detail == FORCED ? " --force" : "";

@@ -2,6 +2,7 @@ package dev.sluice.sim.story;
 
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -12,6 +13,10 @@ import java.util.stream.Stream;
 
 /** A cluster's shape. Directors are named a, b, c …; a has the highest priority. */
 public record Layout(Kind kind, int directors, Set<Option> options) {
+  /** The service that operators change. No client uses it, so the other invariants hold as ever. */
+  public static final VirtualServer.Key MANAGED =
+      new VirtualServer.Key(InetAddress.ofLiteral("203.0.113.1"), 8080, Protocol.TCP);
+
   private static final List<InetAddress> VRRP_ADDRESSES = addresses("10.1.0.100", "10.1.0.101");
   private static final List<InetAddress> ANNOUNCED = addresses("198.51.100.10");
   private static final List<InetAddress> SERVERS = addresses("10.1.0.21", "10.1.0.22", "10.1.0.23");
@@ -44,6 +49,8 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     FAST_ADVERTS,
     INHIBIT_ON_FAILURE,
     TRACK_QUORUM,
+    /** Also adds the service {@link #MANAGED}. */
+    SHARE_CHANGES,
     /** With {@code alpha}, so a backup has no server in its table. */
     HA_SUSPEND
   }
@@ -97,6 +104,11 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
   /** The service that clients use at an address. */
   public static VirtualServer.Key service(InetAddress address) {
     return new VirtualServer.Key(address, 80, Protocol.TCP);
+  }
+
+  /** The name of a server of {@link #MANAGED}. */
+  public static String managed(InetAddress server) {
+    return Addresses.endpoint(server, MANAGED.port());
   }
 
   /** The real servers of each service. */

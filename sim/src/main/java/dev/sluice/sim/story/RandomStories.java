@@ -57,7 +57,7 @@ public final class RandomStories {
 
   private RandomStories(long seed) {
     random = new SplittableRandom(seed);
-    layout = layout(seed % 6 == 0);
+    layout = layout(seed % 6 == 0, seed % 4 == 1);
   }
 
   /** Always the same story for a seed. */
@@ -85,11 +85,14 @@ public final class RandomStories {
       long until = chance(40) ? Time.NEVER : from + between(6, 20);
       faults.add(new Fault(Kind.BLIND, director(), Fault.ALL_SERVERS, from, until));
     }
+    if (layout.has(Option.SHARE_CHANGES)) {
+      changes();
+    }
     faults.sort(Comparator.comparingLong(Fault::from));
     return new Story(seed, layout, physics, answer, faults);
   }
 
-  private Layout layout(boolean tracksQuorum) {
+  private Layout layout(boolean tracksQuorum, boolean sharesChanges) {
     Layout.Kind kind =
         chance(72) ? Layout.Kind.VRRP : chance(60) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
     int directors =
@@ -107,6 +110,9 @@ public final class RandomStories {
       if (tracksQuorum && options.contains(Option.CONNECTION_SYNC)) {
         options.add(Option.TRACK_QUORUM);
       }
+    }
+    if (sharesChanges && options.contains(Option.CONNECTION_SYNC)) {
+      options.add(Option.SHARE_CHANGES);
     }
     return new Layout(kind, directors, options);
   }
@@ -136,6 +142,36 @@ public final class RandomStories {
       long lasts = chance(30) ? between(0.02, 2) : between(2, 12);
       add(kind, director, at, at + lasts);
     }
+  }
+
+  /** Operators change few servers, during the other faults and with wrong clocks. */
+  private void changes() {
+    List<Fault> others = List.copyOf(faults);
+    for (int left = 2 + random.nextInt(5); left > 0; left--) {
+      long from = Math.max(0, oneOf(others).from() + between(-3, 5));
+      long until = chance(35) ? Time.NEVER : from + between(0.02, 8);
+      Kind kind =
+          oneOf(
+              List.of(
+                  Kind.SHARED_DRAIN,
+                  Kind.SHARED_DRAIN,
+                  Kind.WEIGHT_SET,
+                  Kind.WEIGHT_SET,
+                  Kind.SERVER_TAKEN_OUT));
+      faults.add(
+          new Fault(kind, random.nextInt(layout.directors()), chance(75) ? 0 : 1, from, until));
+    }
+    long at = oneOf(others).from();
+    if (chance(60)) {
+      add(Kind.CLOCK_STEP, director(), Math.max(0, at - between(0, 4)), at + between(1, 8));
+    }
+    if (chance(20)) {
+      add(Kind.SHARING_OFF, director(), at, at + between(1, 8));
+    }
+    faults.replaceAll(f ->
+        f.kind() == Kind.POWER_CUT && chance(50)
+            ? new Fault(f.kind(), f.director(), Fault.NEW_DISK, f.from(), f.until())
+            : f);
   }
 
   private Kind order() {

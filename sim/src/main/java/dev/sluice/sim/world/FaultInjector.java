@@ -2,6 +2,7 @@ package dev.sluice.sim.world;
 
 import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.ServiceChange;
+import dev.sluice.api.ServiceChange.Operation;
 import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
@@ -20,6 +21,7 @@ final class FaultInjector {
   private final Story story;
   private final Configurations files;
   private int orders;
+  private int weight = 1;
 
   FaultInjector(World world, Configurations files) {
     this.world = world;
@@ -45,11 +47,17 @@ final class FaultInjector {
     world.watchers.fault(fault, begins);
     boolean on = world.has(fault.kind(), machine);
     switch (fault.kind()) {
-      case POWER_CUT, KILL, STOP, FREEZE -> followLife(machine);
+      case POWER_CUT, KILL, STOP, FREEZE -> {
+        if (begins && fault.losesDisk()) {
+          machine.replace();
+        }
+        followLife(machine);
+      }
+      case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT -> override(machine, fault, begins);
       case SLOW_DIRECTOR -> machine.holdDirector(fault.until() - world.now());
       case CABLE -> machine.device(Configurations.DEVICE, !on);
       case TRACKED_LINK -> machine.device(Configurations.TRACKED, !on);
-      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED ->
+      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF ->
           machine.reload(files.of(story, machine.index(), world.now()));
       case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);
@@ -90,6 +98,30 @@ final class FaultInjector {
       machine.freeze();
     } else {
       machine.thaw();
+    }
+  }
+
+  /** Every other drain names no service, and so is one for all. */
+  private void override(Machine machine, Fault fault, boolean begins) {
+    Operation operation =
+        switch (fault.kind()) {
+          case SHARED_DRAIN -> begins ? Operation.DRAIN : Operation.UNDRAIN;
+          case WEIGHT_SET -> begins ? Operation.SET : Operation.RESET;
+          default -> begins ? Operation.REMOVE : Operation.ADD;
+        };
+    boolean anyService = fault.kind() == Kind.SHARED_DRAIN && world.now() / Time.MILLI % 2 == 0;
+    var change =
+        new ServiceChange(
+            operation,
+            anyService ? null : Layout.MANAGED.toString(),
+            Layout.managed(story.layout().servers().get(fault.detail())),
+            operation == Operation.SET ? ++weight : null,
+            null,
+            null,
+            null);
+    // Without the line it would stay on this director, and rightly differ.
+    if (!world.has(Kind.SHARING_OFF, machine)) {
+      machine.change(change, false, _ -> {});
     }
   }
 

@@ -1,0 +1,78 @@
+package dev.sluice.sync.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.ServiceBlock;
+import dev.sluice.sync.ChangeSet;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SharedChange.Aspect;
+import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChanges;
+import dev.sluice.sync.SiteOrders;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ChangeFramesTest {
+  private static final Item BLOCK = new Item("north", "192.0.2.10:80/tcp", "", Aspect.PRESENCE);
+  private static final Item DRAIN =
+      new Item(Item.ANY, BLOCK.service(), "192.0.2.21:80", Aspect.ADMIN);
+
+  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final FrameWriter writer = new FrameWriter(bytes);
+  private final List<Message> sent = new ArrayList<>();
+
+  /** Returns the bytes that it took. */
+  private int send(SharedChanges changes) throws IOException {
+    int before = bytes.size();
+    SiteOrders orders = SiteOrders.NONE.with("north", true, 7, 1).with("north", false, -8, 1);
+    sent.add(
+        new Message.Summary(
+            new DirectorSummary(
+                "a", false, false, List.of(), Set.of(), null, null, orders, null, null, null, null,
+                null, changes)));
+    writer.write(sent.getLast());
+    writer.flush();
+    return bytes.size() - before;
+  }
+
+  @Test
+  void onlyWhatHasChangedIsSentAgain() throws IOException {
+    String longest = "\u20ac".repeat(ServiceBlock.MAX_CHARACTERS);
+    ChangeSet set = ChangeSet.EMPTY.with(Map.of(BLOCK, longest, DRAIN, "drain"), "ann", 1, 5);
+    send(new SharedChanges(true, set, Map.of(DRAIN, SharedChanges.ABSENT), "no memory"));
+    set = set.with(Collections.singletonMap(DRAIN.in(Item.ANY), null), "bob", -2, 1);
+    assertThat(send(new SharedChanges(true, set, Map.of(), ""))).isLessThan(400);
+    send(new SharedChanges(true, set, Map.of(), ""));
+    send(SharedChanges.OFF);
+    assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
+  }
+
+  @Test
+  void damagedFramesAreRefusedWithoutACrash() throws IOException {
+    ChangeSet set = ChangeSet.EMPTY.with(Map.of(BLOCK, "removed", DRAIN, "drain"), "ann", 1, 5);
+    send(new SharedChanges(true, set, Map.of(DRAIN, "why"), ""));
+    var random = new Random(1);
+    int refused = 0;
+    for (int i = 0; i < 5_000; i++) {
+      byte[] damaged = bytes.toByteArray();
+      damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+      var reader = new FrameReader();
+      reader.fill(new ByteArrayInputStream(damaged));
+      try {
+        Message _ = reader.next();
+      } catch (ProtocolException _) {
+        refused++;
+      }
+    }
+    assertThat(refused).isPositive();
+  }
+}
