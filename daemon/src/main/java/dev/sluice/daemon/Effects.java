@@ -6,6 +6,7 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.Plane;
 import org.jspecify.annotations.Nullable;
 
 /** Carries the director's effects out, each by the adapter of its driver. On the core thread. */
@@ -59,7 +60,7 @@ final class Effects {
     return switch (effect) {
       case Effect.ApplyTable e -> {
         Input applied = to.plane.apply(e.table());
-        to.watch.lookForObstacles(to.plane.opened());
+        to.core.soon(this::lookForObstacles);
         yield applied;
       }
       case Effect.ReadPlacement _ -> new Input.Placement(to.plane.opened().placement());
@@ -73,6 +74,14 @@ final class Effects {
       case Effect.ConfigureSync e -> to.sync.apply(e.settings());
       case Effect.AnnounceRoutes e -> to.announced.apply(e.settings(), e.classes());
     };
+  }
+
+  /** After the turn, so that neither a command nor the peers wait for it. */
+  private void lookForObstacles() {
+    Plane plane = to.plane.get();
+    if (plane != null) {
+      to.watch.lookForObstacles(plane);
+    }
   }
 
   private Input addresses(Effect.ReadAddresses asked) {

@@ -99,7 +99,10 @@ public final class Director {
         parts.sources().overrides(changed.overrides());
         parts.shared().onOverridden();
       }
-      case Input.OfSharedChanges fact -> parts.shared().on(fact, now);
+      case Input.OfSharedChanges fact -> {
+        parts.shared().on(fact, now);
+        parts.services().turnGoesOn();
+      }
       case Input.ManualServices made -> parts.sources().manual(made.services());
       case Input.PlaneOpened opened -> {
         parts.loader().on(opened);

@@ -268,6 +268,11 @@ public final class ServiceFlow {
     resultWanted = false;
   }
 
+  /** The command of the last turn goes on, and still shall not wait for the checks. */
+  public void turnGoesOn() {
+    followUpDue = false;
+  }
+
   /** When there is something to do. */
   public long nextDeadline() {
     if (followUp != null) {

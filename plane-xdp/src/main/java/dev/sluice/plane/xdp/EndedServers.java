@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the idle connections of servers whose drain deadline is over; the programs end the others
@@ -25,13 +26,20 @@ final class EndedServers {
   /** The services of such servers, by the server's number. */
   private final Map<Integer, VirtualServer.Key> services = new HashMap<>();
 
+  /** The tables that have not been searched yet; null: there are none. */
+  private @Nullable List<Service> changed;
+
   EndedServers(ConnectionTable table, TrafficCounters counting) {
     this.table = table;
     this.counting = counting;
   }
 
-  /** After each change of the tables. */
+  /** After each change of the tables. They are searched later, when no command waits for that. */
   void follow(List<Service> all) {
+    changed = all;
+  }
+
+  private void search(List<Service> all) {
     services.clear();
     for (Service service : all) {
       for (Service.Real real : service.reals.values()) {
@@ -44,6 +52,10 @@ final class EndedServers {
 
   /** Deletes entries, and returns the probes for their clients. */
   List<TcpProbe> end() {
+    if (changed != null) {
+      search(changed);
+      changed = null;
+    }
     var probes = new ArrayList<TcpProbe>();
     if (services.keySet().stream().anyMatch(real -> counting.active(real) > 0)) {
       table.walk(entry -> {

@@ -8,14 +8,36 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the services that the plane cannot carry, with reason and remedy. */
 final class UnsupportedServices {
   /** Schedulers walk through at most so many servers: LINES_AT_MOST of schedulers/pick.h. */
   private static final int MOST_SERVERS = 1024 * Layout.POOL_LINE;
 
-  private UnsupportedServices() {}
+  /** By position, the services of the last table that the plane carries; null: it does not. */
+  private ServiceTable.@Nullable Service[] carried = new ServiceTable.Service[0];
+
+  /** Those of a table. A service that was carried in the last one is not looked at again. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged service is the same object
+  List<Unsupported> of(ServiceTable table) {
+    List<Unsupported> all = new ArrayList<>();
+    ServiceTable.@Nullable Service[] next = table.services().toArray(ServiceTable.Service[]::new);
+    for (int i = 0; i < next.length; i++) {
+      ServiceTable.Service service = table.services().get(i);
+      Optional<Unsupported> fault =
+          i < carried.length && carried[i] == service ? Optional.empty() : of(service);
+      if (fault.isPresent()) {
+        all.add(fault.get());
+        next[i] = null;
+      }
+    }
+    carried = next;
+    return List.copyOf(all);
+  }
 
   /** Empty: the plane carries it. */
   static Optional<Unsupported> of(ServiceTable.Service s) {

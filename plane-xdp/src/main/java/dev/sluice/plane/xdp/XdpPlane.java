@@ -24,7 +24,6 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.plane.xdp.Programs.Part;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -66,6 +65,7 @@ public final class XdpPlane implements Plane {
   private final TableReader readings;
   private final ConnectionFilter filter;
   private final EndedServers ended;
+  private final UnsupportedServices unsupported = new UnsupportedServices();
   private final TableResizer resizer;
   private final EvictionWatch full;
   private final KeyCollisions keyCollisions;
@@ -301,7 +301,11 @@ public final class XdpPlane implements Plane {
   public ApplyResult apply(ServiceTable desired) {
     try {
       List<ServiceTable.Service> carried =
-          desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
+          unsupported.of(desired).isEmpty()
+              ? desired.services()
+              : desired.services().stream()
+                  .filter(s -> UnsupportedServices.of(s).isEmpty())
+                  .toList();
       carried = synProxies.possible(carried);
       if (maps.hasFullNat() && carried.stream().anyMatch(XdpPlane::hasFullNat)) {
         maps.programs().needFullNat();
@@ -331,9 +335,7 @@ public final class XdpPlane implements Plane {
 
   @Override
   public List<Unsupported> unsupported(ServiceTable desired) {
-    List<Unsupported> all = new ArrayList<>();
-    desired.services().forEach(s -> UnsupportedServices.of(s).ifPresent(all::add));
-    return List.copyOf(all);
+    return unsupported.of(desired);
   }
 
   @Override
