@@ -29,6 +29,7 @@
     <module>snmp</module>
     <module>dbus</module>
     <module>announce</module>
+    <module>floating</module>
     <module>discovery</module>
     <module>director</module>
     <module>hooks</module>
@@ -158,6 +159,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-director</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-floating</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -79,6 +79,11 @@
       <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-floating</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

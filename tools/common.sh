@@ -246,6 +246,7 @@ test_packages="keepalived frr bird2 nginx-light tcpdump ethtool gcc iputils-ping
   snmp snmpd snmptrapd dbus-daemon ipvsadm kmod shellcheck tshark"
 # A kernel with IPVS that runs as a program; there is none for other processors.
 [ "$HOSTTYPE" != x86_64 ] || test_packages+=" user-mode-linux"
+test_packages+=" hcloud-cli python3-digitalocean"
 dist_packages="createrepo-c gpg rpm"
 
 # What a package is wanted for, where its name does not say it. Another flavour, version or source of

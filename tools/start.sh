@@ -87,8 +87,7 @@ start_sluice() {
       -XX:CompileThresholdScaling=10 -XX:TrimNativeHeapInterval=60000
       # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
       # command need not resolve. Plugins cannot bring modules of the JDK themselves.
-      --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre,java.net.http
-      "-Dsluice.plugins=${app:-/nonexistent}/plugins")
+      --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre,java.net.http)
     start_cache daemon warning
     # keepalived's signals are read by signalfd, so no thread of the JVM may take them: blocked here,
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with
@@ -124,5 +123,6 @@ start_sluice() {
     start_cache commands error
   fi
   exec ${launch[@]+"${launch[@]}"} "${shield[@]}" "$java" "${flags[@]}" ${SLUICE_JAVA_OPTS:-} \
+    "-Dsluice.plugins=${app:-/nonexistent}/plugins" \
     --enable-native-access=dev.sluice.linux "${modules[@]}" --module dev.sluice.cli/dev.sluice.cli.Main "$@"
 }

@@ -5,5 +5,6 @@ module dev.sluice.announce {
   requires static transitive org.jspecify;
 
   exports dev.sluice.announce;
+  exports dev.sluice.announce.provider;
   exports dev.sluice.announce.router;
 }

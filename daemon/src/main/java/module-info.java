@@ -10,7 +10,7 @@ module dev.sluice.daemon {
   requires dev.sluice.bfd;
   requires dev.sluice.check;
   requires dev.sluice.discovery;
-  requires dev.sluice.hooks;
+  requires transitive dev.sluice.hooks;
   requires dev.sluice.report;
   requires dev.sluice.http;
   requires dev.sluice.sync;
@@ -23,6 +23,7 @@ module dev.sluice.daemon {
       dev.sluice.daemon.log.SluiceLoggerFinder;
 
   exports dev.sluice.daemon;
+  exports dev.sluice.daemon.floating;
   exports dev.sluice.daemon.ipvs.table;
   exports dev.sluice.daemon.plane;
   exports dev.sluice.daemon.process;

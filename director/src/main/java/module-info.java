@@ -21,6 +21,7 @@ module dev.sluice.director {
   exports dev.sluice.director.drift;
   exports dev.sluice.director.election;
   exports dev.sluice.director.event;
+  exports dev.sluice.director.floating;
   exports dev.sluice.director.handover;
   exports dev.sluice.director.manual;
   exports dev.sluice.director.override;

@@ -53,7 +53,8 @@ public record StatusReport(
     @Nullable AnnounceReport announce,
     List<SourceReport> sources,
     @Nullable SiteReport site,
-    List<String> editedFiles) {
+    List<String> editedFiles,
+    List<FloatingReport> floatingAddresses) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -63,10 +64,14 @@ public record StatusReport(
     overrides = overrides == null ? List.of() : overrides;
     sources = sources == null ? List.of() : sources;
     editedFiles = editedFiles == null ? List.of() : editedFiles;
+    floatingAddresses = floatingAddresses == null ? List.of() : floatingAddresses;
   }
 
-  /** Everything is as the configuration file says. */
-  public StatusReport(
+  /**
+   * Everything is as the configuration file says. Not a constructor: the JSON generator chooses
+   * among those by the number of their parameters.
+   */
+  public static StatusReport asConfigured(
       String version,
       long pid,
       long generation,
@@ -85,7 +90,7 @@ public record StatusReport(
       List<Peer> peers,
       @Nullable String refusal,
       List<String> fileFaults) {
-    this(
+    return new StatusReport(
         version,
         pid,
         generation,
@@ -108,6 +113,7 @@ public record StatusReport(
         null,
         List.of(),
         null,
+        List.of(),
         List.of());
   }
 

@@ -93,6 +93,31 @@ public record Why(
         signs.stream().filter(s -> i.vips().contains(String.valueOf(s.vip()))).toList());
   }
 
+  /** The same, with what providers say of the instance's floating addresses among these. */
+  public Why with(List<FloatingReport> floating) {
+    List<Term> terms = new ArrayList<>(chain);
+    var answer = new StringBuilder(verdict);
+    for (FloatingReport one : floating) {
+      if (one.instance().equals(instance)) {
+        String held = one.address() + " " + one.holderText();
+        terms.add(
+            new Term(
+                "floating_address",
+                false,
+                one.checkedAt() == null
+                    ? held
+                    : "%s since %s, as %s said at %s"
+                        .formatted(held, one.since(), one.provider(), one.checkedAt())));
+        one.troubles().forEach(text -> terms.add(new Term("floating_address", false, text)));
+        if (one.state().equals("moving")) {
+          answer.append("; but the provider has not confirmed the move of ").append(one.address());
+        }
+      }
+    }
+    return new Why(
+        instance, state, since, master, answer.toString(), terms, decisions, history, signs);
+  }
+
   /** Puts the terms together; the first that decides is the verdict. */
   private static final class Chain {
     private final Vrrp i;

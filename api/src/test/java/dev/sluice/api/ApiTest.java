@@ -14,7 +14,7 @@ class ApiTest {
   @Test
   void statusKeepsTheContractsNames() {
     var report =
-        new StatusReport(
+        StatusReport.asConfigured(
             "0.1",
             1,
             2,

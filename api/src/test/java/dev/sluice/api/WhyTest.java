@@ -77,7 +77,7 @@ class WhyTest {
 
     Why why(SyncGroup... groups) {
       return Why.of(
-          new StatusReport(
+          StatusReport.asConfigured(
               "1",
               1,
               1,

@@ -87,6 +87,7 @@ class ArchitectureTest {
                       "sync",
                       "config",
                       "linux")),
+              Map.entry("floating", Set.of("announce", "config", "linux")),
               Map.entry("hooks", Set.of("director", "vrrp", "lvs", "config", "linux")),
               Map.entry("diagnose", Set.of("director", "api", "vrrp", "lvs", "config", "linux")),
               Map.entry(
@@ -174,7 +175,7 @@ class ArchitectureTest {
   private static final Pattern OWN_DEPENDENCY =
       Pattern.compile(
           "<groupId>dev\\.sluice</groupId>\\s*<artifactId>sluice-([a-z-]+)</artifactId>"
-              + "(?!\\s*<(?:type|scope)>)");
+              + "(?!\\s*<(?:type>|scope>test))");
 
   private static final JavaClasses CLASSES =
       new ClassFileImporter()

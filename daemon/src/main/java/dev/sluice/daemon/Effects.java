@@ -40,6 +40,7 @@ final class Effects {
       case Effect.FollowRoles e -> to.daemons.follow(e.masters());
       case Effect.Share e -> to.sync.share(e.sharing());
       case Effect.Tell e -> to.sync.tell(e.summary());
+      case Effect.CallProvider e -> to.floating.start(e, to.director::post);
       case Effect.StoreDrain e -> to.orders.storeDrain(e.since());
       case Effect.StoreSiteOrders e -> to.orders.storeSites(e.orders());
       case Effect.StoreSwitchovers e -> to.orders.storeSwitchovers(e.since());

@@ -10,6 +10,7 @@ import dev.sluice.daemon.announce.AnnounceService;
 import dev.sluice.daemon.bfd.BfdService;
 import dev.sluice.daemon.discovery.DiscoveryService;
 import dev.sluice.daemon.discovery.PoolHealth;
+import dev.sluice.daemon.floating.FloatingService;
 import dev.sluice.daemon.forwarding.PlaneAdapter;
 import dev.sluice.daemon.http.HttpService;
 import dev.sluice.daemon.ipvs.Ipvs;
@@ -62,6 +63,7 @@ final class Subsystems {
   final CoreThread core = new CoreThread(coreExecutor);
   final ScheduledThreadPoolExecutor timers = executor("sluice-scripts");
   final ScriptRunner scripts = new ScriptRunner(timers);
+  final FloatingService floating = new FloatingService(scripts);
   final EventMemory events;
   final FirewallWatch firewall = new FirewallWatch();
   final TrafficRecorder traffic = new TrafficRecorder();

@@ -55,6 +55,7 @@ public final class Director {
         List.of(
             this::tick,
             _ -> parts.instances().configureBfd(),
+            this::callProviders,
             _ -> parts.peers().reconcile(),
             parts.shared()::apply,
             this::resolveServices,
@@ -142,6 +143,7 @@ public final class Director {
       case Input.RoutingDaemon router -> parts.announcements().on(router.view());
       case Input.Warnings own -> warnings = own;
       case Input.CompareServices asked -> parts.drift().on(asked);
+      case Input.ProviderAnswered answer -> parts.floating().on(answer, now);
       case Input.Ordered order -> {
         parts.handover().on(order);
         if (isStopping()) {
@@ -184,6 +186,7 @@ public final class Director {
     parts.drift().configure(next);
     parts.quorums().configure(next);
     parts.instances().configure(next);
+    parts.floating().configure(next, now);
     parts
         .announcements()
         .configure(options.services() ? next.announce() : null, machine.announced());
@@ -196,6 +199,7 @@ public final class Director {
       parts.instances().on(status);
       parts.contest().on(status, now);
       parts.waits().on(status);
+      parts.floating().on(status, now);
     }
   }
 
@@ -235,6 +239,13 @@ public final class Director {
       parts.tables().tick();
       parts.drift().tick();
       parts.quorums().tick();
+    }
+  }
+
+  /** Before the services, whose table may take long: the plane forwards on a backup already. */
+  private void callProviders(Moment now) {
+    if (!isStopping()) {
+      parts.floating().reconcile(now);
     }
   }
 
@@ -327,7 +338,9 @@ public final class Director {
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
     deadline = Math.min(deadline, parts.contest().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
-    return isStopping() ? deadline : Math.min(deadline, parts.handover().nextDeadline());
+    long unlessStopping =
+        Math.min(parts.handover().nextDeadline(), parts.floating().nextDeadline());
+    return isStopping() ? deadline : Math.min(deadline, unlessStopping);
   }
 
   /**

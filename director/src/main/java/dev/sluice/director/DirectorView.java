@@ -1,6 +1,7 @@
 package dev.sluice.director;
 
 import dev.sluice.api.DriftAnswer;
+import dev.sluice.api.FloatingReport;
 import dev.sluice.api.PeerResult;
 import dev.sluice.api.ServerDrain;
 import dev.sluice.api.ServerWait;
@@ -264,6 +265,11 @@ public final class DirectorView {
     return parts.announcements().reports();
   }
 
+  /** The floating addresses. */
+  public List<FloatingReport> floating() {
+    return parts.floating().reports();
+  }
+
   /** The site; null: the configuration has none. */
   public @Nullable SiteReport site() {
     return parts.site().report();
@@ -279,7 +285,9 @@ public final class DirectorView {
 
   /** Whether addresses leave this director or come to it, or have a moment ago. */
   public boolean isHandingOver() {
-    return parts.handover().handsOver() || !parts.contest().lost().isEmpty();
+    return parts.handover().handsOver()
+        || !parts.contest().lost().isEmpty()
+        || parts.floating().isLeaving();
   }
 
   /** After {@link Input.Stopping}: whether the peers have the connections that were withheld. */
@@ -318,6 +326,7 @@ public final class DirectorView {
   /** What else needs a human, in sentences; {@link #announced} has its own. */
   public List<String> warnings() {
     return Stream.of(
+            parts.floating().warnings(),
             parts.instances().warnings(),
             parts.site().warnings(),
             parts.otherSites().warnings(),

@@ -20,6 +20,7 @@ import dev.sluice.director.drift.Drift;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.election.ReturningPeers;
+import dev.sluice.director.floating.FloatingAddresses;
 import dev.sluice.director.handover.Handover;
 import dev.sluice.director.handover.Situation;
 import dev.sluice.director.plane.PlaneLoader;
@@ -60,6 +61,7 @@ record Parts(
     OtherSites otherSites,
     SiteClients siteClients,
     OwnStanding standing,
+    FloatingAddresses floating,
     Handover handover) {
 
   static Parts of(Options options, long seed, Supplier<Configuration> running, Outbox out) {
@@ -85,9 +87,19 @@ record Parts(
     var announcements = new Announcements(readiness, drains, peers, out);
     var site = new SiteHealth(addresses, catalog, loader, plane, readiness, drains, peers, out);
     var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains);
+    var floating = new FloatingAddresses(peers, out);
     var situation =
         new Situation(
-            running, instances, peers, announcements, site, drains, readiness, services, survey);
+            running,
+            instances,
+            peers,
+            announcements,
+            site,
+            drains,
+            readiness,
+            services,
+            survey,
+            floating);
     var handover = new Handover(situation, tables, loader, seed, out);
     return new Parts(
         addresses,
@@ -115,6 +127,7 @@ record Parts(
         new OtherSites(drains),
         siteClients,
         new OwnStanding(instances, drains, site, siteClients, peers),
+        floating,
         handover);
   }
 }

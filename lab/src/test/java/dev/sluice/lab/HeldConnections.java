@@ -24,17 +24,17 @@ import java.util.concurrent.locks.LockSupport;
  * once the file GATE is there asks a last time and says {@code kept PORT} or {@code lost PORT
  * REASON}.
  */
-final class HeldConnections {
+public final class HeldConnections {
   private static final long PAUSE_NANOS = 200_000_000;
   private static final int TIMEOUT_MILLIS = 20_000;
 
   private HeldConnections() {}
 
-  static LabProcess serve(Host host, int firstPort, int ports) {
+  public static LabProcess serve(Host host, int firstPort, int ports) {
     return start(host, "serve", "" + firstPort, "" + ports);
   }
 
-  static LabProcess hold(
+  public static LabProcess hold(
       Host host, String address, int firstPort, int ports, int connections, Path gate) {
     LabProcess holder =
         start(host, "hold", address, "" + firstPort, "" + ports, "" + connections, gate.toString());
@@ -43,7 +43,7 @@ final class HeldConnections {
   }
 
   /** The number of connections to each port that were kept; all ports are in it. */
-  static Map<Integer, Integer> kept(LabProcess holder) {
+  public static Map<Integer, Integer> kept(LabProcess holder) {
     holder.awaitLog("done", Duration.ofMinutes(3));
     Map<Integer, Integer> kept = new TreeMap<>();
     for (String line : holder.log().lines().toList()) {

@@ -8,13 +8,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
 /** One key of {@code connection_sync} for all scenarios: making one takes seconds. */
-final class SyncKey {
+public final class SyncKey {
   private static byte[] bytes = {};
 
   private SyncKey() {}
 
   /** Writes it to a file that does not exist yet. */
-  static synchronized void writeTo(Path file) {
+  public static synchronized void writeTo(Path file) {
     try {
       if (bytes.length == 0) {
         List<String> make =

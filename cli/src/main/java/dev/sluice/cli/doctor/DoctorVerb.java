@@ -89,6 +89,7 @@ public final class DoctorVerb implements Verb {
     findings.addAll(ClientsCheck.examine(daemon, configuration));
     findings.addAll(AdvertsCheck.examine(daemon, configuration, DroppingChain::read));
     findings.addAll(LocalAddressCheck.examine(configuration));
+    findings.addAll(FloatingCheck.examine(configuration));
     findings.addAll(PeersCheck.examine(daemon));
     findings.addAll(ServiceCheck.examineTable(daemon == null ? null : daemon.plane().table()));
     if (daemon != null) {

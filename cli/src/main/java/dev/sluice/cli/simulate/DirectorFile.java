@@ -114,7 +114,8 @@ public final class DirectorFile {
         sync,
         file.announce(),
         file.site(),
-        file.api());
+        file.api(),
+        List.of());
   }
 
   public String name() {

@@ -86,6 +86,9 @@ public final class StatusText {
     if (report.announce() != null) {
       section(out, "Announced", AnnounceText.status(report.announce(), now));
     }
+    if (!report.floatingAddresses().isEmpty()) {
+      section(out, "Floating addresses", FloatingText.status(report.floatingAddresses(), now));
+    }
     if (report.site() != null) {
       section(out, "Site", SiteText.status(report.site()));
     }

@@ -27,7 +27,7 @@ class PeersCheckTest {
 
   private static StatusReport report(
       List<String> warnings, List<Peer> peers, @Nullable String refusal) {
-    return new StatusReport(
+    return StatusReport.asConfigured(
         "0.1",
         1,
         1,

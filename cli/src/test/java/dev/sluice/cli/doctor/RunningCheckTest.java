@@ -42,7 +42,7 @@ class RunningCheckTest {
             0,
             0);
     var report =
-        new StatusReport(
+        StatusReport.asConfigured(
             "0.1",
             1,
             1,

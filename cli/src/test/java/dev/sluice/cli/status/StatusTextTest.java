@@ -28,7 +28,7 @@ public class StatusTextTest {
   private static final Instant NOW = Instant.parse("2026-11-01T12:00:00Z");
 
   public static final StatusReport REPORT =
-      new StatusReport(
+      StatusReport.asConfigured(
           "0.1",
           4242,
           3,
@@ -362,7 +362,7 @@ public class StatusTextTest {
     String text =
         text(
             new StatusText(
-                new StatusReport(
+                StatusReport.asConfigured(
                     REPORT.version(),
                     REPORT.pid(),
                     REPORT.generation(),

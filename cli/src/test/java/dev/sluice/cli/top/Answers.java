@@ -235,6 +235,7 @@ final class Answers {
         null,
         List.of(),
         null,
+        List.of(),
         List.of());
   }
 }

@@ -10,6 +10,7 @@ import dev.sluice.config.model.Site;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.linux.Addresses;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -200,6 +201,8 @@ public final class ConfigurationChanges {
     if (c.site() != null) {
       blocks.put("site " + c.site().name(), c.site());
     }
+    c.floatingAddresses()
+        .forEach(a -> blocks.put("floating_address " + Addresses.text(a.address()), a));
     if (c.api() != null) {
       blocks.put("api", c.api());
     }

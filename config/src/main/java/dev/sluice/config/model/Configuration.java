@@ -30,7 +30,8 @@ public record Configuration(
     @Nullable ConnectionSync connectionSync,
     @Nullable Announce announce,
     @Nullable Site site,
-    @Nullable ApiSettings api) {
+    @Nullable ApiSettings api,
+    List<FloatingAddress> floatingAddresses) {
 
   public Configuration {
     vrrpInstances = List.copyOf(vrrpInstances);
@@ -38,6 +39,7 @@ public record Configuration(
     garpGroups = List.copyOf(garpGroups);
     virtualServers = List.copyOf(virtualServers);
     selectedServices = List.copyOf(selectedServices);
+    floatingAddresses = List.copyOf(floatingAddresses);
   }
 
   /**
@@ -75,7 +77,8 @@ public record Configuration(
         connectionSync,
         announce,
         site,
-        api);
+        api,
+        floatingAddresses);
   }
 
   /** Whether it has a virtual server of any kind. */
@@ -105,6 +108,7 @@ public record Configuration(
         null,
         null,
         null,
-        null);
+        null,
+        List.of());
   }
 }

@@ -11,6 +11,7 @@ import dev.sluice.config.model.TrackGroup;
 import dev.sluice.config.model.VirtualAddress;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.service.ClientGroups;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
@@ -87,4 +88,5 @@ public final class ConfigurationBuilder {
   public @Nullable Site site;
   public @Nullable TextSpan siteAt;
   public final List<ApiBuilder> apis = new ArrayList<>();
+  public final List<FloatingBuilder> floating = new ArrayList<>();
 }

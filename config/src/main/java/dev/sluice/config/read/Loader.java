@@ -2,6 +2,7 @@ package dev.sluice.config.read;
 
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.FloatingAddress;
 import dev.sluice.config.model.GlobalDefs;
 import dev.sluice.config.model.LvsDefs;
 import dev.sluice.config.model.ProcessSettings;
@@ -11,6 +12,7 @@ import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.model.VrrpScript;
 import dev.sluice.config.model.VrrpSyncGroup;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
@@ -74,6 +76,8 @@ public final class Loader {
     vrrp.judgeInterfaces();
     GlobalDefs global = config.global.build(scripts, vrrpCounts, checkersRun);
     TrackerDefs trackers = trackers(config, context, vrrpScripts);
+    List<FloatingAddress> floating =
+        FloatingBuilder.build(config.floating, instances, scripts, context.diagnostics());
     scripts.judge();
     Configuration configuration =
         new Configuration(
@@ -96,7 +100,8 @@ public final class Loader {
             config.connectionSync == null ? null : config.connectionSync.build(instances, context),
             config.announce == null ? null : config.announce.build(config.site, context),
             config.site,
-            ApiBuilder.build(config.apis, context));
+            ApiBuilder.build(config.apis, context),
+            floating);
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
     new ServiceLint(config, configuration, context).run();

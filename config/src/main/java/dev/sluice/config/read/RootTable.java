@@ -8,6 +8,7 @@ import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.floating.FloatingTable;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.ServiceBlocks;
 import dev.sluice.config.read.service.SiteBuilder;
@@ -196,6 +197,7 @@ final class RootTable {
     ServiceBlocks.add(TABLE);
     AnnounceBuilder.add(TABLE);
     SiteBuilder.add(TABLE);
+    FloatingTable.add(TABLE);
     ApiBuilder.add(TABLE);
     dialects();
   }

@@ -66,6 +66,9 @@ public sealed interface JournalEvent {
   /** Something about announced addresses, or the routing daemon. */
   record Announce(AnnounceEvent event) implements JournalEvent {}
 
+  /** Something about a floating address. */
+  record Floating(FloatingEvent event) implements JournalEvent {}
+
   /** An operator has drained a site, here or on another director. */
   record SiteDrained(String site) implements JournalEvent {}
 

@@ -253,18 +253,11 @@ public final class Handover {
     if (patient && waits() && decided.size() < plan.reported().size()) {
       return new Moving(plan, moving.since(), moving.deadline(), decided);
     }
-    List<SwitchoverAnswer> moves = new ArrayList<>();
-    for (Group group : plan.reported()) {
-      double millis =
-          (decided.getOrDefault(group.first().name(), time.nanos()) - moving.since()) / 1e6;
-      if (plan.comesBack()) {
-        moves.add(Outcomes.returned(group, group.in(states), millis));
-      } else if (waits()) {
-        moves.add(Outcomes.left(group, group.in(states), millis));
-      } else {
-        moves.add(new SwitchoverAnswer("begun", group.names(), null, null, null));
-      }
+    var decision = new Moving(plan, moving.since(), now.providersAwaitedUntil(plan), decided);
+    if (ordered != null && waits() && time.nanos() < decision.deadline()) {
+      return decision;
     }
+    List<SwitchoverAnswer> moves = Outcomes.moves(decision, waits(), now, time);
     switch (plan.drain()) {
       case Plan.NoDrain _ -> {}
       case Plan.OfDirector _ -> now.drains().orderDirector(!plan.comesBack(), time);

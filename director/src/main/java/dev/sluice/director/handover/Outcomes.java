@@ -5,11 +5,13 @@ import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,33 @@ import org.jspecify.annotations.Nullable;
 /** The answers to orders that were carried out. */
 final class Outcomes {
   private Outcomes() {}
+
+  /**
+   * What has become of each group.
+   *
+   * @param waited false: the order does not wait for a successor
+   */
+  static List<SwitchoverAnswer> moves(
+      Stage.Moving moving, boolean waited, Situation now, Moment time) {
+    var states = Group.byRouterId(now.instances().all());
+    List<SwitchoverAnswer> moves = new ArrayList<>();
+    for (Group group : moving.plan().reported()) {
+      Group then = group.in(states);
+      double millis =
+          (moving.decided().getOrDefault(group.first().name(), time.nanos()) - moving.since())
+              / 1e6;
+      SwitchoverAnswer move =
+          moving.plan().comesBack()
+              ? returned(group, then, millis)
+              : waited
+                  ? left(group, then, millis)
+                  : new SwitchoverAnswer("begun", group.names(), null, null, null);
+      String unmoved =
+          waited && move.result().equals("done") ? now.floating().unmoved(then.names()) : null;
+      moves.add(unmoved == null ? move : then.answer("nobody", "VRRP has moved, but " + unmoved));
+    }
+    return moves;
+  }
 
   /**
    * Of instances that were told to leave.

@@ -12,6 +12,7 @@ import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.election.Instances;
+import dev.sluice.director.floating.FloatingAddresses;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.site.SiteHealth;
@@ -39,7 +40,8 @@ public record Situation(
     Drains drains,
     Readiness readiness,
     ServiceFlow services,
-    ServiceSurvey survey) {
+    ServiceSurvey survey,
+    FloatingAddresses floating) {
 
   List<Group> groups() {
     return Group.of(instances.all());
@@ -117,5 +119,11 @@ public record Situation(
   /** The peers that tell of themselves. */
   List<InetAddress> heard() {
     return peers.all().stream().filter(p -> p.summary() != null).map(Peer::address).toList();
+  }
+
+  /** Until when a plan waits for providers to move the floating addresses of its instances. */
+  long providersAwaitedUntil(Plan plan) {
+    return floating.awaitedUntil(
+        plan.reported().stream().flatMap(group -> group.names().stream()).toList());
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.director.port;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.api.PeerResult;
 import dev.sluice.api.SiteReport;
 import dev.sluice.bfd.BfdDesired;
@@ -9,6 +10,7 @@ import dev.sluice.check.CheckTarget;
 import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.FloatingAddress;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.Overrides;
@@ -157,6 +159,9 @@ public sealed interface Effect {
    */
   record AnnounceRoutes(@Nullable Announce settings, Map<InetAddress, RouteClass> classes)
       implements Immediate {}
+
+  /** Calls the provider of a floating address; {@link Input.ProviderAnswered} follows. */
+  record CallProvider(long number, FloatingAddress settings, ProviderCall call) implements Effect {}
 
   // --- files and people
   // ---------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 package dev.sluice.director.port;
 
+import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.Configuration;
@@ -167,6 +168,9 @@ public sealed interface Input {
 
   /** What the routing daemon has said. */
   record RoutingDaemon(RouterView view) implements Input {}
+
+  /** The end of the {@link Effect.CallProvider} with this number. */
+  record ProviderAnswered(long number, ProviderAnswer answer) implements Input {}
 
   // --- the operator
   // -------------------------------------------------------------------------------

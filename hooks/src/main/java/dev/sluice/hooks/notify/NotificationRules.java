@@ -97,6 +97,7 @@ final class NotificationRules {
           JournalEvent.Passive _,
           JournalEvent.Discovery _,
           JournalEvent.Announce _,
+          JournalEvent.Floating _,
           JournalEvent.SiteDrained _,
           JournalEvent.SiteUndrained _,
           JournalEvent.ChangeLost _,

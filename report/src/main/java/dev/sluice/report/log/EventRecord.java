@@ -5,6 +5,7 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.api.Event;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
@@ -75,6 +76,7 @@ public final class EventRecord {
       case JournalEvent.Bfd(BfdEvent e) -> "bfd_" + word(e.getClass());
       case JournalEvent.Sync(SyncEvent e) -> "sync_" + word(e.getClass());
       case JournalEvent.Announce(AnnounceEvent e) -> "announce_" + word(e.getClass());
+      case JournalEvent.Floating(FloatingEvent e) -> "floating_" + word(e.getClass());
       case JournalEvent.Discovery(DiscoveryEvent e) -> "discovery_" + word(e.getClass());
       case JournalEvent.Pool(PoolEvent e, var _) -> word(e.getClass());
       case JournalEvent.Passive e -> "passive_" + word(e.finding().getClass());
@@ -93,6 +95,9 @@ public final class EventRecord {
       case JournalEvent.Bfd(BfdEvent e) -> about(e);
       case JournalEvent.Sync(SyncEvent e) -> about(e);
       case JournalEvent.Announce(AnnounceEvent e) -> about(e);
+      case JournalEvent.Floating(FloatingEvent.HolderChanged e) ->
+          new About(Addresses.text(e.address()), null, e.from(), e.to(), null);
+      case JournalEvent.Floating(FloatingEvent e) -> About.of(Addresses.text(e.address()));
       case JournalEvent.SiteDrained e -> About.of(e.site());
       case JournalEvent.ChangeLost e -> About.change(e.subject(), e.loser(), e.winner(), null);
       case JournalEvent.SiteUndrained e -> About.of(e.site());

@@ -123,6 +123,8 @@ public final class LogText {
                   + ": neither knew of the other, and the later one wins");
       case JournalEvent.SiteUndrained e ->
           say(Level.INFO, "site " + e.site() + " is no longer drained");
+      case JournalEvent.Floating(var e) ->
+          say(FloatingLogText.level(e), FloatingLogText.sentence(e));
       case JournalEvent.Announce(var e) ->
           say(AnnounceLogText.level(e), AnnounceLogText.sentence(e));
       case JournalEvent.Discovery(DiscoveryEvent.Failed e) ->

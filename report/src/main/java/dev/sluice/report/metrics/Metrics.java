@@ -64,6 +64,7 @@ public final class Metrics {
     if (report.site() != null) {
       metrics.site(report.site());
     }
+    FloatingMetrics.write(report.floatingAddresses(), metrics.out);
     metrics.services(services);
     ForwardingMetrics.write(services, metrics.out);
     metrics.sources(report.sources());

@@ -139,7 +139,8 @@ public final class StatusReports {
         announced == null ? null : announced.report(),
         sources,
         site,
-        editedFiles);
+        editedFiles,
+        services.view().floating());
   }
 
   private static String edited(List<String> files) {

@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.Failure;
+import dev.sluice.api.FloatingReport;
 import dev.sluice.api.StatusReport.Service;
 import dev.sluice.api.StatusReport.Symptom;
 import dev.sluice.api.Why;
@@ -60,9 +61,16 @@ public final class WhyReports {
       }
     }
     var all = VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(bfd.snapshot()));
-    var instance = WhyAnswer.instance(kind, name, all);
+    List<FloatingReport> floating = services.view().floating();
+    var instance =
+        WhyAnswer.instance(kind, name, all)
+            .or(() ->
+                floating.stream()
+                    .filter(one -> kind.equals("vip") && one.address().equals(name))
+                    .flatMap(one -> WhyAnswer.instance("instance", one.instance(), all).stream())
+                    .findFirst());
     if (instance.isPresent()) {
-      Why why = Why.of(instance.get(), all, VrrpReports.groups(snapshot), signs);
+      Why why = Why.of(instance.get(), all, VrrpReports.groups(snapshot), signs).with(floating);
       return () -> why;
     }
     return switch (kind) {

@@ -233,6 +233,9 @@ final class DirectorThread {
         daemon.announce(e);
         give(new Input.RoutesAnnounced(Map.of()));
       }
+      case Effect.CallProvider e ->
+          observer.called(
+              machine, e, answer -> send(new Input.ProviderAnswered(e.number(), answer)));
       case Effect.StoreDrain e -> machine.files.storeDrain(e.since());
       case Effect.StoreSiteOrders e -> machine.files.storeSiteOrders(e.orders());
       case Effect.StoreSwitchovers e -> machine.files.storeSwitchovers(e.since());

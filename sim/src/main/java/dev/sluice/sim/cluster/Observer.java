@@ -1,10 +1,12 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
+import java.util.function.Consumer;
 
 /** Sees what happens in a cluster. It must not act at once: use {@link Cluster#at}. */
 public interface Observer {
@@ -43,4 +45,7 @@ public interface Observer {
 
   /** A connection leaves for a peer. */
   default void sent(Machine from, Machine to, SharedConnection connection) {}
+
+  /** A director calls the provider of a floating address, which may answer later. */
+  default void called(Machine machine, Effect.CallProvider call, Consumer<ProviderAnswer> answer) {}
 }

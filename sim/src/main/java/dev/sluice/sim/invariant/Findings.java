@@ -22,6 +22,8 @@ public final class Findings {
     CAUGHT_UP_BEFORE_PREEMPTING,
     HANDOVER_DONE,
     HANDOVER_REFUSED,
+    /** A call of a former master has taken effect after it had given way. */
+    FLOATING_ADDRESS_TAKEN_LATE,
     REPORTS_AUDITED,
     STATE_RECOMPUTED
   }

@@ -50,6 +50,7 @@ public final class Judge {
     world.watch(drift);
     world.watch(new SenderInvariant(world));
     world.watch(new DrainInvariant(world));
+    world.watch(new ProviderInvariant(world, findings));
   }
 
   /**

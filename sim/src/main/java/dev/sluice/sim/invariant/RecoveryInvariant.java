@@ -127,7 +127,12 @@ final class RecoveryInvariant implements Watcher {
         return "stays with " + master + ", although " + other + " has the higher priority";
       }
     }
-    return null;
+    boolean floats =
+        world.layout().has(Layout.Option.FLOATING_ADDRESS)
+            && address.equals(world.layout().virtualAddresses().getFirst());
+    return floats && !world.provider().restsAt(master)
+        ? "is with " + master + ", and its floating address is not"
+        : null;
   }
 
   private @Nullable String announcers(InetAddress address) {

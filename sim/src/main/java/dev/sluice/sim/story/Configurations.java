@@ -84,6 +84,9 @@ public final class Configurations {
       String announced = block("virtual_ipaddress", Addresses.text(addresses.getFirst()));
       text.append(block("announce", announced, "routing_daemon bird", "hold_up 1"));
     }
+    if (layout.has(Option.FLOATING_ADDRESS)) {
+      text.append(floating(file));
+    }
     if (layout.has(Option.SYNC_GROUP)) {
       text.append(block("vrrp_sync_group both", block("group", name(file, 0), name(file, 1))));
     }
@@ -130,6 +133,15 @@ public final class Configurations {
         "lb_kind DR",
         "protocol TCP",
         servers.toString());
+  }
+
+  private static String floating(File file) {
+    return block(
+        "floating_address 203.0.113.10",
+        "vrrp_instance " + name(file, 0),
+        "provider aws_elastic",
+        "interval 5",
+        "switchover_wait 8");
   }
 
   /** A rename exchanges the names of two instances. */

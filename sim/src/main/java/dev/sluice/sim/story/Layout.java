@@ -52,7 +52,9 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     /** Also adds the service {@link #MANAGED}. */
     SHARE_CHANGES,
     /** With {@code alpha}, so a backup has no server in its table. */
-    HA_SUSPEND
+    HA_SUSPEND,
+    /** A provider moves one more address, which follows the first instance. No client uses it. */
+    FLOATING_ADDRESS
   }
 
   public Layout {

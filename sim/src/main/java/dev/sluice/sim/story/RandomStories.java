@@ -57,7 +57,7 @@ public final class RandomStories {
 
   private RandomStories(long seed) {
     random = new SplittableRandom(seed);
-    layout = layout(seed % 6 == 0, seed % 4 == 1);
+    layout = layout(seed);
   }
 
   /** Always the same story for a seed. */
@@ -92,7 +92,7 @@ public final class RandomStories {
     return new Story(seed, layout, physics, answer, faults);
   }
 
-  private Layout layout(boolean tracksQuorum, boolean sharesChanges) {
+  private Layout layout(long seed) {
     Layout.Kind kind =
         chance(72) ? Layout.Kind.VRRP : chance(60) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
     int directors =
@@ -107,11 +107,14 @@ public final class RandomStories {
       maybe(options, Option.FAST_FAILOVER, 7);
       maybe(options, chance(70) ? Option.UNICAST : Option.VIRTUAL_MAC, 50);
       maybe(options, Option.FAST_ADVERTS, 35);
-      if (tracksQuorum && options.contains(Option.CONNECTION_SYNC)) {
+      if (seed % 6 == 0 && options.contains(Option.CONNECTION_SYNC)) {
         options.add(Option.TRACK_QUORUM);
       }
+      if (seed % 8 == 0) {
+        options.add(Option.FLOATING_ADDRESS);
+      }
     }
-    if (sharesChanges && options.contains(Option.CONNECTION_SYNC)) {
+    if (seed % 4 == 1 && options.contains(Option.CONNECTION_SYNC)) {
       options.add(Option.SHARE_CHANGES);
     }
     return new Layout(kind, directors, options);

@@ -1,5 +1,6 @@
 package dev.sluice.sim.world;
 
+import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -9,6 +10,7 @@ import dev.sluice.sim.story.Fault;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Passes everything on to several watchers, in their order. */
@@ -115,6 +117,13 @@ final class Watchers implements Watcher {
   public void broken(Connection connection, Machine by, String how) {
     for (Watcher watcher : all) {
       watcher.broken(connection, by, how);
+    }
+  }
+
+  @Override
+  public void called(Machine machine, Effect.CallProvider call, Consumer<ProviderAnswer> answer) {
+    for (Watcher watcher : all) {
+      watcher.called(machine, call, answer);
     }
   }
 }

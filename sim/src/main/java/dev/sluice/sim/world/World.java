@@ -24,6 +24,7 @@ public final class World {
   private final Cluster cluster;
   private final Paths paths;
   private final Clients clients;
+  private final Provider provider;
 
   /** The world at time 0, with all faults planned. */
   public World(Story story, Configurations files) {
@@ -47,6 +48,8 @@ public final class World {
     this.clients = new Clients(this, random.split());
     watchers.add(paths);
     watchers.add(clients);
+    this.provider = new Provider(this, new SplittableRandom(story.seed() + 2));
+    watchers.add(provider);
     new FaultInjector(this, files).plan(random);
   }
 
@@ -77,6 +80,10 @@ public final class World {
 
   public Clients clients() {
     return clients;
+  }
+
+  public Provider provider() {
+    return provider;
   }
 
   public long now() {

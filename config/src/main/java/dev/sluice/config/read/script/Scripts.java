@@ -120,6 +120,16 @@ public final class Scripts {
     return script;
   }
 
+  /** The command that moves a floating address. Null: it cannot run, which is said. */
+  public @Nullable Script provider(ScriptCommand command) {
+    ShellSyntax.warn(command, true, diagnostics);
+    Script script = run(command, "nothing moves the address");
+    if (script != null) {
+      warnOfDefect(command, LoadResult.DEFECTIVE_SCRIPT, "each call to the provider fails");
+    }
+    return script;
+  }
+
   /** The script stays configured: it works as soon as the file is fixed, without a reload. */
   private void warnOfDefect(ScriptCommand command, String code, String consequence) {
     defects

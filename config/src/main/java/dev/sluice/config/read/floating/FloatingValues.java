@@ -1,0 +1,88 @@
+package dev.sluice.config.read.floating;
+
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.ValueType;
+import dev.sluice.config.text.Word;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The kinds of values of a {@code floating_address}. */
+final class FloatingValues {
+  private static final int LONGEST_ID = 128;
+
+  private FloatingValues() {}
+
+  /** A word that a function accepts, or refuses with null. */
+  private record Parsed<T>(
+      String syntax,
+      String expected,
+      Function<String, @Nullable T> parser,
+      List<String> accepted,
+      List<String> refused)
+      implements ValueType<T> {
+    @Override
+    public @Nullable T read(Args args) {
+      Word word = args.require(expected);
+      if (word == null) {
+        return null;
+      }
+      T value = parser.apply(word.text());
+      if (value == null) {
+        // Not the word itself: it may be a token in the wrong place.
+        args.invalid(
+            word,
+            "floating-value",
+            args.subject() + " needs " + expected,
+            args.subject() + " " + accepted.getFirst());
+      }
+      return value;
+    }
+  }
+
+  static ValueType<String> id(String syntax, String example) {
+    return new Parsed<String>(
+        syntax,
+        "a name of letters, digits and . : _ -",
+        text -> isId(text) ? text : null,
+        List.of(example),
+        List.of("a/b", "-x"));
+  }
+
+  private static boolean isId(String text) {
+    return text.length() <= LONGEST_ID && text.matches("[A-Za-z0-9][A-Za-z0-9.:_-]*");
+  }
+
+  static ValueType<Path> file() {
+    return new Parsed<Path>(
+        "FILE",
+        "the absolute path of a file",
+        text -> text.matches("/\\P{Cc}*[^/\\p{Cc}]") ? Path.of(text) : null,
+        List.of("/etc/sluice/provider.token"),
+        List.of("token", "/etc/"));
+  }
+
+  static ValueType<URI> url() {
+    return new Parsed<URI>(
+        "URL",
+        "an http or https URL without user, query or fragment",
+        FloatingValues::base,
+        List.of("https://api.example.net/v1"),
+        List.of("api.example.net", "https://me@api.example.net", "https://api.example.net/?a"));
+  }
+
+  private static @Nullable URI base(String text) {
+    try {
+      var url = new URI(text.endsWith("/") ? text.substring(0, text.length() - 1) : text);
+      boolean web = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
+      boolean plain =
+          url.getUserInfo() == null && url.getQuery() == null && url.getFragment() == null;
+      return web && plain && url.getHost() != null && url.getPort() <= 65535 ? url : null;
+    } catch (URISyntaxException _) {
+      return null;
+    }
+  }
+}

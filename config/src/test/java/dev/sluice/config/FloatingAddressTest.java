@@ -1,0 +1,55 @@
+package dev.sluice.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.FloatingAddress;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class FloatingAddressTest {
+  private static final String INSTANCE =
+      "vrrp_instance %s {\ninterface eth0\nvirtual_router_id %d\nunicast_peer {\n10.0.0.2\n}\nvirtual_ipaddress {\n%s\n}\n}\n";
+
+  private static LoadResult load(String address, String lines) {
+    String text =
+        "floating_address %s {\n%s\n}\n".formatted(address, lines.replace(';', '\n'))
+            + INSTANCE.formatted("mail", 1, "203.0.113.25")
+            + INSTANCE.formatted("web", 2, "203.0.113.10");
+    return ConfigLoader.parse("test.conf", text, new FakeEnvironment());
+  }
+
+  @Test
+  void itBelongsToTheInstanceThatHasTheAddress() {
+    LoadResult loaded = load("203.0.113.10", "provider hetzner;token_file /etc/token");
+    assertThat(loaded.configuration().floatingAddresses())
+        .extracting(FloatingAddress::instance)
+        .containsExactly("web");
+    assertThat(loaded.losses()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          203.0.113.10    | token_file /t                                  | has no provider
+          203.0.113.10    | provider hetzner                               | has no token
+          203.0.113.10    | provider hetzner;token_file a-secret           | absolute path
+          203.0.113.10    | provider hetzner;token_file /t;server_id lb1   | not a number
+          203.0.113.10    | provider hetzner;token_file /t;endpoint api.io | wrong value
+          203.0.113.10    | provider aws_private;route_table rtb-1         | does not use
+          203.0.113.10    | provider aws_route                             | no route table
+          203.0.113.10    | provider command;command /absent               | no command that can run
+          203.0.113.10    | provider aws_private;vrrp_instance wbe         | does not exist
+          203.0.113.11    | provider aws_elastic                           | belongs to no vrrp_instance
+          2001:db8::1     | provider aws_elastic                           | IPv6
+          203.0.113.10/32 | provider aws_elastic                           | not a single IP address
+          """)
+  void aBlockThatIsNotFullyUnderstoodMovesNothing(String address, String lines, String message) {
+    LoadResult loaded = load(address, lines);
+    assertThat(loaded.configuration().floatingAddresses()).isEmpty();
+    assertThat(loaded.diagnostics()).anyMatch(one -> one.message().contains(message));
+    assertThat(loaded.verdict()).isNotEqualTo(LoadVerdict.CLEAN);
+  }
+}

@@ -1,0 +1,310 @@
+package dev.sluice.director.floating;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderAnswer.Holder;
+import dev.sluice.announce.provider.ProviderAnswer.Refused;
+import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.api.FloatingReport;
+import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.director.event.FloatingEvent;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Addresses;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps one floating address where the master is: ask who holds it, take it if needed, ask again.
+ * One call at a time. It never releases the address, which could undo the winner's call.
+ */
+final class AddressLoop {
+  private static final long LONG_AGO = Long.MIN_VALUE / 2;
+  private static final long CHECK_NANOS = 600 * Moment.SECOND;
+
+  /** The last calls of a rate limit are kept for a failover. */
+  private static final int SCARCE_SLOWDOWN = 4;
+
+  /** This director's part, as VRRP has it. */
+  enum Role {
+    MASTER,
+    /** A master that waits for its successor. */
+    OFFERING,
+    OTHER
+  }
+
+  final Failures failures = new Failures();
+  final Losses losses = new Losses();
+  private final Outbox out;
+  private FloatingAddress settings;
+  private Role role = Role.OTHER;
+  private long terms;
+  private @Nullable InetAddress master;
+
+  private ProviderCall next = ProviderCall.READ;
+  private @Nullable ProviderCall running;
+  private long number;
+  private long calls;
+  private long dueAt;
+  private long takeAt = LONG_AGO;
+  private long checkAt = LONG_AGO;
+  private int takes;
+
+  /** When the address last had a reason to move. */
+  private long changedAt;
+
+  private @Nullable Holder holder;
+  private @Nullable Moment holderSince;
+  private @Nullable Moment readAt;
+  private long moves;
+
+  /** Since when this master is not known to hold the address. */
+  private long missingSince = Moment.NEVER;
+
+  /** When it ended to be MASTER, as long as nobody else is known to hold the address. */
+  private long leftAt = Moment.NEVER;
+
+  AddressLoop(FloatingAddress settings, Outbox out, long now) {
+    this.settings = settings;
+    this.out = out;
+    this.dueAt = now;
+    this.changedAt = now;
+  }
+
+  /** A reload tries everything again: it is what people do after they have changed a token. */
+  void configure(FloatingAddress reloaded, long now) {
+    settings = reloaded;
+    checkAt = LONG_AGO;
+    if (losses.count() < 2) {
+      takeAt = LONG_AGO;
+    }
+    dueAt = now;
+  }
+
+  /** Takes the state of the instance; null: it does not run. */
+  void on(VrrpStatus.@Nullable Instance instance, long now) {
+    Role before = role;
+    role =
+        instance == null || instance.state() != VrrpState.MASTER
+            ? Role.OTHER
+            : instance.offering() ? Role.OFFERING : Role.MASTER;
+    // A director that hears late may have missed a whole term.
+    boolean newTerm = instance != null && instance.terms() != terms;
+    InetAddress heard = instance == null ? null : instance.master();
+    if (role == Role.MASTER && (before != role || newTerm)) {
+      missingSince = now;
+      leftAt = Moment.NEVER;
+      settle(now);
+    } else if (role == Role.OTHER && before != role) {
+      missingSince = Moment.NEVER;
+      leftAt = now;
+      failures.clear(ProviderCall.TAKE);
+      settle(now);
+    } else if (role == Role.OTHER && !Objects.equals(heard, master)) {
+      settle(now);
+    }
+    terms = instance == null ? terms : instance.terms();
+    master = heard;
+  }
+
+  /** Another director may have been MASTER until now: looks at once, and takes without delay. */
+  void settle(long now) {
+    losses.settle(now);
+    takes = 0;
+    takeAt = LONG_AGO;
+    changedAt = now;
+    next = ProviderCall.READ;
+    dueAt = now;
+  }
+
+  /** Begins the next call, if it is due. */
+  void reconcile(LongSupplier numbers, long now) {
+    losses.forget(now);
+    if (now < nextDeadline()) {
+      return;
+    }
+    ProviderCall call = next == ProviderCall.TAKE && role != Role.MASTER ? ProviderCall.READ : next;
+    if (call == ProviderCall.TAKE && takes++ == 0) {
+      tell(new FloatingEvent.Taking(settings.address(), holder == null ? null : holder.holder()));
+    }
+    running = call;
+    next = ProviderCall.READ;
+    dueAt = Moment.NEVER;
+    number = numbers.getAsLong();
+    calls++;
+    out.add(new Effect.CallProvider(number, settings, call));
+  }
+
+  long nextDeadline() {
+    return running != null ? Moment.NEVER : Math.max(dueAt, failures.pausedUntil());
+  }
+
+  void on(Input.ProviderAnswered input, Moment time) {
+    ProviderCall call = running;
+    if (call == null || input.number() != number) {
+      return;
+    }
+    running = null;
+    long due =
+        switch (input.answer()) {
+          case Holder read -> onHolder(read, time);
+          case ProviderAnswer.Done _ -> onDone(call, time.nanos());
+          case Refused refused -> onRefused(call, refused, time.nanos());
+        };
+    dueAt = Math.min(dueAt, due);
+  }
+
+  private long onHolder(Holder read, Moment time) {
+    long now = time.nanos();
+    failures.clear(ProviderCall.READ);
+    remember(read, time);
+    if (isHere()) {
+      missingSince = Moment.NEVER;
+      takes = 0;
+      takeAt = LONG_AGO;
+      failures.clear(ProviderCall.TAKE);
+    } else if (role == Role.MASTER) {
+      if (missingSince == Moment.NEVER) {
+        missingSince = now;
+        takeAt = losses.add(read.holder(), interval(), now);
+      }
+      next = now >= takeAt ? ProviderCall.TAKE : ProviderCall.READ;
+      return Math.clamp(takeAt, now, nextLook(now));
+    } else if (read.holder() != null) {
+      leftAt = Moment.NEVER;
+    }
+    // A question that has come up meanwhile goes first.
+    if (now >= checkAt && dueAt == Moment.NEVER) {
+      next = ProviderCall.CHECK;
+      return now;
+    }
+    return nextLook(now);
+  }
+
+  private void remember(Holder read, Moment time) {
+    Holder before = holder;
+    holder = read;
+    readAt = time;
+    if (before == null || !Objects.equals(before.holder(), read.holder())) {
+      holderSince = time;
+      changedAt = time.nanos();
+      moves += before == null ? 0 : 1;
+      tell(
+          new FloatingEvent.HolderChanged(
+              settings.address(),
+              before == null ? null : before.holder(),
+              read.holder(),
+              isHere()));
+    }
+  }
+
+  private long onDone(ProviderCall call, long now) {
+    failures.clear(call);
+    failures.clear(ProviderCall.CHECK);
+    checkAt = now + CHECK_NANOS;
+    if (call == ProviderCall.CHECK) {
+      return nextLook(now);
+    }
+    // Reads may lag behind, so the next one is no reason to take it again at once.
+    delayTake(now + Math.min(Moment.SECOND << Math.min(takes, 12), interval()));
+    return now;
+  }
+
+  private long onRefused(ProviderCall call, Refused refused, long now) {
+    boolean urgent = missingSince != Moment.NEVER || isLeaving(now);
+    long retry = failures.add(call, refused, interval(), urgent, now);
+    switch (call) {
+      case READ -> {
+        return retry;
+      }
+      case TAKE -> delayTake(retry);
+      case CHECK -> checkAt = retry;
+    }
+    return Math.min(retry, nextLook(now));
+  }
+
+  private void delayTake(long until) {
+    // Unless VRRP has decided anew during the call.
+    if (takes > 0) {
+      takeAt = until;
+    }
+  }
+
+  /** Often after a change, because a slow call of the last master may still take effect. */
+  private long nextLook(long now) {
+    long longest = interval() * (holder != null && holder.scarce() ? SCARCE_SLOWDOWN : 1);
+    return now
+        + (isLeaving(now)
+            ? Moment.SECOND / 2
+            : Math.clamp((now - changedAt) / 4, Moment.SECOND, longest));
+  }
+
+  private long interval() {
+    return settings.interval().toNanos();
+  }
+
+  private void tell(FloatingEvent event) {
+    out.event(new JournalEvent.Floating(event));
+  }
+
+  /** Whether the provider's last answer named this director. */
+  boolean isHere() {
+    return holder != null && holder.self().equals(holder.holder());
+  }
+
+  /** Whether clients may still come to this former master; at most for {@code switchover_wait}. */
+  boolean isLeaving(long now) {
+    return leftAt != Moment.NEVER && now - leftAt < settings.switchoverWait().toNanos();
+  }
+
+  /** Since when the provider has not followed VRRP's last change here; {@code NEVER}: it has. */
+  long unconfirmedSince() {
+    return Math.min(leftAt, missingSince);
+  }
+
+  FloatingAddress settings() {
+    return settings;
+  }
+
+  Role role() {
+    return role;
+  }
+
+  /** Null: the provider has not answered yet. */
+  @Nullable Holder holder() {
+    return holder;
+  }
+
+  @Nullable Moment holderSince() {
+    return holderSince;
+  }
+
+  FloatingReport report(List<String> troubles) {
+    String state =
+        unconfirmedSince() != Moment.NEVER
+            ? "moving"
+            : holder == null
+                ? "unknown"
+                : holder.holder() == null ? "unassigned" : isHere() ? "here" : "elsewhere";
+    return new FloatingReport(
+        Addresses.text(settings.address()),
+        settings.provider().word(),
+        settings.instance(),
+        state,
+        holder == null ? null : holder.holder(),
+        holder == null ? settings.serverId() : holder.self(),
+        holderSince == null ? null : holderSince.instant().toString(),
+        readAt == null ? null : readAt.instant().toString(),
+        troubles,
+        moves,
+        calls,
+        failures.total());
+  }
+}

@@ -1,0 +1,135 @@
+package dev.sluice.director.floating;
+
+import dev.sluice.announce.provider.ProviderAnswer.Holder;
+import dev.sluice.announce.provider.ProviderAnswer.Refused;
+import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.director.port.Moment;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** What needs a human at one floating address. */
+final class Troubles {
+  /** Most providers move an address within a few seconds. */
+  private static final long SLOW_SECONDS = 15;
+
+  /** A trouble is the same while its kind is, though its text counts seconds. */
+  enum Kind {
+    READ,
+    TAKE,
+    CHECK,
+    SLOW,
+    MISPLACED,
+    STRANGER,
+    CONTESTED
+  }
+
+  private Troubles() {}
+
+  static Map<Kind, String> of(AddressLoop loop, long now) {
+    Map<Kind, String> all = new EnumMap<>(Kind.class);
+    failure(loop, ProviderCall.READ, "cannot ask who holds it")
+        .ifPresent(text -> all.put(Kind.READ, text));
+    failure(loop, ProviderCall.TAKE, "cannot take it").ifPresent(text -> all.put(Kind.TAKE, text));
+    if (all.isEmpty()) {
+      failure(loop, ProviderCall.CHECK, "could not take it in a failover")
+          .ifPresent(text -> all.put(Kind.CHECK, text));
+    }
+    long since = loop.unconfirmedSince();
+    long seconds = since == Moment.NEVER ? 0 : (now - since) / Moment.SECOND;
+    if (seconds >= SLOW_SECONDS) {
+      all.put(Kind.SLOW, late(loop, seconds));
+    } else if (since == Moment.NEVER && isMisplaced(loop, now)) {
+      all.put(
+          Kind.MISPLACED,
+          "the master has not taken it; "
+              + whereabouts(loop)
+              + "; remedy: run 'sluice status' on the master");
+    }
+    FloatingAddress settings = loop.settings();
+    Holder read = loop.holder();
+    if (read != null
+        && read.holder() != null
+        && !loop.isHere()
+        && !settings.peerIds().isEmpty()
+        && !settings.peerIds().contains(read.holder())) {
+      all.put(
+          Kind.STRANGER,
+          read.holder()
+              + " holds it, which is neither this director nor a peer_id; remedy: find out what assigned it there, or add the peer_id");
+    }
+    if (loop.losses.count() > 0) {
+      all.put(Kind.CONTESTED, contested(loop.losses));
+    }
+    return all;
+  }
+
+  private static Optional<String> failure(AddressLoop loop, ProviderCall call, String what) {
+    return Optional.ofNullable(loop.failures.lasting(call))
+        .map(refused -> what + ": " + refused.message() + "; remedy: " + remedy(refused));
+  }
+
+  private static String remedy(Refused refused) {
+    return switch (refused.reason()) {
+      case DENIED ->
+          "correct the credentials or the block, and run 'sluice reload' to retry at once";
+      case RATE_LIMITED -> "find what else uses up the provider's rate limit, or raise interval";
+      case BUSY, UNAVAILABLE ->
+          "check the provider's status and the route to its API; sluice keeps trying";
+    };
+  }
+
+  /** Says that the provider has not followed VRRP. */
+  static String late(AddressLoop loop, long seconds) {
+    Refused last = loop.failures.last(ProviderCall.TAKE);
+    boolean leaves = loop.role() == AddressLoop.Role.OTHER;
+    return "the provider has not confirmed its move to %s after %d s; %s%s"
+        .formatted(
+            leaves ? "the new master" : "this master",
+            seconds,
+            whereabouts(loop),
+            leaves
+                ? "; remedy: run 'sluice status' on the master"
+                : last == null ? "" : " (" + last.message() + ")");
+  }
+
+  private static boolean isMisplaced(AddressLoop loop, long now) {
+    Holder read = loop.holder();
+    Moment since = loop.holderSince();
+    // The master sees an address go only at its next look.
+    long patience = loop.settings().interval().toNanos() + SLOW_SECONDS * Moment.SECOND;
+    return loop.role() == AddressLoop.Role.OTHER
+        && read != null
+        && since != null
+        && (read.holder() == null || loop.isHere())
+        && now - since.nanos() >= patience;
+  }
+
+  private static String whereabouts(AddressLoop loop) {
+    Holder read = loop.holder();
+    if (read == null) {
+      return "its holder is unknown";
+    }
+    return read.holder() == null
+        ? "it was last seen unassigned"
+        : loop.isHere()
+            ? "it was last seen at this director"
+            : "it was last seen at " + read.holder();
+  }
+
+  private static String contested(Losses losses) {
+    String other = losses.lastTo();
+    String what =
+        other == null ? "it was unassigned from this master" : other + " took it from this master";
+    return what
+        + (losses.count() == 1
+            ? " within the last 10 min"
+            : " " + losses.count() + " times, so sluice waits before it takes it back")
+        + "; remedy: "
+        + (other == null
+            ? "find"
+            : "if that is a director, both are MASTER, so check why adverts do not arrive; otherwise find")
+        + " the person or program that moves the address";
+  }
+}

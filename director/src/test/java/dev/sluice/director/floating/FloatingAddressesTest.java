@@ -1,0 +1,184 @@
+package dev.sluice.director.floating;
+
+import static dev.sluice.announce.provider.ProviderCall.CHECK;
+import static dev.sluice.announce.provider.ProviderCall.READ;
+import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.announce.provider.ProviderAnswer.Refused;
+import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Order;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.vrrp.VrrpState;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** One director, and a provider that answers every tenth of a second. */
+class FloatingAddressesTest {
+  private static final String FILE =
+      Blocks.instance(100)
+          + "floating_address 192.0.2.10 {\nprovider aws_elastic\npeer_id lb2\n}\n";
+
+  private final TestDirector director = TestDirector.of(FILE);
+  private final Map<ProviderCall, Refused> refusals = new EnumMap<>(ProviderCall.class);
+  private @Nullable String holder = "lb2";
+  private boolean rivalTakesBack;
+  private int answered;
+
+  private void run(int seconds) {
+    for (int i = 0; i < seconds * 10; i++) {
+      while (answered < calls().size()) {
+        Effect.CallProvider call = director.all(Effect.CallProvider.class).get(answered++);
+        director.give(new Input.ProviderAnswered(call.number(), answer(call.call())));
+      }
+      holder = rivalTakesBack ? "lb2" : holder;
+      director.pass(100);
+    }
+  }
+
+  private ProviderAnswer answer(ProviderCall call) {
+    if (refusals.containsKey(call)) {
+      return refusals.get(call);
+    }
+    holder = call == TAKE ? "lb1" : holder;
+    return call == READ
+        ? new ProviderAnswer.Holder("lb1", holder, false)
+        : new ProviderAnswer.Done();
+  }
+
+  private List<ProviderCall> calls() {
+    return director.all(Effect.CallProvider.class).stream().map(Effect.CallProvider::call).toList();
+  }
+
+  private List<ProviderCall> callsDuring(int seconds) {
+    int before = answered;
+    run(seconds);
+    return calls().subList(before, answered);
+  }
+
+  private void becomeMaster() {
+    run(1);
+    director.become(VrrpState.MASTER);
+    run(200);
+  }
+
+  private String trouble() {
+    return String.join("\n", director.view().warnings());
+  }
+
+  @Test
+  void aBackupChecksItsPermissionAndNeverTakesOrReleases() {
+    assertThat(callsDuring(1)).containsOnly(READ, CHECK);
+    becomeMaster();
+    director.become(VrrpState.BACKUP);
+    assertThat(callsDuring(100)).doesNotContain(TAKE);
+    assertThat(trouble()).contains("has not confirmed its move to the new master");
+    holder = "lb2";
+    run(30);
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
+  void aNewMasterAsksAtOnceAndThenSeldom() {
+    run(200);
+    director.become(VrrpState.MASTER);
+    assertThat(calls()).hasSize(answered + 1);
+    assertThat(callsDuring(1)).containsExactly(READ, TAKE, READ);
+    assertThat(director.view().floating().getFirst().state()).isEqualTo("here");
+    run(200);
+    assertThat(callsDuring(300)).hasSize(10).containsOnly(READ);
+  }
+
+  @Test
+  void theLosersLateCallIsUndoneWithinASecondOrTwoAndIsNoTrouble() {
+    becomeMaster();
+    director.win();
+    run(3);
+    holder = "lb2";
+    run(2);
+    assertThat(holder).isEqualTo("lb1");
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
+  void twoMastersTakeTurnsEverMoreSlowlyUntilTheyMeet() {
+    becomeMaster();
+    rivalTakesBack = true;
+    assertThat(callsDuring(360)).filteredOn(TAKE::equals).hasSizeBetween(4, 6);
+    assertThat(trouble()).contains("lb2 took it from this master", "both are MASTER");
+    rivalTakesBack = false;
+    director.win();
+    run(1);
+    assertThat(holder).isEqualTo("lb1");
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
+  void anOutageIsRetriedSoonAndABadTokenOnlyAtTheIntervalOrAReload() {
+    refusals.put(TAKE, new Refused(Reason.UNAVAILABLE, "HTTP 502"));
+    becomeMaster();
+    assertThat(callsDuring(40)).filteredOn(TAKE::equals).hasSize(10);
+    assertThat(trouble()).contains("cannot take it: HTTP 502", "last seen at lb2");
+    refusals.put(TAKE, new Refused(Reason.DENIED, "token_readonly"));
+    run(5);
+    assertThat(callsDuring(60)).filteredOn(TAKE::equals).hasSize(2);
+    refusals.clear();
+    director.configure(FILE);
+    run(1);
+    assertThat(holder).isEqualTo("lb1");
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
+  void notEvenATakeoverCallsDuringThePauseThatTheProviderAsksFor() {
+    refusals.put(READ, new Refused(Reason.RATE_LIMITED, "slow down", Duration.ofSeconds(20)));
+    run(1);
+    assertThat(trouble()).contains("slow down");
+    refusals.clear();
+    director.become(VrrpState.MASTER);
+    assertThat(callsDuring(18)).isEmpty();
+    assertThat(callsDuring(2)).contains(TAKE);
+  }
+
+  @Test
+  void aBackupReportsAMissingPermissionAStrangerAndAnAddressThatNobodyTakes() {
+    refusals.put(CHECK, new Refused(Reason.DENIED, "token_readonly"));
+    holder = "build7";
+    run(100);
+    assertThat(trouble())
+        .contains("could not take it in a failover: token_readonly", "build7 holds it");
+    refusals.clear();
+    holder = null;
+    run(100);
+    assertThat(director.view().warnings()).singleElement().asString().contains("unassigned");
+  }
+
+  @Test
+  void aSwitchoverThatTheProviderDoesNotFollowFailsAfterItsWait() {
+    becomeMaster();
+    Supplier<Order.@Nullable Outcome> outcome =
+        director.order(new Order.Switchover(new SwitchoverOrder("web", null, false, true), false));
+    run(28);
+    assertThat(outcome.get()).isNull();
+    assertThat(director.view().isHandingOver()).isTrue();
+    run(4);
+    assertThat(outcome.get())
+        .isInstanceOfSatisfying(
+            Order.Switched.class,
+            switched -> {
+              assertThat(switched.answer().result()).isEqualTo("nobody");
+              assertThat(switched.answer().reason()).contains("VRRP has moved", "after 30 s");
+            });
+  }
+}

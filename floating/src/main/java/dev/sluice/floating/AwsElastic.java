@@ -1,0 +1,68 @@
+package dev.sluice.floating;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** An Elastic IP. */
+final class AwsElastic implements Provider {
+  private final Ec2 ec2;
+  private final FloatingAddress settings;
+  private @Nullable String allocation;
+
+  AwsElastic(FloatingAddress settings) {
+    this.ec2 = new Ec2(settings);
+    this.settings = settings;
+  }
+
+  @Override
+  public ProviderAnswer.Holder holder() throws Refusal {
+    List<Xml> found =
+        ec2.call("DescribeAddresses", Map.of("PublicIp.1", Addresses.text(settings.address())))
+            .get("addressesSet")
+            .items();
+    if (found.isEmpty()) {
+      throw new Refusal(Reason.DENIED, "the account has no such Elastic IP in this region");
+    }
+    allocation = found.getFirst().get("allocationId").text();
+    return ec2.holder(found.getFirst().get("networkInterfaceId").textOrNull());
+  }
+
+  private Map<String, String> association() throws Refusal {
+    if (allocation == null) {
+      ProviderAnswer _ = holder();
+    }
+    Map<String, String> all =
+        new HashMap<>(
+            Map.of(
+                "AllocationId",
+                Objects.requireNonNull(allocation),
+                "NetworkInterfaceId",
+                ec2.self(),
+                "AllowReassociation",
+                "true"));
+    InetAddress target = settings.access().privateAddress();
+    if (target != null) {
+      all.put("PrivateIpAddress", Addresses.text(target));
+    }
+    return all;
+  }
+
+  @Override
+  public void take() throws Refusal {
+    Xml _ = ec2.call("AssociateAddress", association());
+  }
+
+  @Override
+  public void checkPermission() throws Refusal {
+    Xml _ = ec2.describeSelf();
+    ec2.dryRun("AssociateAddress", association());
+  }
+}

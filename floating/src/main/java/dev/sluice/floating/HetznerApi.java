@@ -1,0 +1,110 @@
+package dev.sluice.floating;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.config.model.ConnectionLimits;
+import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Hetzner Cloud's API, as https://docs.hetzner.cloud describes it. */
+final class HetznerApi {
+  private static final int MOST_PAGES = 100;
+
+  final TokenApi api;
+  private final Metadata metadata;
+  private @Nullable String self;
+
+  HetznerApi(FloatingAddress settings) {
+    this.api = new TokenApi(settings, "https://api.hetzner.cloud/v1", HetznerApi::error);
+    this.metadata = Metadata.of(settings);
+    this.self = settings.serverId();
+  }
+
+  private static Refusal error(Http.Response response, Json body) {
+    String code = body.get("error").get("code").textOrEmpty();
+    Reason reason =
+        switch (code) {
+          case "locked", "conflict" -> Reason.BUSY;
+          case "rate_limit_exceeded" -> Reason.RATE_LIMITED;
+          default -> response.reason();
+        };
+    return response.refusal(reason, code, body.get("error").get("message").textOrEmpty());
+  }
+
+  /** This server's ID. */
+  long self() throws Refusal {
+    if (self == null) {
+      self = metadata.value("/hetzner/v1/metadata/instance-id", Map.of(), "[1-9][0-9]{0,17}");
+    }
+    return Long.parseLong(self);
+  }
+
+  ProviderAnswer.Holder holder(@Nullable Long server) throws Refusal {
+    return new ProviderAnswer.Holder(
+        Long.toString(self()), server == null ? null : server.toString(), api.isScarce());
+  }
+
+  /** A question about an item of a list. */
+  interface Test {
+    boolean holds(Json item) throws Refusal;
+  }
+
+  /** The first item of a paged list that passes a test; null: none does. */
+  @Nullable Json find(String list, Test test) throws Refusal {
+    for (int page = 1; page <= MOST_PAGES; page++) {
+      Json answer = api.get("/" + list + "?per_page=50&page=" + page);
+      for (Json item : answer.get(list).items()) {
+        if (test.holds(item)) {
+          return item;
+        }
+      }
+      if (answer.get("meta").get("pagination").get("next_page").isNull()) {
+        break;
+      }
+    }
+    return null;
+  }
+
+  /** Begins an action, and waits for its end. */
+  void act(String path, Map<String, Object> body) throws Refusal {
+    Json action = api.send("POST", path, body).get("action");
+    long id = action.get("id").number();
+    if (!isOver(action)) {
+      action =
+          Polling.await(
+              "action " + id, () -> api.get("/actions/" + id).get("action"), HetznerApi::isOver);
+    }
+    if (!action.get("status").text().equals("success")) {
+      Json error = action.get("error");
+      throw new Refusal(
+          Reason.UNAVAILABLE,
+          "action %d failed: %s: %s"
+              .formatted(id, error.get("code").textOrEmpty(), error.get("message").textOrEmpty()));
+    }
+  }
+
+  /** An update without fields changes nothing, and a read-only token may not send it. */
+  void checkWritable(String path) throws Refusal {
+    Json _ = api.send("PUT", path, Map.of());
+  }
+
+  /** Whether an address, or a network in CIDR notation, contains an address. */
+  static boolean contains(String network, InetAddress address) {
+    String[] parts = network.split("/", 2);
+    try {
+      InetAddress first = InetAddress.ofLiteral(parts[0]);
+      int bits = parts.length == 2 ? Integer.parseInt(parts[1]) : Addresses.width(first);
+      return first.getClass() == address.getClass()
+          && new ConnectionLimits.Net(first, bits).contains(address);
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
+  }
+
+  private static boolean isOver(Json action) {
+    return !action.get("status").textOrEmpty().equals("running");
+  }
+}

@@ -1,0 +1,5 @@
+/** The providers of floating addresses: two operations each, in the words of their APIs. */
+@NullMarked
+package dev.sluice.floating;
+
+import org.jspecify.annotations.NullMarked;

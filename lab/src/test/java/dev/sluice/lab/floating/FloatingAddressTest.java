@@ -1,0 +1,226 @@
+package dev.sluice.lab.floating;
+
+import static dev.sluice.lab.floating.Cloud.ADDRESS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.lab.Command;
+import dev.sluice.lab.ConfigBlocks;
+import dev.sluice.lab.Director;
+import dev.sluice.lab.HeldConnections;
+import dev.sluice.lab.Host;
+import dev.sluice.lab.Json;
+import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabExtension;
+import dev.sluice.lab.LabProcess;
+import dev.sluice.lab.Requirements;
+import dev.sluice.lab.Segment;
+import dev.sluice.lab.SyncKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** A pair behind a router that sends the address to whomever the provider's double names. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class FloatingAddressTest {
+  private static final int CONNECTIONS = 10;
+
+  private Lab lab;
+  private Segment lan;
+  private Host client;
+  private HetznerCloud cloud;
+  private Path token;
+  private Director a;
+  private Director b;
+
+  /** Servers see the floating address, so that connections can move with it. */
+  private void startPair(Lab of) throws Exception {
+    lab = of;
+    lan = lab.segment("lan");
+    Segment outside = lab.segment("outside");
+    Host router =
+        outside.join(lan.join(lab.host("router"), Cloud.ROUTER + "/24"), "eth1", "10.94.0.254/24");
+    router.sysctl("net.ipv4.ip_forward", "1");
+    client = outside.join(lab.host("client"), "10.94.0.9/24");
+    Host web = outside.join(lab.host("web"), "10.94.0.11/24");
+    List.of(client, web).forEach(host -> host.ip("route", "add", "default", "via", "10.94.0.254"));
+    LabProcess _ = HeldConnections.serve(web, 80, 1);
+    cloud = new HetznerCloud(router);
+    cloud.start();
+    token = Files.writeString(lab.folder("token").resolve("token"), cloud.token);
+    Path key = lab.folder("key").resolve("sync.key");
+    SyncKey.writeTo(key);
+    a = director(1, key).start();
+    b = director(2, key).start();
+    awaitAt(a, 1);
+    List.of(a, b).forEach(Director::awaitInStep);
+  }
+
+  private Director director(int id, Path key) {
+    Host host = lan.join(lab.host("lb" + id), "10.95.0." + id + "/24");
+    host.ip("route", "add", "default", "via", Cloud.ROUTER);
+    host.sysctl("net.ipv4.ip_forward", "1");
+    String peer = "10.95.0." + (3 - id);
+    String block =
+        """
+        floating_address %s {
+          provider hetzner
+          token_file %s
+          endpoint %s
+          metadata_endpoint %s
+          peer_id %d
+          interval 2
+          switchover_wait 200
+        }
+        """
+            .formatted(ADDRESS, token, HetznerCloud.ENDPOINT, Cloud.URL, 3 - id);
+    return Director.of(
+        host,
+        Requirements.sluice(),
+        ConfigBlocks.connectionSync(key, peer)
+            + ConfigBlocks.instance(
+                200 - 50 * id, "0.5", ADDRESS + "/32", "unicast_peer {\n" + peer + "\n}")
+            + block
+            + ConfigBlocks.service(ADDRESS, "FNAT", "", "10.94.0.11"));
+  }
+
+  private static Json floating(Director director) {
+    return director.ask("status").get("floating_addresses").items().stream()
+        .findFirst()
+        .orElse(new Json(null));
+  }
+
+  private void awaitAt(Director master, long id) {
+    master.awaitMaster("web", ADDRESS);
+    lab.await(
+        "the address at " + master,
+        () ->
+            cloud.holder() == id
+                && !cloud.isLocked()
+                && floating(master).get("state").text().equals("here"));
+  }
+
+  private void awaitTrouble(Director director, String words) {
+    lab.await(
+        "trouble: " + words, () -> director.ask("status").get("warnings").text().contains(words));
+  }
+
+  private LabProcess hold(Path gate) {
+    return HeldConnections.hold(client, ADDRESS, 80, 1, CONNECTIONS, gate);
+  }
+
+  private static void assertKept(LabProcess holder) {
+    assertThat(HeldConnections.kept(holder)).as(holder.log()).isEqualTo(Map.of(80, CONNECTIONS));
+  }
+
+  @Test
+  void aSwitchoverWaitsForTheProviderAndAHealedPartitionEndsAtTheMaster(Lab of) throws Exception {
+    Requirements.tool("nft", "nftables");
+    startPair(of);
+    Path gate = lab.folder("gate").resolve("open");
+    LabProcess before = hold(gate);
+    cloud.stalled = true;
+    var switchover =
+        CompletableFuture.supplyAsync(
+            () -> a.verb("switchover", "web"), task -> Thread.ofPlatform().start(task));
+    lab.await("b to ask for the address", () -> cloud.isLocked() && !a.holds(ADDRESS));
+    LabProcess meanwhile = hold(gate);
+    assertThat(switchover).isNotDone();
+    assertThat(b.verb("why", "vip", ADDRESS).out())
+        .contains("has not confirmed", "held by 1 since");
+    cloud.stalled = false;
+    switchover.get().orThrow();
+    assertThat(cloud.holder()).isEqualTo(2);
+    a.verb("switchover", "web", "--back").orThrow();
+    assertThat(cloud.holder()).isOne();
+    Files.createFile(gate);
+    assertKept(before);
+    assertKept(meanwhile);
+
+    // The loser's call takes effect only after the partition has healed.
+    cloud.stalled = true;
+    b.host()
+        .exec(
+            "nft",
+            "add table inet split; add chain inet split in { type filter hook input priority 0; }; add rule inet split in ip saddr 10.95.0.1 drop; add chain inet split out { type filter hook output priority 0; }; add rule inet split out ip daddr 10.95.0.1 drop");
+    lab.await("b to ask for the address", cloud::isLocked);
+    b.host().exec("nft", "delete table inet split");
+    lab.await("b to yield", () -> b.vrrpState("web").equals("BACKUP"));
+    cloud.stalled = false;
+    awaitAt(a, 1);
+    assertKept(hold(gate));
+    assertThat(a.verb("status").out()).contains("Floating addresses", "held by 1 (this director)");
+  }
+
+  @Test
+  void anExpiredTokenShowsOnTheBackupAndAPowerCutOutlastsTheProvidersOutage(Lab of)
+      throws Exception {
+    startPair(of);
+    cloud.token = "second-secret";
+    awaitTrouble(b, "unable to authenticate");
+    Command.Result doctor = b.verb("doctor");
+    assertThat(doctor.out()).containsPattern("fail +203.0.113.10 .*unable to authenticate");
+    Files.writeString(token, cloud.token);
+    lab.await("the new token to be used", () -> floating(b).get("troubles").items().isEmpty());
+
+    Path gate = lab.folder("gate").resolve("open");
+    cloud.down = true;
+    lan.isolate(a.host());
+    b.awaitMaster("web", ADDRESS);
+    awaitTrouble(b, "HTTP 502");
+    assertThat(b.vrrpState("web")).isEqualTo("MASTER");
+    assertThat(b.verb("metrics").out())
+        .contains("sluice_floating_state{address=\"203.0.113.10\",state=\"moving\"} 1");
+    cloud.down = false;
+    awaitAt(b, 2);
+    Files.createFile(gate);
+    assertKept(hold(gate));
+
+    cloud.assign(3);
+    awaitTrouble(b, "3 holds it, which is neither");
+    awaitAt(b, 2);
+    assertThat(b.process().log()).contains("taking it from 1").doesNotContain("-secret", "FAULT");
+    assertThat(doctor.out() + b.ask("status")).doesNotContain("-secret");
+  }
+
+  @Test
+  void aCommandMovesTheAddress(Lab of) throws IOException {
+    lab = of;
+    Path holder = Files.writeString(lab.folder("provider").resolve("holder"), "other\n");
+    Path script =
+        Files.writeString(
+            holder.resolveSibling("move"),
+            """
+            #!/bin/sh
+            echo 'a warning of the tool' >&2
+            [ "$2" = %s ] || exit 1
+            case $1 in
+              holder) cat %s ;;
+              take) mkdir %2$s.tried 2>/dev/null && exit 75; echo "$3" >%2$s ;;
+            esac
+            """
+                .formatted(ADDRESS, holder));
+    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Director alone =
+        Director.of(
+                lab.segment("lan").join(lab.host("lb1"), "10.95.0.1/24"),
+                Requirements.sluice(),
+                "global_defs {\nscript_user root\n}\n"
+                    + ConfigBlocks.instance(100, "0.2", ADDRESS + "/32")
+                    + "floating_address %s {\nprovider command\ncommand %s\ninterval 1\n}\n"
+                        .formatted(ADDRESS, script))
+            .start();
+    lab.await("the address to be here", () -> floating(alone).get("state").text().equals("here"));
+    assertThat(holder).hasContent("lb1");
+    Files.writeString(holder, "");
+    awaitTrouble(alone, "has to print one ID");
+  }
+}

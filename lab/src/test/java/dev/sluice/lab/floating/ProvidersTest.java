@@ -1,0 +1,226 @@
+package dev.sluice.lab.floating;
+
+import static dev.sluice.announce.provider.ProviderCall.CHECK;
+import static dev.sluice.announce.provider.ProviderCall.READ;
+import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static dev.sluice.lab.floating.Cloud.ADDRESS;
+import static dev.sluice.lab.floating.Tenant.holder;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderAnswer.Reason;
+import dev.sluice.announce.provider.ProviderClient;
+import dev.sluice.lab.Command;
+import dev.sluice.lab.Lab;
+import dev.sluice.lab.LabExtension;
+import dev.sluice.lab.Requirements;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Each provider against its double, and the doubles against the providers' own clients. */
+@Tag("netns")
+@ExtendWith(LabExtension.class)
+class ProvidersTest {
+  private static final ProviderAnswer DONE = new ProviderAnswer.Done();
+
+  static void assertRefused(ProviderAnswer answer, Reason reason, String words) {
+    assertThat(answer)
+        .isInstanceOfSatisfying(
+            ProviderAnswer.Refused.class,
+            refused -> {
+              assertThat(refused.reason()).as(refused.message()).isEqualTo(reason);
+              assertThat(refused.message()).contains(words).doesNotContain("-secret");
+            });
+  }
+
+  @Test
+  void hetznerMovesAFloatingIp(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    var cloud = new HetznerCloud(tenant.router);
+    cloud.start();
+    String lines = "provider hetzner\ntoken_file " + tenant.tokenFile;
+    ProviderClient client = tenant.client(ADDRESS, HetznerCloud.ENDPOINT, lines);
+    assertThat(client.call(READ)).isEqualTo(new ProviderAnswer.Holder("1", null, false));
+    assertThat(client.call(CHECK)).isEqualTo(DONE);
+    assertThat(cloud.holder()).as("a check moves nothing").isZero();
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+
+    cloud.assign(2);
+    cloud.refusesReassignment = true;
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(holder(client)).isEqualTo("1");
+    assertThat(holder(tenant.client("2001:db8:1::5", HetznerCloud.ENDPOINT, lines))).isEqualTo("3");
+    assertRefused(
+        tenant.client("203.0.113.99", HetznerCloud.ENDPOINT, lines).call(READ),
+        Reason.DENIED,
+        "no such Floating IP");
+    assertRefused(
+        tenant.client(ADDRESS, HetznerCloud.ENDPOINT, lines + "\nserver_id 99").call(CHECK),
+        Reason.DENIED,
+        "'99' not found");
+  }
+
+  @Test
+  void hetznersErrorsSayWhetherToTryAgain(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    var cloud = new HetznerCloud(tenant.router);
+    ProviderClient client =
+        tenant.client(
+            ADDRESS, HetznerCloud.ENDPOINT, "provider hetzner\ntoken_file " + tenant.tokenFile);
+    assertRefused(client.call(READ), Reason.UNAVAILABLE, "no answer from 10.95.0.254:8000");
+    cloud.start();
+    cloud.stalled = true;
+    int _ = cloud.begin(() -> {});
+    assertRefused(client.call(TAKE), Reason.BUSY, "another action is already running");
+    cloud.readOnly = true;
+    assertRefused(client.call(CHECK), Reason.DENIED, "token_readonly");
+    cloud.remaining = 2;
+    assertThat(client.call(READ)).isEqualTo(new ProviderAnswer.Holder("1", null, true));
+    cloud.remaining = 0;
+    assertRefused(client.call(READ), Reason.RATE_LIMITED, "limit of 3600 requests");
+    cloud.token = "second-secret";
+    assertRefused(client.call(READ), Reason.DENIED, "unable to authenticate");
+    cloud.down = true;
+    assertRefused(client.call(READ), Reason.UNAVAILABLE, "HTTP 502");
+    for (String content : List.of("", "token = second-secret", "one-secret\ntwo-secret", "\0")) {
+      Files.writeString(tenant.tokenFile, content);
+      assertRefused(client.call(READ), Reason.DENIED, "the token and nothing else");
+    }
+    Files.delete(tenant.tokenFile);
+    assertRefused(client.call(READ), Reason.DENIED, "cannot read token_file");
+  }
+
+  @Test
+  void hetznerMovesAnAliasIpAndLeavesTheOthers(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    var cloud = new HetznerCloud(tenant.router);
+    cloud.start();
+    cloud.aliases.putAll(Map.of(1L, List.of("10.96.0.51"), 3L, List.of("10.96.0.100")));
+    String lines = "provider hetzner_alias\ntoken_file " + tenant.tokenFile;
+    ProviderClient client = tenant.client("10.96.0.100", HetznerCloud.ENDPOINT, lines);
+    assertThat(holder(client)).isEqualTo("3");
+    assertThat(client.call(CHECK)).isEqualTo(DONE);
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(cloud.aliases)
+        .isEqualTo(Map.of(1L, List.of("10.96.0.51", "10.96.0.100"), 3L, List.of()));
+    assertThat(holder(client)).isEqualTo("1");
+    assertRefused(
+        tenant.client("10.97.0.1", HetznerCloud.ENDPOINT, lines).call(READ),
+        Reason.DENIED,
+        "in no network");
+  }
+
+  @Test
+  void digitalOceanMovesAReservedIp(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    var cloud = new DigitalOceanCloud(tenant.router);
+    cloud.start();
+    cloud.assign(2);
+    ProviderClient client =
+        tenant.client(
+            ADDRESS,
+            DigitalOceanCloud.ENDPOINT,
+            "provider digitalocean\ntoken_file " + tenant.tokenFile);
+    assertThat(holder(client)).isEqualTo("2");
+    assertThat(client.call(CHECK)).isEqualTo(DONE);
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+    cloud.stalled = true;
+    int _ = cloud.begin(() -> {});
+    assertRefused(client.call(TAKE), Reason.BUSY, "pending event");
+    cloud.remaining = 0;
+    assertThat(client.call(READ))
+        .isEqualTo(
+            new ProviderAnswer.Refused(
+                Reason.RATE_LIMITED,
+                "HTTP 429: too_many_requests: API Rate limit exceeded.",
+                Duration.ofSeconds(7)));
+  }
+
+  @Test
+  void awsMovesAPrivateAddressWithTheInstancesRole(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    var cloud = new Ec2Cloud(tenant.router);
+    cloud.start();
+    cloud.assign(2);
+    ProviderClient client = tenant.client(ADDRESS, Cloud.URL, "provider aws_private");
+    assertThat(holder(client)).isEqualTo("eni-2");
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+    assertThat(holder(client)).isEqualTo("eni-1");
+    cloud.remaining = 0;
+    assertRefused(client.call(READ), Reason.RATE_LIMITED, "Request limit exceeded.");
+    assertRefused(
+        tenant
+            .client(ADDRESS, Cloud.URL, "provider aws_private\ntoken_file " + tenant.tokenFile)
+            .call(READ),
+        Reason.DENIED,
+        "aws_access_key_id");
+  }
+
+  @Test
+  void hetznersOwnClientAcceptsTheDouble(Lab lab) throws Exception {
+    Requirements.tool("hcloud", "hcloud-cli");
+    var tenant = new Tenant(lab);
+    var cloud = new HetznerCloud(tenant.router);
+    cloud.start();
+    Function<String, Command.Result> hcloud =
+        words ->
+            tenant.server.run(
+                Stream.concat(
+                        Stream.of(
+                            "env",
+                            "HOME=" + lab.folder("home"),
+                            "HCLOUD_ENDPOINT=" + HetznerCloud.ENDPOINT,
+                            "HCLOUD_TOKEN=first-secret",
+                            "hcloud"),
+                        Stream.of(words.split(" ")))
+                    .toArray(String[]::new));
+    hcloud.apply("floating-ip assign 7 2").orThrow();
+    assertThat(cloud.holder()).isEqualTo(2);
+    assertThat(hcloud.apply("floating-ip describe 7 -o format={{.IP}}@{{.Server.ID}}").orThrow())
+        .contains("203.0.113.10@2");
+    cloud.stalled = true;
+    int _ = cloud.begin(() -> {});
+    assertThat(hcloud.apply("floating-ip assign 7 1").err()).contains("(locked)");
+    cloud.token = "second-secret";
+    assertThat(hcloud.apply("floating-ip list").err()).contains("(unauthorized)");
+  }
+
+  @Test
+  void digitalOceansPythonClientAcceptsTheDouble(Lab lab) throws Exception {
+    Assumptions.assumeTrue(
+        Files.isDirectory(Path.of("/usr/lib/python3/dist-packages/digitalocean")),
+        "needs its client: apt-get install python3-digitalocean");
+    var tenant = new Tenant(lab);
+    var cloud = new DigitalOceanCloud(tenant.router);
+    cloud.start();
+    String program =
+        """
+        import digitalocean
+        ip = digitalocean.FloatingIP(token='first-secret', ip='203.0.113.10')
+        action = digitalocean.Action(token='first-secret', **ip.assign(2)['action'])
+        while action.status == 'in-progress':
+            action.load_directly()
+        print(action.status, ip.load().droplet['id'])
+        """;
+    assertThat(
+            tenant.server.exec(
+                "env",
+                "DIGITALOCEAN_END_POINT=" + DigitalOceanCloud.ENDPOINT + "/",
+                "/usr/bin/python3",
+                "-c",
+                program))
+        .contains("completed 2");
+  }
+}

@@ -1,0 +1,80 @@
+package dev.sluice.lab.floating;
+
+import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.announce.provider.ProviderClient;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.floating.Providers;
+import dev.sluice.lab.Host;
+import dev.sluice.lab.Lab;
+import dev.sluice.linux.NetworkNamespace;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+
+/** Server 1 and its router. It has no default route, and every block names both doubles' URLs. */
+final class Tenant {
+  final Host router;
+  final Host server;
+  final Path tokenFile;
+
+  Tenant(Lab lab) throws IOException {
+    var lan = lab.segment("lan");
+    router = lan.join(lab.host("router"), Cloud.ROUTER + "/24");
+    server = lan.join(lab.host("lb1"), "10.95.0.1/24");
+    tokenFile = Files.writeString(lab.folder("token").resolve("token"), "first-secret\n");
+  }
+
+  /** A file with one floating address. */
+  static String file(String address, String endpoint, String lines) {
+    return """
+    vrrp_instance web {
+      interface eth0
+      virtual_router_id 51
+      unicast_peer {
+        10.95.0.2
+      }
+      virtual_ipaddress {
+        10.95.0.100
+      }
+    }
+    floating_address %s {
+      endpoint %s
+      metadata_endpoint %s
+      %s
+    }
+    """
+        .formatted(address, endpoint, Cloud.URL, lines);
+  }
+
+  /** The client of a block; its calls come from the server's namespace. */
+  ProviderClient client(String address, String endpoint, String lines) {
+    String text = file(address, endpoint, lines);
+    FloatingAddress settings =
+        inside(() -> ConfigLoader.parse("test.conf", text, ConfigEnvironment.ofThisMachine()))
+            .configuration()
+            .floatingAddresses()
+            .getFirst();
+    ProviderClient client = new Providers().open(settings);
+    return call -> inside(() -> client.call(call));
+  }
+
+  private <T> T inside(Callable<T> call) {
+    try {
+      return NetworkNamespace.in(server.namespaceFile(), call);
+    } catch (Exception e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  /** The holder's ID; else the whole answer. */
+  static String holder(ProviderClient client) {
+    ProviderAnswer answer = client.call(ProviderCall.READ);
+    return answer instanceof ProviderAnswer.Holder read
+        ? String.valueOf(read.holder())
+        : answer.toString();
+  }
+}

@@ -1,0 +1,68 @@
+package dev.sluice.report.metrics;
+
+import dev.sluice.api.FloatingReport;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Function;
+
+/** The metrics of floating addresses. */
+final class FloatingMetrics {
+  private static final List<String> STATES =
+      List.of("here", "elsewhere", "moving", "unassigned", "unknown");
+
+  private FloatingMetrics() {}
+
+  static void write(List<FloatingReport> addresses, PrometheusText out) throws IOException {
+    if (addresses.isEmpty()) {
+      return;
+    }
+    var states =
+        out.family(
+            "sluice_floating_state",
+            PrometheusText.Type.GAUGE,
+            "1 for the state of the floating address.");
+    for (FloatingReport a : addresses) {
+      for (String state : STATES) {
+        states.add(state.equals(a.state()) ? 1 : 0, "address", a.address(), "state", state);
+      }
+    }
+    each(
+        out.family(
+            "sluice_floating_warnings",
+            PrometheusText.Type.GAUGE,
+            "Troubles of the floating address."),
+        addresses,
+        a -> (long) a.troubles().size());
+    each(
+        out.family(
+            "sluice_floating_moves_total",
+            PrometheusText.Type.COUNTER,
+            "Changes of its holder that this daemon has seen."),
+        addresses,
+        FloatingReport::moves);
+    each(
+        out.family(
+            "sluice_floating_calls_total",
+            PrometheusText.Type.COUNTER,
+            "Operations at the provider: reading, taking, checking."),
+        addresses,
+        FloatingReport::calls);
+    each(
+        out.family(
+            "sluice_floating_failed_calls_total",
+            PrometheusText.Type.COUNTER,
+            "Operations at the provider that failed."),
+        addresses,
+        FloatingReport::failedCalls);
+  }
+
+  private static void each(
+      PrometheusText.Family family,
+      List<FloatingReport> addresses,
+      Function<FloatingReport, Long> value)
+      throws IOException {
+    for (FloatingReport a : addresses) {
+      family.add(value.apply(a), "address", a.address());
+    }
+  }
+}
