@@ -61,6 +61,10 @@ final class ConnectionInvariant implements Watcher {
     final Machine keeper;
     final @Nullable MemoryPlane plane;
     final long since;
+
+    /** Whether the keeper's plane forwarded without a daemon then. */
+    final boolean unattended;
+
     long until = Time.NEVER;
 
     /** From when on the keeper knew that the handshake had ended. */
@@ -73,6 +77,7 @@ final class ConnectionInvariant implements Watcher {
       this.keeper = keeper;
       this.plane = keeper.plane();
       this.since = since;
+      this.unattended = !keeper.runs();
       this.established = connection.isHalfOpenAt(keeper) ? Time.NEVER : since;
     }
   }
@@ -286,6 +291,12 @@ final class ConnectionInvariant implements Watcher {
     if (!shares() || isStuckHandshake(connection, by, last)) {
       return null;
     }
+    // Its next daemon may reach one peer before it stops sending, and a master passes on only its
+    // own.
+    Custody origin = Objects.requireNonNull(origins.get(connection.number()));
+    if (origin.unattended && origin.keeper != last.keeper && origin.keeper != by) {
+      return null;
+    }
     if (last.orderly
         && (story.layout().usesVrrp() || isUndisturbed(now))
         && connection.isKnownAt(last.keeper)
@@ -296,7 +307,7 @@ final class ConnectionInvariant implements Watcher {
     // a daemon that starts. The rest has to come from where it began.
     boolean passedOn =
         story.layout().usesVrrp()
-            || hadTime(connection, Objects.requireNonNull(origins.get(connection.number())), by)
+            || hadTime(connection, origin, by)
             || story.any(last.since, now, f -> f.kind().restarts() && f.director() == by.index());
     return passedOn && hadTime(connection, last, by)
         ? last.keeper + " had it from " + Time.text(last.since) + " on, and the time to send it"

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * BACKUP becomes MASTER while its master lives ........ a contest
+ * BACKUP follows priority 0 without the connections ... a contest
  * MASTER hears another master, and stays .............. a contest, once while that one goes on
  * MASTER hears priority 0 ............................. the same: that router was master, too
  * the same, from the router that it has just relieved . none: an offer is repeated
@@ -52,7 +53,9 @@ final class ContestDetector {
     boolean serves = after.phase() instanceof Phase.Master && !after.offering();
     if (before.phase() instanceof Phase.Backup backup) {
       if (serves) {
-        return onTakeover(settings, backup, now);
+        // Nobody has prepared a daemon that started during a handover.
+        boolean unprepared = (backup.released() || releasedElsewhere) && before.awaitsConnections();
+        return onTakeover(settings, backup, now) || unprepared;
       }
       if (event instanceof MachineEvent.ReleasedElsewhere) {
         releasedElsewhere = true;

@@ -57,6 +57,16 @@ class ContestTest {
   }
 
   @Test
+  void followingAPriorityZeroWithoutTheConnectionsIsOne() {
+    Node first = one.master(high(), READY);
+    Node second = one.start(low(), Segment.holds(new TrackerReading.Up(), 10, Map.of()));
+    one.run(2 * SECOND);
+    first.perform(first.router.leave("A", one.now));
+    one.until(second::isMaster);
+    assertThat(second.router.contests()).isOne();
+  }
+
+  @Test
   void aGroupThatFollowsAStoppedMasterHasNone() {
     Node first = group.master(high(), READY);
     Node second = group.start(low().fastRelease(), READY);
