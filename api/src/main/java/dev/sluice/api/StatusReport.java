@@ -528,9 +528,12 @@ public record StatusReport(
       @Nullable String name,
       @Nullable ServerDrain drain) {
 
-    /** Its state in one word, in which an operator's drain counts before its checks. */
+    /** Its state for people: that of an operator's drain, and whether it is down besides. */
     public String shownState() {
-      return drain == null ? state : drain.state();
+      if (drain == null) {
+        return state;
+      }
+      return state.equals("down") ? "down, " + drain.state() : drain.state();
     }
 
     /** Without a name. */

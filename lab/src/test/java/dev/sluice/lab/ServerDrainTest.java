@@ -114,7 +114,7 @@ class ServerDrainTest {
             "real=\"10.98.0.11:80\",state=\"drained\"} 1",
             "sluice_real_drained_since_seconds{",
             "\nsluice_director_drained_since_seconds ");
-    assertThat(a.verb("status").out()).containsPattern(FIRST + ":80 +DRAINED");
+    assertThat(a.verb("status").out()).containsPattern(FIRST + ":80 +DOWN, DRAINED");
 
     Command.Result dead = b.verb("undrain", "real", FIRST, "--wait", "--deadline", "2s");
     assertThat(dead.status()).isEqualTo(3);

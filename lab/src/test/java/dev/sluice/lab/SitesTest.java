@@ -182,7 +182,7 @@ class SitesTest {
     assertThat(answering(sites))
         .as("a drained site is borrowed last")
         .containsExactly("north-web2");
-    succeeds(near, "undrain", "site", "south");
+    succeeds(near, "undrain", "site", "south", "--force");
 
     own.getLast().kill();
     awaitCarrying(lab, sites, south);
