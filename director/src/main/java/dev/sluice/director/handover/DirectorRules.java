@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,13 +81,33 @@ final class DirectorRules {
             : new Verdict.Go(
                 new Plan(
                     Direction.LEAVE,
-                    new Plan.Followers(List.copyOf(successors), !order.force()),
+                    followers(),
                     groups,
                     serving,
                     announced == null ? new Plan.NoDrain() : new Plan.OfDirector(),
                     fate,
                     addresses));
     return verdict.waitingIf(!findings.stream().allMatch(Inquiry.Findings::isComplete));
+  }
+
+  /**
+   * A backup without a master may be elected just as it is told to leave, and then hands over, too.
+   */
+  private Plan.Preparation followers() {
+    boolean electing = successors.isEmpty() && groups.stream().anyMatch(this::lacksMaster);
+    return electing
+        ? new Plan.Followers(now.heard(), false)
+        : new Plan.Followers(List.copyOf(successors), !order.force());
+  }
+
+  private boolean lacksMaster(Group group) {
+    DirectorSummary.Router ours = group.routers().getFirst();
+    return !group.hasMaster()
+        && now.peers().all().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .flatMap(summary -> summary.routers().stream())
+            .noneMatch(
+                theirs -> theirs.state() == DirectorSummary.State.MASTER && theirs.isSame(ours));
   }
 
   /** With --force an obstacle is only named. */

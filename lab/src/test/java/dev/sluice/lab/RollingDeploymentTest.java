@@ -1,0 +1,167 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.SyncedPair.VIP;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** The loop of docs/how-to/rolling-deployment.md as printed, under 1,000 requests a second. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+@Isolated("connections have to reach the backup within a second")
+class RollingDeploymentTest {
+  private static final List<String> SERVERS = List.of("web1", "web2", "web3");
+  private static final long SECOND = 1_000_000_000;
+
+  private final Map<String, Host> hosts = new HashMap<>();
+  private final Map<String, Nginx> running = new HashMap<>();
+  private Lab lab;
+  private Path work;
+
+  @Test
+  void losesNothingWithASwitchoverAndAKilledMasterInTheMiddle(Lab of) throws IOException {
+    Requirements.nginx();
+    lab = of;
+    work = lab.folder("work");
+    Files.write(work.resolve("download"), new byte[1_500_000]);
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.98.0.9/24");
+    for (String name : SERVERS) {
+      hosts.put(name, lan.join(lab.host(name), address(name) + "/24").hideVip(VIP));
+      install(name, "old");
+    }
+    SyncKey.writeTo(work.resolve("sync.key"));
+    Director a = director(lan, "a", 1);
+    Director b = director(lan, "b", 2);
+    a.awaitMaster("web", VIP);
+    List.of(a, b).forEach(Director::awaitInStep);
+
+    long began = System.nanoTime();
+    long killed;
+    long takenOver;
+    var load =
+        new HttpLoad(client, VIP)
+            .add(10, "/", Duration.ofMillis(10))
+            .add(6, "/download", Duration.ofMillis(10));
+    try (load) {
+      lab.await("clients at all servers", () -> load.answers().size() == 2 * SERVERS.size());
+      LabProcess loop = startRunbook(a);
+      awaitDrain(b, "web1");
+      a.verb("switchover", "web").orThrow();
+      deploy(loop, "web1");
+
+      awaitDrain(b, "web2");
+      killed = System.nanoTime();
+      b.process().kill();
+      a.awaitMaster("web", VIP);
+      takenOver = System.nanoTime();
+      deploy(loop, "web2");
+      deploy(loop, "web3");
+      lab.await("the loop to end", () -> !loop.alive());
+      assertThat(loop.exitStatus()).as(loop.log()).isZero();
+      lab.await(
+          "the last server to get clients again", () -> load.answers().containsKey("/ web3-new"));
+    }
+
+    assertThat(load.failures())
+        .as("failures of connections that did not begin around the master's death")
+        .filteredOn(one -> one.openedNanos() < killed - SECOND || one.openedNanos() > takenOver)
+        .isEmpty();
+    assertThat(load.answers()).containsKeys("/ web1-new", "/ web2-new");
+    long requests = load.answers().values().stream().mapToLong(Long::longValue).sum();
+    long seconds = (System.nanoTime() - began) / SECOND;
+    assertThat(requests / seconds)
+        .as("requests a second, with the wait for the last downloads")
+        .isGreaterThan(700);
+    System.out.printf(
+        "%d requests in %d s; %d failed at the kill%n", requests, seconds, load.failures().size());
+  }
+
+  private static String address(String server) {
+    return "10.98.0.1" + server.substring(3);
+  }
+
+  private Director director(Segment lan, String name, int number) {
+    String servers =
+        SERVERS.stream()
+            .map(server ->
+                "real_server %s 80 {\nname %s\nHTTP_GET {\nurl {\npath /\n}\nretry 0\n}\n}\n"
+                    .formatted(address(server), server))
+            .collect(Collectors.joining());
+    // The entries of connections that ended at the killed master hold a drain up for drain_idle.
+    String file =
+        ConfigBlocks.connectionSync(work.resolve("sync.key"), SyncedPair.A, SyncedPair.B)
+                .replace("}", "share_changes\n}")
+            + ConfigBlocks.instance(200 - 50 * number, "0.5", VIP + "/24")
+            + "virtual_server %s 80 {\ndelay_loop 1\nlb_algo rr\nlb_kind DR\nprotocol TCP\ndrain_idle 5\n%s}\n"
+                .formatted(VIP, servers);
+    return Director.of(
+            lan.join(lab.host(name), "10.98.0." + number + "/24"), Requirements.sluice(), file)
+        .start();
+  }
+
+  private void install(String server, String release) {
+    String http =
+        """
+        server {
+          listen 80;
+          keepalive_requests 300;
+          add_header X-Release %s-%s;
+          location = / { return 200 "hello"; }
+          location = /download { root %s; limit_rate 500k; keepalive_timeout 0; }
+        }
+        """
+            .formatted(server, release, work);
+    running.put(server, Nginx.start(hosts.get(server), "0.0.0.0", 80, http));
+  }
+
+  /** Its command {@code deploy} asks this test to do the work. */
+  private LabProcess startRunbook(Director on) throws IOException {
+    String page =
+        Files.readString(Requirements.repository().resolve("docs/how-to/rolling-deployment.md"));
+    String loop = page.split("```sh\n", 2)[1].split("```", 2)[0];
+    Path deploy =
+        Files.writeString(
+            work.resolve("deploy"),
+            "#!/bin/sh\ntouch $1.asked\nuntil [ -e $1.done ]; do sleep 0.1; done\n");
+    Files.setPosixFilePermissions(deploy, PosixFilePermissions.fromString("rwxr-xr-x"));
+    return on.host()
+        .start(
+            "runbook",
+            List.of("env", "-C", work.toString(), "sh", "-c", loop),
+            Map.of(
+                "PATH",
+                Requirements.launcher().getParent() + ":" + System.getenv("PATH"),
+                "SLUICE_RUNTIME_DIR",
+                on.runtimeDirectory().toString()));
+  }
+
+  private void awaitDrain(Director on, String server) {
+    lab.await(
+        server + " to drain at " + on, () -> on.realState(address(server)).equals("draining"));
+  }
+
+  /** Kills the server, so that any connection that is left fails. */
+  private void deploy(LabProcess loop, String server) throws IOException {
+    lab.await(
+        "the turn of " + server,
+        () -> !loop.alive() || Files.exists(work.resolve(server + ".asked")));
+    assertThat(loop.alive()).as(loop.log()).isTrue();
+    running.get(server).process().kill();
+    install(server, "new");
+    Files.createFile(work.resolve(server + ".done"));
+  }
+}
