@@ -82,7 +82,7 @@ final class HttpLoad implements AutoCloseable {
     for (String line = line(in); !line.isEmpty(); line = line(in)) {
       headers.put(line.substring(0, line.indexOf(':')), line.substring(line.indexOf(':') + 2));
     }
-    in.skipNBytes(Long.parseLong(headers.get("Content-Length")));
+    in.skipNBytes(Long.parseLong(headers.getOrDefault("Content-Length", "0")));
     answers.merge(path + " " + headers.get("X-Release"), 1L, Long::sum);
     return !"close".equals(headers.get("Connection"));
   }

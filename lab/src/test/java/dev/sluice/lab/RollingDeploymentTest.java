@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,14 +29,18 @@ class RollingDeploymentTest {
 
   private final Map<String, Host> hosts = new HashMap<>();
   private final Map<String, Nginx> running = new HashMap<>();
-  private Lab lab;
-  private Path work;
+  private final Lab lab;
+  private final Path work;
+
+  RollingDeploymentTest(Lab lab) {
+    this.lab = lab;
+    this.work = lab.folder("work");
+  }
 
   @Test
-  void losesNothingWithASwitchoverAndAKilledMasterInTheMiddle(Lab of) throws IOException {
+  void losesNothingWithASwitchoverAndAKilledMasterInTheMiddle() throws IOException {
     Requirements.nginx();
-    lab = of;
-    work = lab.folder("work");
+
     Files.write(work.resolve("download"), new byte[1_500_000]);
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.98.0.9/24");
@@ -125,7 +130,8 @@ class RollingDeploymentTest {
         }
         """
             .formatted(server, release, work);
-    running.put(server, Nginx.start(hosts.get(server), "0.0.0.0", 80, http));
+    running.put(
+        server, Nginx.start(Objects.requireNonNull(hosts.get(server)), "0.0.0.0", 80, http));
   }
 
   /** Its command {@code deploy} asks this test to do the work. */
@@ -160,7 +166,7 @@ class RollingDeploymentTest {
         "the turn of " + server,
         () -> !loop.alive() || Files.exists(work.resolve(server + ".asked")));
     assertThat(loop.alive()).as(loop.log()).isTrue();
-    running.get(server).process().kill();
+    Objects.requireNonNull(running.get(server)).process().kill();
     install(server, "new");
     Files.createFile(work.resolve(server + ".done"));
   }
