@@ -39,6 +39,27 @@ public final class PeerText {
     return table.text();
   }
 
+  /** The table of {@code get peers}. Scripts wait for its words, so they stay as released. */
+  static String table(List<StatusReport.Peer> peers, boolean wide) {
+    var table = new TextTable("  ");
+    for (StatusReport.Peer peer : peers) {
+      table.row(
+          peer.address(),
+          "its connections here: " + released(peer.taking()),
+          "ours there: " + released(peer.giving()),
+          wide ? some("taken ", peer.taking().connections(), "") : "",
+          wide ? some("sent ", peer.giving().connections(), "") : "",
+          some("", peer.unknown(), " of services that are not here"),
+          some("", peer.homeless(), " found no room"),
+          some("", peer.clashed(), " lost to port clashes"));
+    }
+    return table.text();
+  }
+
+  private static String released(StatusReport.Way way) {
+    return way.state().equals("in_step") ? "in step" : way(way);
+  }
+
   private static String services(PeerState state) {
     return switch (state.services()) {
       case "same" -> state.site() == null ? "same services" : "no drift";

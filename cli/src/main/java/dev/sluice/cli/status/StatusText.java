@@ -96,7 +96,7 @@ public final class StatusText {
       section(out, "BFD", bfd());
     }
     if (!report.peers().isEmpty()) {
-      section(out, "Peers", peers());
+      section(out, "Peers", PeerText.of(report.peers(), wide));
     }
     to.print(out.append("\nServices\n"));
     services(to);
@@ -716,6 +716,6 @@ public final class StatusText {
 
   /** The other directors, a line each. */
   String peers() {
-    return PeerText.of(report.peers(), wide);
+    return PeerText.table(report.peers(), wide);
   }
 }
