@@ -9,11 +9,11 @@ const ABSENT = 60_000;
  * The newest answer at a path, and what stands against a newer one.
  * @template T
  * @param {string | null} path null: nothing is asked
- * @param {{once?: boolean}} [how] once: only when the view opens, or `again` is called
+ * @param {{key?: string}} [how] key: ask only when this changes, or `again` is called
  * @returns {{answer: T | null, before: T | null, seconds: number, error: Refused | null, again: () => void}}
  *     before: the answer before that one, so many seconds older
  */
-export function useAnswer(path, { once = false } = {}) {
+export function useAnswer(path, { key } = {}) {
   const [state, setState] = useState(
     /** @type {{path: string | null, answer: T | null, before: T | null, seconds: number, at: number, error: Refused | null}} */ (
       nothing(path)
@@ -21,18 +21,19 @@ export function useAnswer(path, { once = false } = {}) {
   );
   const [turn, setTurn] = useState(0);
   const busy = useRef({ path: /** @type {string | null} */ (null), until: 0, took: 0, orders: 0 });
-  const tick = once ? 0 : overview.value?.at;
+  const tick = key ?? overview.value?.at;
   useEffect(() => {
     if (!path) return;
     const now = performance.now();
     const last = busy.current;
-    if (last.path === path && last.orders === orders.value && now < last.until) return;
-    busy.current = { path, until: Infinity, took: last.path === path ? last.took : 0, orders: orders.value };
+    if (key === undefined && last.path === path && last.orders === orders.value && now < last.until) return;
+    const request = { path, until: Infinity, took: last.path === path ? last.took : 0, orders: orders.value };
+    busy.current = request;
     const done = () => {
-      if (busy.current.path !== path) return false;
+      if (busy.current !== request) return false;
       const ended = performance.now();
       // A little less than the overview's pause, with whose answers we ask. One slow answer is chance.
-      busy.current.until = once ? 0 : ended + pause(Math.min(ended - now, busy.current.took)) - 1000;
+      busy.current.until = ended + pause(Math.min(ended - now, busy.current.took)) - 1000;
       busy.current.took = ended - now;
       return true;
     };

@@ -17,7 +17,42 @@ export type Overview = {
   /** Earlier daemons have neither. */
   edition?: number | null;
   since?: number | null;
+  site?: Site | null;
+  /** Whether changes are replicated to the other directors. */
+  shares_changes?: boolean;
 };
+
+export type Site = {
+  name: string;
+  state: string;
+  addresses: { address: string; healthy: boolean; reason: string | null }[];
+  others: { name: string; drained: boolean; directors: string[] }[];
+};
+
+export type PeerState = {
+  name: string | null;
+  version: string | null;
+  site: string | null;
+  sync: string;
+  text: string;
+  services: string;
+  drifted: number;
+  trouble: string[];
+  trouble_count: number | null;
+  /** The instances of this director that it could take over. */
+  backup_of: string[];
+};
+
+export type PeerDrift = {
+  address: string;
+  name: string | null;
+  result: string;
+  reason: string | null;
+  differences: { service: string; real: string | null; setting: string; here: string | null; there: string | null }[];
+  more: boolean;
+};
+
+export type ActiveConfiguration = { lines: string[]; truncated: boolean };
 
 export type Director = {
   name: string | null;
@@ -28,6 +63,8 @@ export type Director = {
   instances: Instance[];
   /** Null: it can be reached. Earlier daemons do not say. */
   away_since?: string | null;
+  /** Null: it is this director. */
+  state?: PeerState | null;
 };
 
 export type Instance = {
@@ -54,7 +91,9 @@ export type Plane = {
 };
 
 export type Service = {
+  /** Its address. */
   name: string;
+  service_name?: string | null;
   vip: string;
   port: number;
   protocol: string;
@@ -77,6 +116,7 @@ export type Service = {
 
 /** Of /services/NAME: a service with its servers. */
 export type ServiceDetail = {
+  name?: string | null;
   vip: string;
   port: number;
   protocol: string;
@@ -116,6 +156,10 @@ export type Real = {
   check: Check | null;
   checks: CheckDetail[];
   silent: boolean;
+  reserve?: boolean;
+  name?: string | null;
+  /** connections: of the whole cluster. */
+  drain?: { state: string; since: string | null; connections: number } | null;
 };
 
 export type Check = {
@@ -154,6 +198,7 @@ export type Status = {
   refusal: string | null;
   file_faults: string[];
   overrides: Override[];
+  edited_files?: string[];
 };
 
 export type Override = {
@@ -228,11 +273,14 @@ export type WhyInstance = {
   decisions: { at: string; state: string; text: string; priority: number; terms: string }[];
   history: Transition[];
   signs: Symptom[];
+  /** The newest first. */
+  earlier?: Event[] | null;
 };
 
 export type WhyService = {
   services: { service: ServiceDetail; signs: Symptom[] }[];
   not_forwarded: string | null;
+  earlier?: Event[] | null;
 };
 
 export type WhyReal = {
@@ -242,9 +290,11 @@ export type WhyReal = {
     protocol: string;
     sorry_server_active: boolean;
     fail_open_active?: boolean;
+    service_name?: string | null;
     real: Real;
     signs: Symptom[];
   }[];
+  earlier?: Event[] | null;
 };
 
 export type Event = {
@@ -265,9 +315,9 @@ export type Visitor = { name: string | null; role: "none" | "read_only" | "admin
 export type History = {
   step_seconds: number;
   until: string;
-  connections: (number | null)[];
-  packets: (number | null)[];
-  bytes: (number | null)[];
+  connections: number[];
+  packets: number[];
+  bytes: number[];
 };
 
 export type Change = {
@@ -286,6 +336,8 @@ export type ChangesAnswer = {
   conflict: boolean;
   changes: string[];
   note: string | null;
+  /** Absent: the change was not shared. */
+  peers?: { address: string; name?: string | null; state: string }[] | null;
 };
 
 export type Diff = {
@@ -317,6 +369,8 @@ export type Connection = {
   virtual_port: number;
   server: string;
   server_port: number;
+  service_name?: string | null;
+  server_name?: string | null;
 };
 
 export type Packet = {
@@ -328,5 +382,6 @@ export type Packet = {
   verdict: string;
   service: string | null;
   server: string | null;
+  server_name?: string | null;
   at: string | null;
 };

@@ -2,6 +2,7 @@
 import { batch, computed, effect, signal } from "@preact/signals";
 import { pause, rates } from "./pure/rates.js";
 import { changed, whole } from "./pure/news.js";
+import { troubles } from "./pure/trouble.js";
 
 /** @typedef {import("./api").Overview} Overview */
 /** @typedef {import("./pure/rates.js").Rate} Rate */
@@ -42,8 +43,8 @@ export const visitor = signal({ name: null, role: "none" });
 export const mayRead = computed(() => visitor.value.role !== "none");
 export const mayChange = computed(() => visitor.value.role === "admin");
 
-/** The daemon's clock now, as ages are told by it. */
-export const daemonNow = computed(() => clock.value + skew.value);
+/** The daemon's clock, by which ages are shown. It stops with the answers: nobody knows that a state has lasted. */
+export const daemonNow = computed(() => (away.value ? heardAt.value : clock.value) + skew.value);
 const skew = signal(0);
 
 /** The daemon's refusal, or that it is not there (status 0). */
@@ -78,17 +79,17 @@ export async function ask(path, { method = "GET", body, headers = {} } = {}) {
     text = await response.text();
   } catch (error) {
     const late = error instanceof DOMException && error.name === "TimeoutError";
-    throw new Refused(0, late ? "the daemon does not answer in time" : "the daemon does not answer");
+    throw new Refused(0, late ? "the request timed out" : "the daemon does not answer");
   }
   let answer;
   try {
     answer = JSON.parse(text);
   } catch {
-    throw new Refused(response.status || 500, `the daemon's answer makes no sense (status ${response.status})`);
+    throw new Refused(response.status || 500, `the daemon sent an invalid response (status ${response.status})`);
   }
   if (response.status === 401 && mayRead.value && path !== SESSION) {
     void greet();
-    throw new Refused(401, "You are no longer signed in: the token was withdrawn, or the daemon has restarted.");
+    throw new Refused(401, "You are no longer signed in: the token was revoked, or the daemon has restarted.");
   }
   if (!response.ok) {
     // A change that was refused comes with all that is known of it.
@@ -205,7 +206,7 @@ export function start() {
   // A tab in the background says that something is wrong.
   effect(() => {
     const now = overview.value;
-    const wrong = away.value ? "away" : now?.warnings.length;
+    const wrong = away.value ? "offline" : now && troubles(now).length;
     document.title = `${wrong ? `(${wrong}) ` : ""}${now ? `${now.name} · ` : ""}sluice`;
   });
 }

@@ -109,6 +109,7 @@ const tell = (news) => tabs.postMessage({ hears: hears.value, events: news });
 /** @param {Event[]} news */
 function take(news) {
   const last = events.value.at(-1)?.id ?? 0;
-  const fresh = news.filter((one) => one.id > last);
+  // The forwarding tables change with every other event, and add nothing to it.
+  const fresh = news.filter((one) => one.id > last && one.type !== "plane_changed");
   if (fresh.length) events.value = [...events.value, ...fresh].slice(-MOST);
 }

@@ -9,13 +9,13 @@ export const helping = signal(false);
 
 /** @type {{key: string, text: string, run: () => void}[]} */
 export const KEYS = [
-  { key: "/", text: "filter the services, or the events", run: filter },
-  { key: "1", text: "the cluster", run: () => go(link("cluster")) },
-  { key: "2", text: "the services", run: () => go(link("services")) },
-  { key: "3", text: "live: traffic, events, connections", run: () => go(link("live")) },
-  { key: "4", text: "the configuration", run: () => go(link("configuration")) },
-  { key: "c", text: "copy the command that shows what the pointer or the focus is on", run: () => void copyMeant() },
-  { key: "?", text: "this list", run: () => (helping.value = !helping.value) },
+  { key: "/", text: "Filter services, events or the configuration", run: filter },
+  { key: "1", text: "Cluster", run: () => go(link("cluster")) },
+  { key: "2", text: "Services", run: () => go(link("services")) },
+  { key: "3", text: "Live: traffic, events, connections", run: () => go(link("live")) },
+  { key: "4", text: "Configuration", run: () => go(link("configuration")) },
+  { key: "c", text: "Copy the command for the item under the pointer or focus", run: () => void copyMeant() },
+  { key: "?", text: "Show this list", run: () => (helping.value = !helping.value) },
 ];
 
 function filter() {

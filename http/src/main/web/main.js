@@ -33,7 +33,7 @@ function Page() {
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to the content</a>
     <${Header} />
     ${!locked.value && html`<${Warnings} />`}
-    <main id="main" tabindex="-1">
+    <main id="main" tabindex="-1" class=${away.value ? "stale" : ""}>
       ${locked.value ? html`<${SignIn} />` : overview.value ? html`<${View} />` : html`<${Nothing} />`}
     </main>
     <${Said} />
@@ -47,13 +47,13 @@ function Nothing() {
   return html`<div class="empty">
     ${
       busy.value
-        ? html`<h1>The daemon has no time</h1>
-            <p>${away.value}. This page does so by itself.</p>`
+        ? html`<h1>The daemon is busy</h1>
+            <p>${away.value}. This page retries automatically.</p>`
         : away.value
         ? html`<h1>No answer from the daemon</h1>
-            <p>This page asks every two seconds, and goes on by itself.</p>
-            <p>On the director, <code>systemctl status sluice</code> says whether it runs.</p>`
-        : html`<p>Asking the daemon …</p>`
+            <p>This page retries every two seconds.</p>
+            <p>On the director, <code>systemctl status sluice</code> shows whether it is running.</p>`
+        : html`<p>Loading …</p>`
     }
   </div>`;
 }

@@ -1,60 +1,99 @@
 // What an administrator may order, each with the words that say what it will do.
 import { ask, overview } from "./daemon.js";
 import { propose } from "./parts/order.js";
-import { alone } from "./pure/alone.js";
+import { scopeOf } from "./pure/peers.js";
 import { quoted } from "./pure/words.js";
 
 /** @typedef {import("./api").Change} Change */
 /** @typedef {import("./parts/order.js").Options} Options */
+/** @typedef {{service: string, real: string, label: string, weight: number, connections: number}} Server */
 
 /**
  * Takes a server out of service, or brings it back.
  * @param {"drain" | "maintenance" | "undrain"} operation
- * @param {string} title
- * @param {{service: string, real: string, left: number}} server left: present connections
+ * @param {Server} server
  */
-export function changeServer(operation, title, { service, real, left }) {
-  const change = (/** @type {Options} */ { seconds, then }) =>
-    seconds ? { operation, service, real, deadline_seconds: seconds, then } : { operation, service, real };
-  propose({
-    title,
-    drains: operation === "drain" ? { left } : null,
-    command: ({ seconds, then }) =>
+export function changeServer(operation, { service, real, label, connections }) {
+  const titles = { drain: `Drain ${label}`, undrain: `Undrain ${label}`, maintenance: `Put ${label} into maintenance` };
+  proposeChange(
+    { title: titles[operation], drains: operation === "drain" ? { left: connections } : undefined },
+    ({ seconds, then }) =>
       `sluice ${operation} real ${quoted(real)} --service ${quoted(service)}` +
       (seconds ? ` --deadline ${seconds}s --then ${then}` : ""),
-    plan: async (options) => [...sentences(await send(change(options), true)), ...alone(overview.value, service)],
-    carryOut: async (options) => [...sentences(await send(change(options), false)), ...alone(overview.value, service)],
+    ({ seconds, then }) => (seconds ? { operation, service, real, deadline_seconds: seconds, then } : { operation, service, real }),
+  );
+}
+
+/** @param {Server} server */
+export function changeWeight({ service, real, label, weight }) {
+  proposeChange(
+    { title: `Set the weight of ${label}`, weight },
+    (options) => `sluice set real ${quoted(real)} weight ${options.weight ?? "N"} --service ${quoted(service)}`,
+    (options) => ({ operation: "set", service, real, weight: options.weight }),
+  );
+}
+
+/**
+ * Proposes a runtime override: a dry run first, and the other directors' results afterwards.
+ * @param {Pick<import("./parts/order.js").Proposal, "title" | "drains" | "weight">} dialog
+ * @param {(options: Options) => string} command
+ * @param {(options: Options) => Change} change
+ */
+function proposeChange(dialog, command, change) {
+  const now = /** @type {import("./api").Overview} */ (overview.value);
+  let previewed = now.generation;
+  propose({
+    ...dialog,
+    shared: now.shares_changes && now.directors.length > 1,
+    command: (options) => command(options) + (options.local ? " --local" : ""),
+    plan: async (options) => {
+      const answer = await send(change(options), options, null);
+      previewed = answer.generation;
+      return [...sentences(answer), ...scopeOf(now, options.local)];
+    },
+    carryOut: async (options) => {
+      const answer = await send(change(options), options, previewed);
+      return [...sentences(answer), ...(answer.peers ? [] : scopeOf(now, options.local))];
+    },
   });
 }
 
 /**
  * @param {Change} change
- * @param {boolean} dry
+ * @param {Options} options
+ * @param {number | null} previewed the generation that the dry run saw; null: this is the dry run
  * @returns {Promise<import("./api").ChangesAnswer>}
  */
-const send = (change, dry) =>
-  ask(`/api/v1/changes${dry ? "?dry_run=1" : ""}`, {
+const send = (change, { local }, previewed) =>
+  ask(`/api/v1/changes${previewed === null ? "?dry_run=1" : ""}`, {
     method: "POST",
-    body: { changes: [change] },
+    body: local ? { changes: [change], local } : { changes: [change] },
     // Nobody else may have changed anything since the person looked.
-    headers: { "If-Match": `"${overview.value?.generation}"` },
+    headers: previewed === null ? {} : { "If-Match": `"${previewed}"` },
   });
 
-/** @param {import("./api").ChangesAnswer} answer */
-const sentences = ({ changes, note }) => [
-  ...(changes.length ? changes : ["Nothing changes: it is like that already."]),
-  ...(note ? [note] : []),
-];
+/**
+ * @param {import("./api").ChangesAnswer} answer
+ * @returns {import("./parts/order.js").Sentence[]}
+ */
+function sentences({ changes, note, peers }) {
+  const applied = (peers ?? []).filter((peer) => peer.state === "applied").map((peer) => peer.name ?? peer.address);
+  return [
+    ...(changes.length ? changes : ["Nothing changes: it is already in this state."]),
+    ...(applied.length ? [`Also active on ${applied.join(", ")}.`] : []),
+    // The note names the peers that were not reached, and warns about the last healthy server.
+    ...(note ? note.split("\n").map((warning) => ({ warning })) : []),
+  ];
+}
 
 /** @param {string} instance */
 export function switchOver(instance) {
   propose({
-    title: `Switch ${instance} over`,
-    drains: null,
+    title: `Switch over ${instance}`,
     command: () => `sluice switchover ${quoted(instance)}`,
     plan: async () => [
-      `Another director becomes MASTER of ${instance} and gets its addresses, once it is ready for them.`,
-      `This one stands back until 'sluice switchover ${quoted(instance)} --back'.`,
+      `Another director becomes MASTER of ${instance} and takes over its addresses as soon as it is ready.`,
+      `This director does not preempt it until you run 'sluice switchover ${quoted(instance)} --back'.`,
     ],
     carryOut: async () => {
       const answer = await ask("/api/v1/switchover", { method: "POST", body: { instance } });
@@ -73,13 +112,12 @@ export function switchOver(instance) {
  */
 export function standForward(instance) {
   propose({
-    title: `Let ${instance} take part again`,
-    drains: null,
+    title: `End the standby of ${instance}`,
     command: () => `sluice switchover ${quoted(instance)} --back`,
-    plan: async () => [`With the higher priority, this director becomes MASTER of ${instance} again.`],
+    plan: async () => [`If it has the higher priority, this director becomes MASTER of ${instance} again.`],
     carryOut: async () => {
       const { reason } = await ask("/api/v1/switchover", { method: "POST", body: { instance, back: true } });
-      return [reason ?? "It takes part in the election again."];
+      return [reason ?? "This director may preempt again."];
     },
   });
 }
@@ -88,12 +126,11 @@ export function standForward(instance) {
 export function reload() {
   propose({
     title: "Reload",
-    drains: null,
     command: () => "sluice reload",
     plan: async () => {
       const { changes, overridden, refused } = /** @type {import("./api").Diff} */ (await ask("/api/v1/diff"));
       if (refused) throw new Error(refused);
-      return [...(changes.length ? changes : ["The file says what runs: nothing changes."]), ...overridden];
+      return [...(changes.length ? changes : ["The file matches the active configuration: nothing changes."]), ...overridden];
     },
     carryOut: async () => told(await ask("/api/v1/reload", { method: "POST" })),
   });
@@ -103,13 +140,12 @@ export function reload() {
 export function rollBack() {
   propose({
     title: "Roll back",
-    drains: null,
     command: () => "sluice rollback",
     plan: async () => [
-      "If a configuration is on trial, that ends, and the one before runs again.",
-      `Without a trial, the file that ran before the present one comes back. What it replaces stays beside it, as ${overview.value?.config_file ?? "FILE"}.previous.`,
-      "If the file was edited since the last reload, that is taken back first: it says again what runs.",
-      "Once more, and the newer one is back.",
+      "If a configuration is on trial, the trial ends and the previous configuration becomes active.",
+      `Otherwise the previous file is restored, and the current one is saved as ${overview.value?.config_file ?? "FILE"}.previous.`,
+      "If the file was edited since the last reload, it is first restored to the active configuration.",
+      "A second rollback returns to the newer configuration.",
     ],
     carryOut: async () => told(await ask("/api/v1/rollback", { method: "POST" })),
   });
@@ -117,7 +153,7 @@ export function rollBack() {
 
 /** @param {import("./api").ReloadAnswer} answer */
 const told = ({ generation, config_file: file, changes, file_faults: faults }) => [
-  `Generation ${generation}${file ? ` of ${file}` : ""} is in force.`,
+  `Generation ${generation}${file ? ` of ${file}` : ""} is active.`,
   ...(changes.length ? changes : ["Nothing changed."]),
   ...faults,
 ];
@@ -130,12 +166,9 @@ const told = ({ generation, config_file: file, changes, file_faults: faults }) =
 export function reset(service, real) {
   /** @type {Change} */
   const change = real ? { operation: "reset", service, real } : { operation: "reset", service };
-  propose({
-    title: "As the file says",
-    drains: null,
-    command: () =>
-      real ? `sluice reset real ${quoted(real)} --service ${quoted(service)}` : `sluice reset service ${quoted(service)}`,
-    plan: async () => sentences(await send(change, true)),
-    carryOut: async () => sentences(await send(change, false)),
-  });
+  proposeChange(
+    { title: "Reset to the configuration file" },
+    () => (real ? `sluice reset real ${quoted(real)} --service ${quoted(service)}` : `sluice reset service ${quoted(service)}`),
+    () => change,
+  );
 }

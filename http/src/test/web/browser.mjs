@@ -20,6 +20,7 @@ await person(async (page) => {
   await page.getByText("MASTER", { exact: true }).waitFor();
   await page.getByRole("link", { name: "<b>web</b>" }).waitFor();
   await page.getByText("2 of 2 servers up").waitFor({ state: "attached" });
+  await page.getByRole("region", { name: "Services and servers" }).getByRole("link", { name: "web1" }).waitFor();
   await barrierFree(page, "the cluster");
   say("all is up");
 
@@ -45,19 +46,39 @@ await person(async (page) => {
   await dialog.getByRole("button", { name: "Drain 10.90.0.12:80" }).click();
   await dialog.getByRole("heading", { name: "Done" }).waitFor();
   await page.keyboard.press("Escape");
-  await dead.getByText("drained").waitFor();
-  await dead.getByRole("button", { name: "Ready" }).waitFor();
+  await dead.getByText("drained", { exact: true }).waitFor();
+  await dead.getByRole("button", { name: "Undrain" }).waitFor();
+
+  // The last healthy server is not drained without a warning, and its weight can be changed.
+  const living = page.locator("tr", { hasText: "web1" });
+  await living.getByRole("button", { name: "Drain" }).click();
+  await dialog.getByText(/the last \w+ server/).waitFor();
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await living.getByRole("button", { name: "Weight" }).click();
+  await dialog.getByRole("spinbutton").fill("-1");
+  await dialog.getByText("Enter a whole number").waitFor();
+  assert.ok(await dialog.getByRole("button", { name: "Set the weight of web1" }).isDisabled());
+  await dialog.getByRole("spinbutton").fill("7");
+  await dialog.getByRole("button", { name: "Set the weight of web1" }).click();
+  await dialog.getByRole("heading", { name: "Done" }).waitFor();
+  await page.keyboard.press("Escape");
+  await living.locator("[data-head=Weight]").getByText("7", { exact: true }).waitFor();
+
+  // The configuration is shown without its secret.
+  await page.goto(`${HOME}#/configuration`);
+  await page.getByRole("region", { name: "Configuration text" }).getByText("path /?***").waitFor();
+  assert.doesNotMatch(await page.content(), /hunter2/);
 
   // Every view fits on a telephone, and does without nothing that a screen reader needs.
   await page.setViewportSize({ width: 360, height: 740 });
   for (const [view, sign] of [
     ["#/", "Directors"],
     [`#/services?open=${SERVICE}`, "10.90.0.12:80"],
-    [`#/service/${encodeURIComponent(SERVICE)}`, "The last 24 hours"],
-    ["#/server/10.90.0.12%3A80", "downtime"],
-    [`#/instance/${encodeURIComponent("<b>web</b>")}`, "in effect"],
-    ["#/live", "Connections"],
-    ["#/configuration", "drained"],
+    [`#/service/${encodeURIComponent(SERVICE)}`, "Health checks"],
+    ["#/server/10.90.0.12%3A80", "Downtime"],
+    [`#/instance/${encodeURIComponent("<b>web</b>")}`, "effective priority"],
+    ["#/live", "Connection table"],
+    ["#/configuration", "weight 7"],
   ]) {
     await page.goto(`${HOME}${view}`);
     await page.getByText(sign).first().waitFor();
@@ -70,11 +91,15 @@ await person(async (page) => {
   say("it fits on a telephone");
 
   // The daemon goes and comes back: the page says how old it is, and goes on by itself.
-  await page.getByText("does not answer").waitFor();
+  await page.getByRole("alert").getByText("does not answer").waitFor();
+  assert.equal(await page.locator("main").evaluate((main) => getComputedStyle(main).filter), "grayscale(1)");
   say("the daemon is away");
-  await page.getByText("does not answer").waitFor({ state: "detached" });
+  await page.getByRole("alert").getByText("does not answer").waitFor({ state: "detached" });
   await page.goto(`${HOME}#/services`);
   await row.waitFor();
+  await page.goto(`${HOME}#/server/10.90.0.12%3A80`);
+  await page.getByRole("region", { name: "Before the last restart" }).getByText("is down").first().waitFor();
+  await page.goto(`${HOME}#/services`);
   say("the daemon is back");
 
   // Ten thousand services: only what is seen is in the document, and a filter finds the last.

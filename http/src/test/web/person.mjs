@@ -33,7 +33,11 @@ export async function person(look) {
   try {
     const context = await browser.newContext({ viewport: { width: 1300, height: 900 } });
     context.setDefaultTimeout(PATIENCE);
-    await look(await context.newPage(), context);
+    const page = await context.newPage();
+    await look(page, context).catch(async (error) => {
+      console.log(`The page shows: ${(await page.locator("body").innerText()).replace(/\s+/g, " ").slice(0, 2000)}`);
+      throw error;
+    });
   } finally {
     await browser.close();
   }

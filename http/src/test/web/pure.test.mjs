@@ -1,18 +1,21 @@
 // The page's logic, without a browser: node --test http/src/test/web/pure.test.mjs
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { alone } from "../../main/web/pure/alone.js";
 import { census } from "../../main/web/pure/census.js";
-import { curve, marks, quarters } from "../../main/web/pure/curve.js";
+import { curve, marks } from "../../main/web/pure/curve.js";
 import { changed, whole } from "../../main/web/pure/news.js";
 import { filtered, sorted } from "../../main/web/pure/order.js";
-import { picture } from "../../main/web/pure/picture.js";
+import { bySite, scopeOf } from "../../main/web/pure/peers.js";
+import { periodOf, ticksOf, titleOf } from "../../main/web/pure/period.js";
+import { ofDirector, picture } from "../../main/web/pure/picture.js";
 import { link, read } from "../../main/web/pure/place.js";
 import { pause, rate, rates } from "../../main/web/pure/rates.js";
+import { firstServers, ofReal, serverNote } from "../../main/web/pure/servers.js";
 import { ofServer, ofService } from "../../main/web/pure/states.js";
 import { messages } from "../../main/web/pure/stream.js";
 import { strip } from "../../main/web/pure/strip.js";
 import { summands } from "../../main/web/pure/terms.js";
+import { totals } from "../../main/web/pure/totals.js";
 import { troubles } from "../../main/web/pure/trouble.js";
 import { windowOf } from "../../main/web/pure/window.js";
 import * as words from "../../main/web/pure/words.js";
@@ -58,6 +61,22 @@ const director = (name, instances, more = {}) => ({
   instances,
   ...more,
 });
+
+const peer = (more = {}) => ({
+  name: "lb2",
+  version: "1",
+  site: null,
+  sync: "in_sync",
+  text: "in sync",
+  services: "same",
+  drifted: 0,
+  trouble: [],
+  trouble_count: 0,
+  backup_of: ["web"],
+  ...more,
+});
+
+const DOWN = director("lb2", [], { answers: false, state: peer({ sync: "down" }) });
 
 const overview = (directors, services = []) => ({ directors, services });
 
@@ -170,7 +189,7 @@ test("addresses lead to the director that is master", () => {
     [
       ["web", [0], ""],
       ["mail", [1], ""],
-      ["without VRRP", [0], ""],
+      ["No VRRP", [0], ""],
     ],
   );
   assert.deepEqual(Object.fromEntries(pools.map((pool) => [pool.id, pool.from])), {
@@ -183,7 +202,7 @@ test("addresses lead to the director that is master", () => {
 test("no client comes for an address that is withdrawn", () => {
   const services = [{ ...service("198.51.100.1:80"), serving: "withdrawn" }];
   const [entry] = picture(overview([director("lb1", [])], services), new Map()).entries;
-  assert.deepEqual([entry.masters, entry.problem], [[], "an address is withdrawn"]);
+  assert.deepEqual([entry.masters, entry.problem], [[], "withdrawn"]);
 });
 
 test("two masters are a fault, and none is", () => {
@@ -216,9 +235,9 @@ test("many services are a few by name and the rest as one", () => {
     service(`10.0.${i >> 8}.${i & 255}:80`, i === 7777 ? { state: "down", servers_up: 0 } : {}),
   );
   const { pools } = picture(overview([director("lb1", [])], services), new Map());
-  assert.equal(pools.length, 11);
+  assert.equal(pools.length, 7);
   assert.equal(pools[0].word, "down");
-  assert.equal(pools.at(-1).count, 9990);
+  assert.equal(pools.at(-1).count, 9994);
   assert.equal(pools.at(-1).tone, "ok");
 });
 
@@ -226,6 +245,7 @@ test("a day is cut into its states, and what nobody knows stays open", () => {
   const now = Date.parse("2026-12-22T12:00:00Z");
   const hours = (n) => now - n * 3600_000;
   const iso = (n) => new Date(hours(n)).toISOString();
+  const day = { from: hours(24), to: now };
   const pieces = strip(
     [
       { at: iso(1), state: "up" },
@@ -233,15 +253,15 @@ test("a day is cut into its states, and what nobody knows stays open", () => {
       { at: iso(30), state: "up" },
     ],
     { state: "up", since: iso(1) },
-    now,
+    day,
   );
   assert.deepEqual(pieces, [
     { from: hours(24), to: hours(2), state: "up" },
     { from: hours(2), to: hours(1), state: "down" },
     { from: hours(1), to: now, state: "up" },
   ]);
-  assert.deepEqual(strip([], { state: "up", since: iso(3) }, now)[0], { from: hours(24), to: hours(3), state: "" });
-  assert.deepEqual(strip([], { state: "up", since: iso(40) }, now), [{ from: hours(24), to: now, state: "up" }]);
+  assert.deepEqual(strip([], { state: "up", since: iso(3) }, day)[0], { from: hours(24), to: hours(3), state: "" });
+  assert.deepEqual(strip([], { state: "up", since: iso(40) }, day), [{ from: hours(24), to: now, state: "up" }]);
 });
 
 test("only rows that are seen are in the document", () => {
@@ -277,7 +297,7 @@ test("changes are told in a few sentences", () => {
   );
   assert.deepEqual(changed(before, now), [
     "web is MASTER, and was BACKUP",
-    "a:80 is degraded: 1 of 2 servers",
+    "a:80 is degraded: 1 of 2 servers up",
   ]);
   assert.deepEqual(changed(now, now), []);
 });
@@ -307,16 +327,41 @@ test("connections are counted by client, server and state", () => {
   assert.equal(states[0].name, "X");
 });
 
-test("an hour's line leaves out what nobody knows, and its marks are round", () => {
-  assert.equal(curve([0, null, 10, 20], 10, 20), "M3570 100M3590 50L3600 0");
+test("a chart's line fills its width, and its marks are round", () => {
+  assert.equal(curve([0, 10, 20], 20), "M0 100L1 50L2 0");
   assert.deepEqual(marks(1), [0, 0.5, 1]);
   assert.deepEqual(marks(4200), [0, 2000, 4000]);
   assert.deepEqual(marks(9999), [0, 5000]);
-  const noon = Date.parse("2026-12-22T12:07:00Z");
+});
+
+test("a young daemon's strip covers its own lifetime, and an old one's a day", () => {
+  const now = Date.parse("2026-12-22T12:03:20Z");
+  const changes = [
+    { at: "2026-12-22T12:00:20Z", state: "up" },
+    { at: "2026-12-22T12:02:20Z", state: "down" },
+  ];
+  const young = periodOf([null, ...changes.map((one) => one.at)], now);
+  assert.equal(titleOf(young), "Last 3 min");
   assert.deepEqual(
-    quarters(noon).map((one) => new Date(one).toISOString().slice(11, 16)),
-    ["11:15", "11:30", "11:45", "12:00"],
+    strip(changes, { state: "down", since: changes[1].at }, young).map(({ from, to, state }) => [state, to - from]),
+    [
+      ["up", 120_000],
+      ["down", 60_000],
+    ],
   );
+  assert.deepEqual(
+    ticksOf(young).ticks.map(({ at }) => new Date(at).toISOString().slice(11, 19)),
+    ["12:01:00", "12:02:00", "12:03:00"],
+  );
+  assert.equal(titleOf(periodOf(["2026-12-01T00:00:00Z"], now)), "Last 24 hours");
+});
+
+test("every time axis has from one to five labels", () => {
+  for (let seconds = 10; seconds < 90_000; seconds = Math.ceil(seconds * 1.07)) {
+    const to = Date.parse("2026-12-22T12:03:20Z") + seconds * 777;
+    const { length } = ticksOf(periodOf([new Date(to - seconds * 1000).toISOString()], to)).ticks;
+    assert.ok(length >= 1 && length <= 5, `${length} labels for ${seconds} s`);
+  }
 });
 
 test("an answer with changes alone completes the one before", () => {
@@ -338,25 +383,121 @@ test("who is not served stands above a typing mistake and a dead server of many"
   const served = [
     "/etc/sluice/sluice.conf:32:16: 'x' is no time; ignored",
     "/etc/sluice/sluice.conf was refused at 04:00, what ran before runs on: there is no eth9",
+    "/etc/sluice/sluice.conf was edited and not reloaded, so a restart would change what runs",
+    "web is flapping: 5 failovers in the last 15 min",
     "connection_sync: connections of 192.0.2.2 are not known here",
     `${name}: 1 of 2 servers is down (192.0.2.9: connection refused)`,
   ];
   const not = [`${name} is down: 2 of 2 servers are down (…)`, `${name}: this director drops all answers`, "web is FAULT: no eth0"];
   const all = troubles({ warnings: [...served, ...not], services: [service(name)] });
   assert.deepEqual(all.map((one) => one.sentence), [...not, ...served]);
-  assert.deepEqual(all.map((one) => one.tone), ["bad", "bad", "bad", "warn", "warn", "warn", "warn"]);
-  assert.deepEqual(all.map((one) => one.service), [name, name, "", "", "", "", name]);
+  assert.deepEqual(all.map((one) => one.tone), ["bad", "bad", "bad", "warn", "warn", "warn", "warn", "warn", "warn"]);
+  assert.deepEqual(all.map((one) => one.service), [name, name, "", "", "", "", "", "", name]);
 });
 
-test("who drains a server learns which directors go on as before", () => {
-  const here = { name: "a", address: null, here: true };
-  const there = { name: null, address: "192.0.2.2", here: false };
-  const services = [service("192.0.2.1:80/tcp", { serving: "standby" })];
-  assert.deepEqual(alone({ directors: [here], services }, "192.0.2.1:80/tcp"), []);
-  assert.deepEqual(alone({ directors: [here, there], services }, "192.0.2.1:80/tcp"), [
-    "Clients do not come here now. This director alone changes: do the same on 192.0.2.2.",
-  ]);
-  assert.deepEqual(alone({ directors: [here, there], services: [service("b:80/tcp")] }, "b:80/tcp"), [
-    "This director alone changes: do the same on 192.0.2.2.",
-  ]);
+test("an alert links the service that it names", () => {
+  const name = "192.0.2.10:80/tcp";
+  const [alert] = troubles({ warnings: [`shop (${name}): 1 of 2 servers is down`], services: [service(name)] });
+  assert.deepEqual([alert.subject, alert.service, alert.tone], [`shop (${name})`, name, "warn"]);
+});
+
+test("there is an alert while a peer is down or has one", () => {
+  const alerts = (other) =>
+    troubles({ ...overview([director("lb1", []), other]), warnings: [] }).map((one) => one.sentence);
+  assert.deepEqual(alerts(director("lb2", [], { state: peer() })), []);
+  assert.deepEqual(alerts(DOWN), ["lb2 is down"]);
+  assert.deepEqual(alerts(director("lb2", [], { state: peer({ trouble: ["web is FAULT"] }) })), ["On lb2: web is FAULT"]);
+});
+
+test("an address without a backup is not healthy", () => {
+  const here = director("lb1", [instance(51, "MASTER", ["192.0.2.10"], { name: "web" })]);
+  const problem = (...others) => picture(overview([here, ...others]), new Map()).entries[0].problem;
+  const other = (state) => director("lb2", [instance(51, state, ["192.0.2.10"])], { state: peer() });
+  assert.equal(problem(), "");
+  assert.equal(problem(other("BACKUP")), "");
+  assert.equal(problem(other("BACKUP"), DOWN), "");
+  assert.equal(problem({ ...other("BACKUP"), state: peer({ backup_of: [] }) }), "no backup");
+  assert.equal(problem(other("FAULT")), "no backup");
+  assert.equal(problem(DOWN), "no backup");
+});
+
+test("a peer's card has the color of its sync state, drift and alerts", () => {
+  const tone = (more) => ofDirector(director("lb2", [], { state: peer(more) }));
+  assert.equal(tone({}), "ok");
+  assert.equal(tone({ sync: "one_way" }), "warn");
+  assert.equal(tone({ services: "different", drifted: 1 }), "warn");
+  assert.equal(tone({ trouble: ["x"] }), "warn");
+  assert.equal(ofDirector(DOWN), "bad");
+});
+
+test("directors are grouped by site, and a drained site is shown without any", () => {
+  const directors = [director("lb1", []), director("lb3", [], { state: peer({ site: "south" }) }), DOWN];
+  const site = {
+    name: "north",
+    state: "up",
+    addresses: [{ address: "192.0.2.10", healthy: false, reason: "no quorum" }],
+    others: [
+      { name: "south", drained: false, directors: [] },
+      { name: "west", drained: true, directors: [] },
+    ],
+  };
+  assert.deepEqual(
+    bySite(directors, site).map(({ name, label, members }) => [name, label?.word, members]),
+    [
+      ["north", "degraded", [0]],
+      ["south", undefined, [1]],
+      ["west", "drained", []],
+      [null, undefined, [2]],
+    ],
+  );
+  assert.deepEqual(bySite(directors, null), [{ name: null, label: null, faults: [], members: [0, 1, 2] }]);
+});
+
+test("every headline figure has a label and a unit, and counts what is wrong", () => {
+  const services = [
+    service("a:80", { state: "down", servers_up: 0 }),
+    service("b:80", { servers_up: 1, draining: 1, active: 7 }),
+  ];
+  const figures = totals({ name: "lb1", directors: [director("lb1", []), DOWN], services }, new Map());
+  assert.deepEqual(
+    figures.map(({ label, value, unit, note, tone }) => [`${label}: ${value} ${unit}`, note, tone]),
+    [
+      ["Directors: 1 of 2 up", "1 down", "bad"],
+      ["Services: 1 of 2 up", "1 down", "bad"],
+      ["Servers: 1 of 4 in rotation", "2 unavailable, 1 taken out", "warn"],
+      ["Connections: 7 open", "on lb1", null],
+      ["New connections: – per second", "on lb1", null],
+      ["Traffic from clients: – bit/s", "", null],
+    ],
+  );
+});
+
+test("draining, drained and maintenance are told apart, whatever the checks say", () => {
+  const shown = (state, drain, connections) => {
+    const real = { state, drain: { state: drain, connections } };
+    return `${ofReal(real).word}: ${serverNote(real)}`;
+  };
+  assert.equal(shown("draining", "draining", 12), "draining: 12 connections left");
+  assert.equal(shown("down", "draining", 1), "draining: 1 connection left, check fails");
+  assert.equal(shown("draining", "drained", 0), "drained: no connections left");
+  assert.equal(shown("maintenance", "maintenance", 0), "maintenance: no connections left");
+});
+
+test("healthy servers are the first to be left out, and the order stays", () => {
+  const reals = [{ state: "up" }, { state: "draining", drain: { state: "drained" } }, { state: "up" }, { state: "down" }];
+  assert.deepEqual(
+    firstServers(reals, 3).map((one) => reals.indexOf(one)),
+    [0, 1, 3],
+  );
+});
+
+test("before a change, the operator learns which directors it will reach", () => {
+  const here = director("lb1", []);
+  const scope = (shared, local, ...others) => scopeOf({ directors: [here, ...others], shares_changes: shared }, local).join(" ");
+  const there = director("lb2", [], { state: peer() });
+  assert.equal(scope(false, false), "");
+  assert.match(scope(false, false, there), /this director only: repeat it on lb2/);
+  assert.match(scope(true, true, there), /this director only, and not to lb2/);
+  assert.equal(scope(true, false, there), "This change is shared with the other directors.");
+  assert.match(scope(true, false, DOWN), /lb2 is down, and will get the change when it returns/);
 });

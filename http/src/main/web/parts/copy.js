@@ -15,7 +15,7 @@ export async function copy(text) {
     copied.value = `Copied: ${text}`;
   } catch {
     // Without the right to, people can still mark the text.
-    copied.value = `The browser refuses to copy. Here it is: ${text}`;
+    copied.value = `The browser blocked copying: ${text}`;
   }
   clearTimeout(forgetting);
   forgetting = setTimeout(() => (copied.value = ""), 4000);

@@ -26,7 +26,7 @@ export function Header() {
       </nav>
       <${Age} />
       <${Who} />
-      <button type="button" class="plain" aria-label="Keys" title="Keys (?)" onClick=${() => (helping.value = true)}>?</button>
+      <button type="button" class="plain" aria-label="Help" title="Keyboard shortcuts and legend (?)" onClick=${() => (helping.value = true)}>?</button>
     </header>
     <${Away} />`;
 }
@@ -34,7 +34,7 @@ export function Header() {
 function Age() {
   if (!overview.value || locked.value || away.value) return null;
   const seconds = Math.max(0, Math.round((clock.value - heardAt.value) / 1000));
-  return html`<span class="age quiet">${seconds < 8 ? "up to date" : `seen ${lasting(seconds)} ago`}</span>`;
+  return html`<span class="age quiet">${seconds < 8 ? "up to date" : `updated ${lasting(seconds)} ago`}</span>`;
 }
 
 /** It stands where nobody overlooks it: all below is history. */
@@ -42,8 +42,8 @@ function Away() {
   if (!away.value || !overview.value) return null;
   const seconds = (clock.value - heardAt.value) / 1000;
   return html`<div class="away" role="alert">
-    <strong>${busy.value ? `${overview.value.name} has no time: ${away.value}.` : `${overview.value.name} does not answer.`}</strong> ${" "}
-    <span>What you see is <span class="number" aria-hidden="true">${lasting(seconds)}</span><span class="visually-hidden">no longer fresh</span><span aria-hidden="true"> old</span>; the page goes on by itself.</span>
+    <strong>${busy.value ? `${overview.value.name} is busy: ${away.value}.` : `${overview.value.name} does not answer.`}</strong> ${" "}
+    <span>The data below is <span class="number" aria-hidden="true">${lasting(seconds)}</span><span class="visually-hidden">out of date</span><span aria-hidden="true"> old</span>. This page reconnects automatically.</span>
   </div>`;
 }
 
@@ -55,7 +55,7 @@ function Who() {
       : html`<button type="button" class="plain" onClick=${() => (signingIn.value = true)}>Sign in</button>`;
   }
   return html`<span class="who"
-    ><span class="quiet">${name}${role === "read_only" ? ", reads only" : ""}</span>
+    ><span class="quiet">${name}${role === "read_only" ? " (read-only)" : ""}</span>
     <button type="button" class="plain" onClick=${() => void signOut()}>Sign out</button></span
   >`;
 }

@@ -6,20 +6,20 @@ import { State } from "./marks.js";
 
 export const Help = () =>
   helping.value &&
-  html`<${Dialog} title="Keys" close=${() => (helping.value = false)}>
+  html`<${Dialog} title="Keyboard shortcuts" close=${() => (helping.value = false)}>
     <dl class="keys">
       ${KEYS.map(({ key, text }) => html`<dt><kbd>${key}</kbd></dt><dd>${text}</dd>`)}
       <dt><kbd>↑</kbd> <kbd>↓</kbd></dt>
-      <dd>from service to service; <kbd>Enter</kbd> opens one</dd>
+      <dd>Move between services; <kbd>Enter</kbd> opens one</dd>
       <dt><kbd>Esc</kbd></dt>
-      <dd>back</dd>
+      <dd>Go back</dd>
     </dl>
-    <h3>Marks</h3>
+    <h3>Legend</h3>
     <ul class="legend">
       <li><${State} tone="bad" word="down" /> clients are not served, or not as configured</li>
-      <li><${State} tone="warn" word="degraded" /> served, and something is wrong</li>
-      <li><${State} tone="ok" word="up" /> as it should be</li>
-      <li><${State} tone="off" word="not checked" /> nobody knows; or taken out by an operator</li>
+      <li><${State} tone="warn" word="degraded" /> clients are served, but something is wrong</li>
+      <li><${State} tone="ok" word="up" /> healthy</li>
+      <li><${State} tone="off" word="not checked" /> health unknown, or taken out by an operator</li>
     </ul>
     <div class="buttons"><button type="button" class="main" autofocus onClick=${() => (helping.value = false)}>Close</button></div>
   <//>`;

@@ -3,16 +3,14 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { html } from "../html.js";
 
 /**
- * @typedef {{from: string, to: string, tone: string, label: string, packets: number, at: "start" | "end", lane: number}} Line
- * from, to: `data-node` of the ends; at: the end where the label stands; lane: on a telephone, each
- *     director has its own
- * @typedef {{line: Line, path: string, x: number, y: number, width: number, anchor: string}} Drawn
+ * @typedef {{from: string, to: string, tone: string, packets: number, lane: number}} Line
+ * from, to: `data-node` of the ends; lane: on a telephone, each director has its own
+ * @typedef {{line: Line, path: string, width: number}} Drawn
  */
 
 const GUTTER = 9;
 const LANE = 6;
 const MOST_LANES = 3;
-const LEVEL = 44;
 
 /** @param {{lines: Line[]}} props */
 export function Lines({ lines }) {
@@ -25,17 +23,13 @@ export function Lines({ lines }) {
     const measure = () => setDrawn(place(room, lines));
     measure();
     const watch = new ResizeObserver(measure);
-    watch.observe(room);
+    for (const element of [room, ...room.querySelectorAll("[data-node]")]) watch.observe(element);
     return () => watch.disconnect();
   }, [key]);
   return html`<svg class="lines" ref=${svg} aria-hidden="true">
     ${drawn.map(
       ({ line, path, width }) =>
         html`<path key=${`${line.from}>${line.to}`} class=${line.tone} d=${path} style=${{ strokeWidth: width }} />`,
-    )}
-    ${drawn.map(
-      ({ line, x, y, anchor }) =>
-        line.label && anchor && html`<text x=${x} y=${y} text-anchor=${anchor}>${line.label}</text>`,
     )}
   </svg>`;
 }
@@ -47,13 +41,15 @@ export function Lines({ lines }) {
  */
 function place(room, lines) {
   const origin = room.getBoundingClientRect();
+  const heading = 1.4 * parseFloat(getComputedStyle(room).fontSize);
   const nodes = new Map();
   for (const node of room.querySelectorAll("[data-node]")) {
     const box = node.getBoundingClientRect();
     nodes.set(/** @type {HTMLElement} */ (node).dataset.node, {
       left: box.left - origin.left,
       right: box.right - origin.left,
-      middle: box.top - origin.top + box.height / 2,
+      // Lines meet a card at its heading: further down they would seem to belong to one of its rows.
+      middle: box.top - origin.top + Math.min(box.height / 2, heading),
     });
   }
   const all = [];
@@ -61,7 +57,7 @@ function place(room, lines) {
     const from = nodes.get(line.from);
     const to = nodes.get(line.to);
     if (!from || !to) continue;
-    const width = line.packets > 0 ? Math.min(7, 1.5 + Math.log10(line.packets + 1)) : 1.5;
+    const width = line.packets > 0 ? Math.min(5, 1.5 + Math.log10(line.packets + 1) / 2) : 1.5;
     all.push(from.right <= to.left ? across(line, from, to, width) : down(line, from, to, width));
   }
   return all;
@@ -78,24 +74,12 @@ function place(room, lines) {
  * @returns {Drawn}
  */
 function across(line, from, to, width) {
-  // The number stands where the line is level.
-  const start = line.at === "start";
-  const left = from.right + (start ? LEVEL : 0);
-  const right = to.left - (start ? 0 : LEVEL);
-  const bend = (right - left) / 2;
-  const path = `M${from.right} ${from.middle}H${left}C${left + bend} ${from.middle} ${right - bend} ${to.middle} ${right} ${to.middle}H${to.left}`;
-  return {
-    line,
-    path,
-    width,
-    x: start ? from.right + 8 : to.left - 8,
-    y: (start ? from.middle : to.middle) - width / 2 - 5,
-    anchor: start ? "start" : "end",
-  };
+  const bend = (from.right + to.left) / 2;
+  return { line, width, path: `M${from.right} ${from.middle}C${bend} ${from.middle} ${bend} ${to.middle} ${to.left} ${to.middle}` };
 }
 
 /**
- * One above the other, on a telephone: along the left margin. The number stands with the element.
+ * One above the other, on a telephone: along the left margin.
  * @param {Line} line
  * @param {Box} from
  * @param {Box} to
@@ -109,5 +93,5 @@ function down(line, from, to, width) {
   const turn = GUTTER - 2;
   const way = to.middle > from.middle ? turn : -turn;
   const path = `M${from.left} ${from.middle}H${x + turn}Q${x} ${from.middle} ${x} ${from.middle + way}V${to.middle - way}Q${x} ${to.middle} ${x + turn} ${to.middle}H${to.left}`;
-  return { line, path, width: Math.min(width, 3), x: 0, y: 0, anchor: "" };
+  return { line, path, width: Math.min(width, 3) };
 }

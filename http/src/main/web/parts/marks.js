@@ -46,12 +46,12 @@ export function Servers({ up, servers, draining, unchecked = false }) {
   );
   const text = unchecked
     ? `${count(servers, "server")}, not checked`
-    : `${up} of ${count(servers, "server")} up${draining ? `, ${draining} drained` : ""}`;
+    : `${up} of ${count(servers, "server")} up${draining ? `, ${draining} taken out` : ""}`;
   return html`<span class="servers" title=${text}>
     <span class=${servers <= MOST ? "pieces" : "pieces share"} aria-hidden="true">
       ${pieces.map(({ tone, share }) => html`<i class=${tone} style=${{ flexGrow: share }}></i>`)}
     </span>
     <span class="visually-hidden">${text}</span>
-    <span aria-hidden="true">${unchecked ? whole(servers) : `${whole(up)}/${whole(servers)}`}</span>
+    <span aria-hidden="true">${unchecked ? count(servers, "server") : `${whole(up)} of ${whole(servers)} up`}</span>
   </span>`;
 }

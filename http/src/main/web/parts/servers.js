@@ -3,10 +3,10 @@ import { useState } from "preact/hooks";
 import { useAnswer } from "../answers.js";
 import { daemonNow, mayChange, overview } from "../daemon.js";
 import { html } from "../html.js";
-import { changeServer } from "../orders.js";
+import { changeServer, changeWeight } from "../orders.js";
 import { link } from "../pure/place.js";
 import { rate } from "../pure/rates.js";
-import { ofServer, rank } from "../pure/states.js";
+import { drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { ago, endpoint, lasting, millis, parted, short, whole } from "../pure/words.js";
 import { Copy } from "./copy.js";
 import { State } from "./marks.js";
@@ -33,24 +33,24 @@ export function ServerTable({ name, alone = false }) {
   const [all, setAll] = useState(false);
   if (!detail) return html`<p class="quiet">${error ? error.message : "…"}</p>`;
   if (detail.reals.length === 0) {
-    return html`<p class="quiet">It has no server.${detail.drops ? ` Dropped: ${drops(detail.drops)}.` : ""}</p>`;
+    return html`<p class="quiet">This service has no servers.${detail.drops ? ` Dropped: ${drops(detail.drops)}.` : ""}</p>`;
   }
   const overrides = /** @type {import("../api").Status | null} */ (status)?.overrides ?? [];
-  const reals = [...detail.reals].sort((a, b) => rank(ofServer(a.state).tone) - rank(ofServer(b.state).tone));
-  const shown = all ? reals : reals.slice(0, MOST);
+  const { reals } = detail;
+  const shown = all ? reals : firstServers(reals, MOST);
   return html`${error && html`<p class="quiet">${error.message}</p>`}
     <table class="servers-table">
       <thead>
         <tr>
           <th scope="col">Server</th>
           <th scope="col">State</th>
-          <th scope="col">Newest check</th>
-          <th scope="col" class="number" title="In effect now, of the configured one">Weight</th>
-          <th scope="col" class="number" title="Active and inactive">Connections</th>
-          <th scope="col" class="number">New/s</th>
-          <th scope="col" class="number">Packets/s</th>
-          <th scope="col" class="number" title="Checks that failed, of all">Failed</th>
-          <th scope="col" class="number">Downtime</th>
+          <th scope="col">Last check</th>
+          <th scope="col" class="number">Weight</th>
+          <th scope="col" class="number" title="Open connections on this director">Connections</th>
+          <th scope="col" class="number">New connections/s</th>
+          <th scope="col" class="number wide">Packets/s</th>
+          <th scope="col" class="number wide">Failed checks</th>
+          <th scope="col" class="number wide">Downtime</th>
           ${mayChange.value && html`<th scope="col"><span class="visually-hidden">Actions</span></th>`}
         </tr>
       </thead>
@@ -76,10 +76,10 @@ export function ServerTable({ name, alone = false }) {
       html`<button type="button" onClick=${() => setAll(true)}>Show all ${whole(reals.length)} servers</button>`
     }
     <p class="more">
-      ${!alone && html`<a href=${link("service", name)}>Why, and its last day</a>`}
-      ${detail.sorry_server && html`<span class="quiet">sorry server ${detail.sorry_server}${detail.sorry_server_active ? " takes all traffic" : ""}</span>`}
+      ${!alone && html`<a href=${link("service", name)}>Details and history</a>`}
+      ${detail.sorry_server && html`<span class="quiet">sorry server ${detail.sorry_server}${detail.sorry_server_active ? " gets all traffic" : ""}</span>`}
       ${detail.fail_open_active && html`<span class="quiet">fail_open sends clients to servers that are down</span>`}
-      ${detail.drops && html`<span class="quiet" title="Packets that reached no server, so far">dropped: ${drops(detail.drops)}</span>`}
+      ${detail.drops && html`<span class="quiet" >Dropped packets: ${drops(detail.drops)}</span>`}
     </p>`;
 }
 
@@ -100,26 +100,28 @@ const drops = (verdicts) =>
  */
 function Server({ service, real, rate: speed, override }) {
   const key = endpoint(real.address, real.port);
-  const state = ofServer(real.state);
-  const { check } = real;
-  // One that is down stays so, also when an operator has taken it out.
-  const out = override?.admin ?? (["draining", "maintenance"].includes(real.state) ? real.state : null);
+  const state = ofReal(real);
+  const { check, drain } = real;
   const deciding = real.checks.find((one) => one.type === check?.type && one.evidence === check?.evidence) ?? real.checks[0];
-  const going = real.state.startsWith("going") && deciding ? ` (${deciding.in_arow} in a row)` : "";
+  const going = !drain && real.state.startsWith("going") && deciding ? ` (${deciding.in_arow} in a row)` : "";
   const failed = real.checks.reduce((sum, one) => sum + one.failed, 0);
   const runs = real.checks.reduce((sum, one) => sum + one.runs, 0);
   const downtime = Math.max(0, ...real.checks.map((one) => one.downtime_seconds));
   const now = daemonNow.value;
+  const since = drain ? drain.since : check?.since;
   return html`<tr data-copy=${`sluice why real ${key}`}>
-    <th scope="row"><a class="address" href=${link("server", key)}>${key}</a><${Copy} text=${key} /></th>
-    <td data-head="State">
+    <th scope="row">
+      <a class="address" href=${link("server", key)}>${real.name ?? key}</a><${Copy} text=${key} />
+      ${real.name && html`<div class="quiet small">${key}</div>`}
+    </th>
+    <td>
       <${State} tone=${state.tone} word=${state.word + going} />
-      <span class="quiet since">${ago(state.tone === "off" ? override?.since : check?.since, now)}</span>
-      ${out && state.tone !== "off" && html`<div class="quiet">${out === "maintenance" ? "in maintenance" : "drained"}</div>`}
-      ${override?.deadline && html`<div class="quiet">${deadline(override, now)}</div>`}
-      ${real.silent && html`<div class="quiet">gets no new clients: it does not answer them</div>`}
+      ${since && html`<span class="quiet since">for ${ago(since, now)}</span>`}
+      ${drain && html`<div class="quiet small">${drainNote(real)}</div>`}
+      ${override?.deadline && html`<div class="quiet small">${deadline(override, now)}</div>`}
+      ${real.silent && html`<div class="quiet small">gets no new clients</div>`}
     </td>
-    <td data-head="Newest check" class="text">
+    <td data-head="Last check" class="text">
       ${
         check
           ? html`<span title=${check.evidence}>${parted(check.evidence).fact}</span>
@@ -127,17 +129,15 @@ function Server({ service, real, rate: speed, override }) {
           : html`<span class="quiet">none</span>`
       }
     </td>
-    <td data-head="Weight" class="number">
-      ${real.weight === real.configured_weight ? real.weight : `${real.weight} of ${real.configured_weight}`}
+    <td data-head="Weight" class="number">${real.configured_weight}${weightNote(real) && html`<div class="quiet small">${weightNote(real)}</div>`}</td>
+    <td data-head="Connections" class="number" title=${`${whole(real.active)} open; ${whole(real.inactive)} other table entries are opening or closing`}>
+      ${short(real.active)}
     </td>
-    <td data-head="Connections" class="number" title=${`${whole(real.active)} active, ${whole(real.inactive)} inactive`}>
-      ${short(real.active)}<span class="quiet"> + ${short(real.inactive)}</span>
-    </td>
-    <td data-head="New/s" class="number">${short(speed?.connections)}</td>
-    <td data-head="Packets/s" class="number">${short(speed?.packets)}</td>
-    <td data-head="Failed" class="number">${runs ? html`${short(failed)}<span class="quiet"> of ${short(runs)}</span>` : "–"}</td>
-    <td data-head="Downtime" class="number">${downtime ? lasting(downtime) : "–"}</td>
-    ${mayChange.value && html`<td class="actions"><${Actions} service=${service} real=${key} out=${out} left=${real.active} /></td>`}
+    <td data-head="New connections/s" class="number">${short(speed?.connections)}</td>
+    <td data-head="Packets/s" class="number wide">${short(speed?.packets)}</td>
+    <td data-head="Failed checks" class="number wide" title=${`${whole(failed)} of ${whole(runs)} checks failed`}>${runs ? short(failed) : "–"}</td>
+    <td data-head="Downtime" class="number wide">${downtime ? lasting(downtime) : "–"}</td>
+    ${mayChange.value && html`<td class="actions"><${Actions} service=${service} real=${real} /></td>`}
   </tr>`;
 }
 
@@ -147,15 +147,21 @@ function Server({ service, real, rate: speed, override }) {
  */
 function deadline({ deadline: at, then }, now) {
   const left = (Date.parse(at ?? "") - now) / 1000;
-  const after = then === "reset" ? "then reset" : then === "drop" ? "then dropped" : "then nothing more";
-  return left > 0 ? `${lasting(left)} left, ${after}` : "the deadline is over";
+  const after = then === "reset" ? "reset" : then === "drop" ? "dropped" : "kept";
+  return left > 0 ? `deadline in ${lasting(left)}, then ${after}` : "the deadline has passed";
 }
 
-/** @param {{service: string, real: string, out: string | null, left: number}} props */
-function Actions({ service, real, out, left }) {
-  /** @type {(operation: "drain" | "maintenance" | "undrain", title: string) => () => void} */
-  const order = (operation, title) => () => changeServer(operation, title, { service, real, left });
-  return html`${out && html`<button type="button" onClick=${order("undrain", `Make ${real} ready`)}>Ready</button>`}
-    ${!out && html`<button type="button" onClick=${order("drain", `Drain ${real}`)}>Drain</button>`}
-    ${out !== "maintenance" && html`<button type="button" onClick=${order("maintenance", `Maintenance of ${real}`)}>Maintenance</button>`}`;
+/**
+ * The weight that the scheduler uses, if that is another one.
+ * @param {Real} real
+ */
+const weightNote = ({ weight, configured_weight: configured }) => (weight === configured ? "" : `effective: ${weight}`);
+
+/** @param {{service: string, real: Real}} props */
+export function Actions({ service, real }) {
+  const address = endpoint(real.address, real.port);
+  const server = { service, real: address, label: real.name ?? address, weight: real.configured_weight, connections: real.active };
+  return html`<button type="button" onClick=${() => changeWeight(server)}>Weight</button>
+    <button type="button" onClick=${() => changeServer(real.drain ? "undrain" : "drain", server)}>${real.drain ? "Undrain" : "Drain"}</button>
+    <button type="button" disabled=${real.drain?.state === "maintenance"} onClick=${() => changeServer("maintenance", server)}>Maintenance</button>`;
 }

@@ -33,7 +33,7 @@ function Form() {
     <label>Token <input type="password" name="token" required autofocus autocomplete="current-password" /></label>
     ${error && html`<p class="bad" role="alert">${error}</p>`}
     <div class="buttons"><button class="main">Sign in</button></div>
-    <p class="quiet">On this director, as root; with <code>--admin</code> it may change things, too:</p>
+    <p class="quiet">Create a token on this director, as root. Add <code>--admin</code> to allow changes.</p>
     <${Command} text="sluice token create NAME" />
   </form>`;
 }

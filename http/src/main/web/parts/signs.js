@@ -13,9 +13,9 @@ export const Signs = ({ signs }) =>
           <${Mark} tone="bad" />
           <div>
             <p><strong>${sign.fact}</strong></p>
-            ${sign.likely && html`<p>Probably: ${sign.likely}</p>`}
-            ${sign.proof && html`<p class="quiet">To see it: <${Command} text=${sign.proof} /></p>`}
-            ${sign.remedy && html`<p class="quiet">To mend it: <${Command} text=${sign.remedy} /></p>`}
+            ${sign.likely && html`<p>Likely cause: ${sign.likely}</p>`}
+            ${sign.proof && html`<p class="quiet">To confirm: <${Command} text=${sign.proof} /></p>`}
+            ${sign.remedy && html`<p class="quiet">Fix: <${Command} text=${sign.remedy} /></p>`}
             ${sign.otherwise && html`<p class="quiet">Or: ${sign.otherwise}</p>`}
           </div>
         </li>`,

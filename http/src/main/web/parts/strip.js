@@ -1,45 +1,39 @@
-// The last 24 hours of a thing, as one strip.
-import { daemonNow } from "../daemon.js";
+// The states of a thing over the last 24 hours, or as far back as they are known, as one strip.
 import { html } from "../html.js";
 import { strip } from "../pure/strip.js";
 import { lasting } from "../pure/words.js";
+import { Axis } from "./axis.js";
 
 /**
  * @param {{
  *   changes: {at: string, state: string, before?: string}[], present: {state: string, since: string | null},
- *   tone: (state: string) => string, name: string
+ *   tone: (state: string) => string, name: string, period: import("../pure/period.js").Period
  * }} props
  */
-export function Strip({ changes, present, tone, name }) {
-  // To the minute: the strip need not be drawn anew each second.
-  const now = Math.ceil(daemonNow.value / 60_000) * 60_000;
-  const pieces = strip(changes, present, now);
-  const text = pieces
-    .map((piece) => `${piece.state || "not known"} ${lasting((piece.to - piece.from) / 1000)}`)
-    .join(", ");
-  return html`<div class="strip" role="img" aria-label=${`${name}, the last 24 hours: ${text}`}>
+export function Strip({ changes, present, tone, name, period }) {
+  const pieces = strip(changes, present, period).map((piece) => ({
+    ...piece,
+    text: `${piece.state || "unknown"} for ${lasting((piece.to - piece.from) / 1000)}`,
+  }));
+  return html`<div class="strip" role="img" aria-label=${`${name}: ${pieces.map((piece) => piece.text).join(", ")}`}>
     ${pieces.map(
       (piece) =>
         html`<i
           class=${piece.state ? tone(piece.state) : "unknown"}
           style=${{ flexGrow: piece.to - piece.from }}
-          title=${`${piece.state || "not known"}: ${clockTime(piece.from)} to ${clockTime(piece.to)}`}
-        ></i>`,
+          title=${`${piece.text}, ${clockTime(piece.from)} to ${clockTime(piece.to)}`}
+        ><span>${piece.state || "unknown"}</span></i>`,
     )}
   </div>`;
 }
 
 /**
- * A strip with its hours.
+ * A strip with its time axis.
  * @param {Parameters<typeof Strip>[0]} props
  */
-export const Day = (props) => html`<div class="day"><${Strip} ...${props} /><${Hours} /></div>`;
+export const Day = (props) => html`<div class="day"><${Strip} ...${props} /><${Axis} period=${props.period} /></div>`;
 
-/** The hours below some strips. */
-export const Hours = () =>
-  html`<div class="hours" aria-hidden="true"><span>24 h ago</span><span>18 h</span><span>12 h</span><span>6 h</span><span>now</span></div>`;
-
-const FORMAT = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hour12: false });
+const FORMAT = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const DAY = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 
 /** @param {number} at milliseconds */

@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { ask } from "../daemon.js";
 import { html } from "../html.js";
 import { isDropped } from "../pure/states.js";
-import { whole } from "../pure/words.js";
+import { labelled, whole } from "../pure/words.js";
 import { place } from "../where.js";
 import { Copy } from "./copy.js";
 import { Field } from "./field.js";
@@ -55,23 +55,23 @@ export function Trace() {
       <h2 id="trace">Packets<${Copy} text=${words} /></h2>
       <${Field} name="host" label="Address or network" />
       <${Field} name="port" label="Port" />
-      <button type="button" class=${watches ? "" : "main"} onClick=${() => setWatches(!watches)}>${watches ? "Stop" : "Watch"}</button>
+      <button type="button" class=${watches ? "" : "main"} onClick=${() => setWatches(!watches)}>${watches ? "Stop" : "Start trace"}</button>
       <span class="chips">
         ${[...verdicts].map(
           ([name, some]) =>
             html`<button type="button" key=${name} aria-pressed=${verdict === name} onClick=${() => setVerdict(verdict === name ? "" : name)}>
-              ${name.replaceAll("_", " ")} ${whole(some.length)}
+              ${name.replaceAll("_", " ")}: ${whole(some.length)}
             </button>`,
         )}
       </span>
     </div>
     ${error && html`<p class="bad" role="alert">${error}</p>`}
-    ${watches && packets.length === 0 && html`<p class="quiet" role="status">No packet yet.</p>`}
+    ${watches && packets.length === 0 && html`<p class="quiet" role="status">No packets yet.</p>`}
     ${
       shown.length > 0 &&
       html`<div class="scroll" tabindex="0" role="region" aria-label="The packets"><table class="plain-table">
         <thead>
-          <tr><th scope="col">Time</th><th scope="col">From</th><th scope="col">To</th><th scope="col">Verdict</th><th scope="col">Server</th><th scope="col">Device</th><th scope="col" class="number">Bytes</th></tr>
+          <tr><th scope="col">Time</th><th scope="col">From</th><th scope="col">To</th><th scope="col">Verdict</th><th scope="col">Server</th><th scope="col">Interface</th><th scope="col" class="number">Bytes</th></tr>
         </thead>
         <tbody>
           ${shown.map(
@@ -81,9 +81,9 @@ export function Trace() {
                 <td class="address">${one.source}</td>
                 <td class="address">${one.destination} <span class="quiet">${one.protocol}</span></td>
                 <td>${isDropped(one.verdict) && html`<${Mark} tone="warn" /> dropped: `}${one.verdict.replaceAll("_", " ")}</td>
-                <td class="address">${one.server ?? "–"}</td>
+                <td class="address">${one.server ? labelled(one.server_name, one.server) : "–"}</td>
                 <td>${one.device}</td>
-                <td class="number">${one.bytes}</td>
+                <td class="number" data-head="Bytes">${one.bytes}</td>
               </tr>`,
           )}
         </tbody>

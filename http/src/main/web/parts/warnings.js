@@ -1,6 +1,6 @@
 // What needs a human, above everything else: one line, and all of it when somebody asks.
 import { useState } from "preact/hooks";
-import { overview } from "../daemon.js";
+import { away, overview } from "../daemon.js";
 import { html } from "../html.js";
 import { link } from "../pure/place.js";
 import { troubles } from "../pure/trouble.js";
@@ -8,7 +8,7 @@ import { command, parted, whole } from "../pure/words.js";
 import { Command } from "./copy.js";
 import { Mark } from "./marks.js";
 
-const LABEL = "What needs a human";
+const LABEL = "Alerts";
 
 export function Warnings() {
   const [open, setOpen] = useState(false);
@@ -16,31 +16,33 @@ export function Warnings() {
   if (!now) return null;
   const all = troubles(now);
   if (all.length === 0) {
-    return html`<section class="calm" aria-label=${LABEL}><p>Nothing needs you.</p></section>`;
+    // An old answer without alerts says nothing about the present.
+    if (away.value) return null;
+    return html`<section class="calm" aria-label=${LABEL}><p>No alerts.</p></section>`;
   }
   const more = all.length - 1;
   const hides = more > 0 || now.more_warnings || parted(all[0].sentence).remedy !== "";
   return html`<section class=${`warnings is-${all[0].tone}`} aria-label=${LABEL}>
     <${Warning} trouble=${all[0]} open=${open || !hides} />
     ${open && all.slice(1).map((trouble) => html`<${Warning} trouble=${trouble} open />`)}
-    ${open && now.more_warnings && html`<p class="quiet">and others: 'sluice status' has all of them</p>`}
+    ${open && now.more_warnings && html`<p class="quiet">There are more alerts: 'sluice status' lists all of them.</p>`}
     ${
       hides &&
       html`<button type="button" class="plain" aria-expanded=${open} onClick=${() => setOpen(!open)}>
-        ${open ? "Less" : more > 0 ? `${whole(more)}${now.more_warnings ? "+" : ""} more` : "More"}
+        ${open ? "Less" : more > 0 ? `${whole(more)}${now.more_warnings ? "+" : ""} more` : "How to fix"}
       </button>`
     }
   </section>`;
 }
 
 /** @param {{trouble: import("../pure/trouble.js").Trouble, open: boolean}} props */
-function Warning({ trouble: { sentence, tone, service }, open }) {
+function Warning({ trouble: { sentence, tone, subject, service }, open }) {
   const { fact, remedy } = parted(sentence);
   const words = command(remedy);
   return html`<div class="warning">
     <${Mark} tone=${tone} />
     <div>
-      <p class=${open ? "" : "cut"}>${service && html`<a href=${link("service", service)}>${service}</a>`}${fact.slice(service.length)}</p>
+      <p class=${open ? "" : "cut"}>${service && html`<a href=${link("service", service)}>${subject}</a>`}${fact.slice(subject.length)}</p>
       ${open && remedy && html`<p class="quiet">${remedy}</p>`}
       ${open && words && html`<${Command} text=${words} />`}
     </div>

@@ -3,10 +3,10 @@ import { useState } from "preact/hooks";
 import { ask } from "../daemon.js";
 import { html } from "../html.js";
 import { link } from "../pure/place.js";
-import { quoted } from "../pure/words.js";
+import { labelled, quoted } from "../pure/words.js";
 import { Copy } from "./copy.js";
 
-/** @typedef {{served: boolean, server: string | null, explanation: string}} Answer */
+/** @typedef {{served: boolean, server: string | null, server_name?: string | null, explanation: string}} Answer */
 
 /** @param {{service: string}} props */
 export function Which({ service }) {
@@ -35,10 +35,10 @@ export function Which({ service }) {
         onInput=${(/** @type {InputEvent} */ event) => setClient(/** @type {HTMLInputElement} */ (event.target).value)}
       />
     </label>
-    <button>Ask</button>
+    <button>Look up</button>
     <p role="status">
       ${error && html`<span class="bad">${error}</span>`}
-      ${answer?.served && answer.server && html`<a class="address" href=${link("server", answer.server)}>${answer.server}</a> `}
+      ${answer?.served && answer.server && html`<a class="address" href=${link("server", answer.server)}>${labelled(answer.server_name, answer.server)}</a> `}
       ${answer && html`<span>${answer.explanation}</span><${Copy} text=${`sluice which ${quoted(client.trim())} ${quoted(service)}`} />`}
     </p>
   </form>`;

@@ -34,7 +34,7 @@ export function changed(before, now) {
     const was = services.get(service.name);
     if (was && (was.state !== service.state || was.servers_up !== service.servers_up)) {
       all.push(
-        `${service.name} is ${ofService(service).word}: ${service.servers_up} of ${service.servers} servers`,
+        `${service.service_name ?? service.name} is ${ofService(service).word}: ${service.servers_up} of ${service.servers} servers up`,
       );
     }
   }

@@ -55,7 +55,7 @@ export function filtered(services, filter, open = new Set()) {
   return services.filter((service) => {
     if (open.has(service.name)) return true;
     const text =
-      `${service.name} ${ofService(service).word} ${service.state} ${service.scheduler} ${service.mode}` +
+      `${service.service_name ?? ""} ${service.name} ${ofService(service).word} ${service.state} ${service.scheduler} ${service.mode}` +
       (service.draining ? " draining" : "");
     const lower = text.toLowerCase();
     return words.every((word) =>

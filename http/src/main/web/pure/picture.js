@@ -2,7 +2,8 @@
 // pools. Few things by name, the rest as one, however large the cluster is.
 import { sum } from "./rates.js";
 import { sorted } from "./order.js";
-import { ofInstance, ofService, worst } from "./states.js";
+import { isDown, ofDrift, ofSync } from "./peers.js";
+import { ofInstance, ofService, rank, worst } from "./states.js";
 
 /** @typedef {import("../api").Overview} Overview */
 /** @typedef {import("../api").Director} Director */
@@ -33,7 +34,7 @@ import { ofInstance, ofService, worst } from "./states.js";
  */
 
 const MOST_ENTRIES = 8;
-const MOST_POOLS = 10;
+const MOST_POOLS = 6;
 const HERE = 0;
 
 /**
@@ -93,6 +94,8 @@ function instances(directors) {
   const known = new Map();
   /** @type {Map<Entry, Instance>} */
   const heard = new Map();
+  /** @type {Set<Entry>} */
+  const withBackup = new Set();
   directors.forEach((director, place) => {
     for (const instance of director.instances) {
       const key = `${instance.vrid} ${family(instance.addresses[0] ?? "")}`;
@@ -103,6 +106,9 @@ function instances(directors) {
         known.set(key, [...same, entry]);
       }
       if (instance.state === "MASTER") entry.masters.push(place);
+      // Of its own instances, the daemon also knows whether the backup could forward.
+      const able = !entry.masters.includes(HERE) || (director.state?.backup_of.includes(entry.name) ?? true);
+      if (instance.state === "BACKUP" && able) withBackup.add(entry);
       if (place === HERE && instance.state === "BACKUP") heard.set(entry, instance);
     }
   });
@@ -115,17 +121,45 @@ function instances(directors) {
         entry.masters.push(master);
         const told = directors[master];
         const { name, addresses } = entry;
-        const instance = { name, vrid, state: "MASTER", priority: null, addresses, since: null, cause: "its adverts are heard" };
+        const instance = { name, vrid, state: "MASTER", priority: null, addresses, since: null, cause: "its adverts are received" };
         if (!told.answers) directors[master] = { ...told, instances: [...told.instances, instance] };
       }
     }
     if (entry.masters.length !== 1) {
       entry.tone = "bad";
       entry.problem = entry.masters.length ? `${entry.masters.length} masters at once` : "no master";
+    } else if (!withBackup.has(entry) && directors.some((one, place) => place !== entry.masters[0] && mayHave(one, entry))) {
+      entry.tone = "warn";
+      entry.problem = "no backup";
     }
   }
   return entries;
 }
+
+/**
+ * Whether a director has an instance, or is down and may have had it.
+ * @param {Known} director
+ * @param {Entry} entry
+ */
+const mayHave = (director, entry) => isDown(director) || director.instances.some((instance) => isOf(entry, instance));
+
+/**
+ * @param {Entry} entry
+ * @param {Instance} instance
+ */
+const isOf = (entry, instance) => entry.id.startsWith(`${instance.vrid} `) && meet(entry, instance);
+
+/**
+ * The instances of a director; node: where the line from its addresses ends, or empty.
+ * @param {Known} director
+ * @param {number} place
+ * @param {Entry[]} entries
+ */
+export const instanceRows = (director, place, entries) =>
+  director.instances.map((instance) => {
+    const entry = entries.find((one) => isOf(one, instance));
+    return { instance, name: instance.name ?? entry?.name ?? `vrid ${instance.vrid}`, node: entry ? `${place} ${entry.id}` : "" };
+  });
 
 /**
  * @param {string} id
@@ -170,7 +204,7 @@ function placeOf(directors, address) {
     here: false,
     answers: false,
     silent: true,
-    reason: "known by its adverts alone",
+    reason: "known only from its VRRP adverts",
     instances: [],
   });
   return directors.length - 1;
@@ -190,11 +224,11 @@ function ownEntry(services, rates) {
   const withdrawn = services.some((service) => service.serving === "withdrawn");
   return {
     id: "own",
-    name: "without VRRP",
+    name: "No VRRP",
     addresses,
     masters: services.some((service) => !["absent", "unrouted", "withdrawn"].includes(service.serving)) ? [HERE] : [],
     tone: withdrawn ? "warn" : "ok",
-    problem: withdrawn ? "an address is withdrawn" : "",
+    problem: withdrawn ? "withdrawn" : "",
     services: services.length,
     rate: sum(services.map((service) => rates.get(service.name))),
   };
@@ -210,7 +244,13 @@ function ownEntry(services, rates) {
 function pools(overview, rates, byAddress) {
   const all = sorted(overview.services, rates);
   const named = all.length <= MOST_POOLS + 1 ? all : all.slice(0, MOST_POOLS);
-  const list = named.map((service) => pool([service], rates, byAddress));
+  // In the order of the configuration, faults first: cards must not move with the load.
+  const chosen = new Set(named);
+  const urgency = (/** @type {Service} */ service) => Math.min(rank(ofService(service).tone), rank("ok"));
+  const list = overview.services
+    .filter((service) => chosen.has(service))
+    .sort((a, b) => urgency(a) - urgency(b))
+    .map((service) => pool([service], rates, byAddress));
   const rest = all.slice(named.length);
   if (rest.length > 0) list.push(pool(rest, rates, byAddress));
   return list;
@@ -268,7 +308,10 @@ function named(states, tone) {
  * @returns {Tone}
  */
 export function ofDirector(director) {
-  if (!director.answers) return director.silent ? "off" : "bad";
+  if (isDown(director)) return "bad";
+  if (!director.answers) return "off";
   const tones = director.instances.map((instance) => ofInstance(instance.state));
+  const { state } = director;
+  if (state) tones.push(ofSync(state).tone, ofDrift(state).tone, state.trouble.length ? "warn" : "ok");
   return worst(tones) === "bad" ? "bad" : worst(tones) === "warn" ? "warn" : "ok";
 }

@@ -17,6 +17,7 @@ const SERVERS = {
   going_down: ["going down", "warn"],
   going_up: ["going up", "warn"],
   draining: ["draining", "off"],
+  drained: ["drained", "off"],
   maintenance: ["maintenance", "off"],
   unchecked: ["not checked", "off"],
   up: ["up", "ok"],

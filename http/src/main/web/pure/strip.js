@@ -2,23 +2,20 @@
 
 /** @typedef {import("./states.js").Tone} Tone */
 
-const DAY = 24 * 3600 * 1000;
-
 /**
  * @typedef {{from: number, to: number, state: string}} Piece
  * from, to: milliseconds; state: empty where nobody knows
  */
 
 /**
- * The pieces of the last 24 hours, the oldest first.
+ * The pieces of a period, the oldest first.
  * @param {{at: string, state: string, before?: string}[]} changes in any order; state: the new one;
  *     before: the one that was, where it is known
  * @param {{state: string, since: string | null}} present
- * @param {number} now milliseconds
+ * @param {import("./period.js").Period} period
  * @returns {Piece[]}
  */
-export function strip(changes, present, now) {
-  const start = now - DAY;
+export function strip(changes, present, { from: start, to: now }) {
   const known = changes
     .map((change) => ({ at: Date.parse(change.at), state: change.state, before: change.before ?? "" }))
     .filter((change) => change.at <= now)

@@ -98,6 +98,13 @@ export const endpoint = (address, port) =>
   `${address.includes(":") ? `[${address}]` : address}:${port}`;
 
 /**
+ * An address with its name, if it has one: "web1 (10.0.0.11:80)".
+ * @param {string | null | undefined} name
+ * @param {string} address
+ */
+export const labelled = (name, address) => (name ? `${name} (${address})` : address);
+
+/**
  * A name for a shell: quoted where it needs it.
  * @param {string} name
  */

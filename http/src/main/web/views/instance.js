@@ -1,6 +1,6 @@
 // A VRRP instance: who is master, what decided it, and its last day.
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayChange } from "../daemon.js";
+import { daemonNow, mayChange, overview } from "../daemon.js";
 import { html } from "../html.js";
 import { standForward, switchOver } from "../orders.js";
 import { Command, Copy } from "../parts/copy.js";
@@ -8,6 +8,8 @@ import { Mark } from "../parts/marks.js";
 import { Missing } from "../parts/missing.js";
 import { Signs } from "../parts/signs.js";
 import { Day, Moment } from "../parts/strip.js";
+import { Earlier } from "../parts/timeline.js";
+import { periodOf, titleOf } from "../pure/period.js";
 import { ofInstance } from "../pure/states.js";
 import { summands } from "../pure/terms.js";
 import { ago, quoted, whole } from "../pure/words.js";
@@ -26,11 +28,12 @@ export function Instance() {
   const why = /** @type {WhyInstance | null} */ (answer);
   const vrrp = /** @type {import("../api").Status | null} */ (status)?.vrrp.find((one) => one.name === name);
   if (!why) return html`<${Missing} name=${name} error=${error} />`;
+  const period = periodOf([why.since, ...why.history.map((one) => one.at)], Date.parse(overview.value?.at ?? ""));
   return html`<article class="object">
     <div class="bar">
       <h1>${why.instance}</h1>
       <span class=${`role ${why.state.toLowerCase()}`}>${why.state}</span>
-      <span class="quiet">${ago(why.since, daemonNow.value)}</span>
+      <span class="quiet">for ${ago(why.since, daemonNow.value)}</span>
       ${
         mayChange.value &&
         why.state === "MASTER" &&
@@ -39,12 +42,14 @@ export function Instance() {
       ${
         mayChange.value &&
         vrrp?.stands_back_since &&
-        html`<button type="button" onClick=${() => standForward(why.instance)}>Take part again</button>`
+        html`<button type="button" onClick=${() => standForward(why.instance)}>End standby</button>`
       }
     </div>
     <p class="verdict">${capital(why.verdict)}</p>
     <${Signs} signs=${why.signs} />
+    <h2>State <span class="aside">${titleOf(period)}</span></h2>
     <${Day}
+      period=${period}
       name=${why.instance}
       changes=${why.history.map((one) => ({
         at: one.at,
@@ -66,14 +71,14 @@ export function Instance() {
             .map(
               (term) =>
                 html`<dt>${term.name.replaceAll("_", " ")}</dt>
-                  <dd>${term.decides ? html`<strong>${term.text}</strong> <span class="quiet">decides</span>` : term.text}</dd>`,
+                  <dd>${term.decides ? html`<strong>${term.text}</strong> <span class="quiet">(decisive)</span>` : term.text}</dd>`,
             )}
         </dl>
         ${vrrp && html`<${Facts} vrrp=${vrrp} />`}
       </section>
       <section aria-labelledby="changes">
-        <h2 id="changes">Changes</h2>
-        ${why.history.length === 0 && html`<p class="quiet">None since the daemon began.</p>`}
+        <h2 id="changes">State changes</h2>
+        ${why.history.length === 0 && html`<p class="quiet">None is recorded.</p>`}
         <ol class="timeline">
           ${why.history.map(
             (one) =>
@@ -89,6 +94,7 @@ export function Instance() {
         </ol>
       </section>
     </div>
+    <${Earlier} events=${why.earlier} />
     <p class="quiet"><${Command} text=${`sluice why instance ${quoted(name)}`} /></p>
   </article>`;
 }
@@ -115,7 +121,7 @@ function Sum({ vrrp }) {
     <tfoot>
       <tr>
         <td class="number">${vrrp.effective_priority}</td>
-        <td>in effect</td>
+        <td>effective priority</td>
       </tr>
     </tfoot>
   </table>`;
@@ -125,18 +131,18 @@ function Sum({ vrrp }) {
 function Facts({ vrrp }) {
   const quietTrackers = vrrp.trackers.filter((one) => one.term === 0);
   const counted = Object.entries(vrrp.counters).filter(([, n]) => n > 0);
-  return html`<h2>Facts</h2>
+  return html`<h2>Details</h2>
     <dl class="facts">
       <dt>addresses</dt>
       <dd>
         ${vrrp.vips.map((address) => html`<span class="address" data-copy=${`sluice why vip ${address}`}>${address}<${Copy} text=${address} /></span> `)}
       </dd>
-      <dt>speaks</dt>
-      <dd>VRRP version ${vrrp.version}, virtual router ${vrrp.vrid}${vrrp.interface_name ? `, on ${vrrp.interface_name}` : ""}</dd>
+      <dt>protocol</dt>
+      <dd>VRRP version ${vrrp.version}, router ID ${vrrp.vrid}${vrrp.interface_name ? `, on ${vrrp.interface_name}` : ""}</dd>
       ${vrrp.master && html`<dt>master</dt><dd>${vrrp.master}</dd>`}
       ${
         quietTrackers.length > 0 &&
-        html`<dt>tracks</dt>
+        html`<dt>trackers</dt>
           <dd>${quietTrackers.map((one) => html`<div>${one.standing === "down" && html`<${Mark} tone="bad" /> `}${one.kind} ${one.name}: ${one.standing}</div>`)}</dd>`
       }
       ${counted.map(([name, n]) => html`<dt>${name.replaceAll("_", " ")}</dt><dd>${whole(n)}</dd>`)}

@@ -8,8 +8,7 @@ import { Chart } from "../parts/chart.js";
 import { call, Copy } from "../parts/copy.js";
 import { Field } from "../parts/field.js";
 import { Locked } from "../parts/locked.js";
-import { Mark } from "../parts/marks.js";
-import { Moment } from "../parts/strip.js";
+import { Timeline } from "../parts/timeline.js";
 import { Trace } from "../parts/trace.js";
 import { census } from "../pure/census.js";
 import { count, endpoint, lasting, whole } from "../pure/words.js";
@@ -37,30 +36,19 @@ function Events() {
   const filter = (place.value.query.filter ?? "").trim().toLowerCase();
   const all = events.value;
   const shown = useMemo(
-    () => all.filter((one) => `${one.text} ${one.type}`.toLowerCase().includes(filter)).slice(-MOST_EVENTS).reverse(),
+    () => all.filter((one) => `${one.text} ${one.type}`.toLowerCase().includes(filter)).slice(-MOST_EVENTS),
     [all, filter],
   );
   return html`<section aria-labelledby="events">
     <div class="bar">
       <h2 id="events">Events<${Copy} text="sluice events" /></h2>
       <${Field} name="filter" label="Filter the events" />
-      ${!hears.value && html`<span class="quiet">not connected; trying again</span>`}
+      ${!hears.value && html`<span class="quiet">disconnected, retrying</span>`}
     </div>
-    ${missed.value > 0 && html`<p class="quiet">${count(missed.value, "event")} before these are only in the log.</p>`}
-    ${shown.length === 0 && html`<p class="quiet">${filter ? "No event matches." : "Nothing happened yet."}</p>`}
+    ${missed.value > 0 && html`<p class="quiet">${count(missed.value, "older event")} can only be found in the log.</p>`}
+    ${shown.length === 0 && html`<p class="quiet">${filter ? "No event matches." : "No events yet."}</p>`}
     <div class="scroll" tabindex="0" role="region" aria-label="The events">
-      <ol class="timeline">
-        ${shown.map(
-          (one) =>
-            html`<li key=${one.id}>
-              <${Moment} at=${one.at} />
-              <div class=${one.level}>
-                ${one.level !== "info" && html`<${Mark} tone=${one.level === "error" ? "bad" : "warn"} /><span class="visually-hidden">${one.level}: </span>`}
-                ${one.text}
-              </div>
-            </li>`,
-        )}
-      </ol>
+      <${Timeline} events=${shown} />
     </div>
   </section>`;
 }
@@ -74,11 +62,12 @@ function Connections() {
   const { answer, error } = useAnswer(path);
   const page = /** @type {{connections: Connection[], next: string | null} | null} */ (answer);
   const all = page?.connections ?? [];
+  const names = new Map(all.map((one) => [one.server, one.server_name]));
   const { clients, servers, states } = useMemo(() => census(all), [all]);
   return html`<section aria-labelledby="connections">
     <div class="bar">
-      <h2 id="connections">Connections<${Copy} text=${call(path)} what="the API call" /></h2>
-      <span class="quiet" role="status">${page ? (page.next ? `the first ${whole(all.length)}` : whole(all.length)) : ""}</span>
+      <h2 id="connections">Connection table<${Copy} text=${call(path)} what="the API call" /></h2>
+      <span class="quiet" role="status">${page ? `${page.next ? "the first " : ""}${count(all.length, "entry", "entries")}` : ""}</span>
     </div>
     <div class="fields">
       <${Field} name="client" label="Client" />
@@ -90,9 +79,9 @@ function Connections() {
     ${
       all.length > 0 &&
       html`<div class="shares">
-          <${Shares} title="Clients" shares=${clients} of=${all.length} field="client" />
-          <${Shares} title="Servers" shares=${servers} of=${all.length} field="server" />
-          <${Shares} title="States" shares=${states} of=${all.length} />
+          <${Shares} title="Entries by client" shares=${clients} of=${all.length} field="client" />
+          <${Shares} title="Entries by server" shares=${servers} of=${all.length} field="server" names=${names} />
+          <${Shares} title="Entries by state" shares=${states} of=${all.length} />
         </div>
         <table class="plain-table">
           <thead>
@@ -103,31 +92,31 @@ function Connections() {
               (one) =>
                 html`<tr>
                   <td class="address">${endpoint(one.client, one.client_port)}</td>
-                  <td class="address">${endpoint(one.virtual, one.virtual_port)}</td>
-                  <td class="address">${endpoint(one.server, one.server_port)}</td>
+                  <td class="address">${one.service_name ?? endpoint(one.virtual, one.virtual_port)}</td>
+                  <td class="address">${one.server_name ?? endpoint(one.server, one.server_port)}</td>
                   <td>${one.state}</td>
-                  <td class="number">${lasting(one.expires_in_seconds)}</td>
+                  <td class="number" data-head="Expires in">${lasting(one.expires_in_seconds)}</td>
                 </tr>`,
             )}
           </tbody>
         </table>
-        ${all.length > MOST_CONNECTIONS && html`<p class="quiet">and ${whole(all.length - MOST_CONNECTIONS)} more: a filter shows them</p>`}`
+        ${all.length > MOST_CONNECTIONS && html`<p class="quiet">and ${whole(all.length - MOST_CONNECTIONS)} more: use the filters to find them</p>`}`
     }
   </section>`;
 }
 
 /**
  * Who has the most, as bars; a click is a filter.
- * @param {{title: string, shares: import("../pure/census.js").Share[], of: number, field?: string}} props
+ * @param {{title: string, shares: import("../pure/census.js").Share[], of: number, field?: string, names?: Map<string, string | null | undefined>}} props
  */
-const Shares = ({ title, shares, of, field }) =>
+const Shares = ({ title, shares, of, field, names }) =>
   html`<div>
     <h3>${title}</h3>
     <ul class="shares-list">
       ${shares.map(
         ({ name, n }) =>
           html`<li key=${name}>
-            ${field ? html`<button type="button" class="plain address" onClick=${() => setQuery({ [field]: name })}>${name}</button>` : html`<span>${name}</span>`}
+            ${field ? html`<button type="button" class="plain address" onClick=${() => setQuery({ [field]: name })}>${names?.get(name) ?? name}</button>` : html`<span>${name}</span>`}
             <meter min="0" max=${of} value=${n} aria-hidden="true"></meter>
             <span class="number">${whole(n)}</span>
           </li>`,

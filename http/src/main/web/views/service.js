@@ -1,18 +1,22 @@
 // A service, and a server: why they are as they are, and their last day.
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayRead } from "../daemon.js";
+import { daemonNow, mayChange, mayRead, overview } from "../daemon.js";
 import { html } from "../html.js";
+import { Axis } from "../parts/axis.js";
 import { Chart } from "../parts/chart.js";
 import { Command, Copy } from "../parts/copy.js";
 import { State } from "../parts/marks.js";
 import { Missing } from "../parts/missing.js";
-import { ServerTable, servicePath } from "../parts/servers.js";
+import { Actions, ServerTable, servicePath } from "../parts/servers.js";
 import { Signs } from "../parts/signs.js";
-import { Day, Hours, Moment, Strip } from "../parts/strip.js";
+import { Day, Moment, Strip } from "../parts/strip.js";
+import { Earlier } from "../parts/timeline.js";
 import { Which } from "../parts/which.js";
+import { periodOf, titleOf } from "../pure/period.js";
 import { link } from "../pure/place.js";
+import { drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { elsewhere, ofServer, ofService } from "../pure/states.js";
-import { ago, count, endpoint, lasting, millis, parted, quoted } from "../pure/words.js";
+import { ago, count, endpoint, labelled, lasting, millis, parted, quoted } from "../pure/words.js";
 import { place } from "../where.js";
 
 /** @typedef {import("../api").Real} Real */
@@ -31,17 +35,20 @@ export function Service() {
   const unchecked = service.reals.length > 0 && service.reals.every((real) => real.state === "unchecked");
   const unforwarded = why.not_forwarded ?? service.not_forwarded;
   const facts = [
-    `${service.scheduler} ${service.mode}`,
+    `scheduler ${service.scheduler}`,
+    `forwarding ${service.mode}`,
     `quorum ${service.quorum}`,
-    service.persistence ? `a client stays with its server for ${lasting(service.persistence)}` : "",
-    service.local_addresses ? `servers see ${service.local_addresses.join(", ")}` : "",
+    service.persistence ? `persistence ${lasting(service.persistence)}` : "",
+    service.local_addresses ? `local address ${service.local_addresses.join(", ")}` : "",
     service.syn_proxy ? "SYN proxy on" : "",
-    service.by_hand ? "made by ipvsadm" : "",
+    service.by_hand ? "created by ipvsadm" : "",
     elsewhere(service.serving),
   ];
+  const checked = firstServers(service.reals.filter((real) => real.checks.length > 0), MOST_STRIPS);
+  const period = periodOfChecks(checked);
   return html`<article class="object">
     <div class="bar">
-      <h1 class="address">${name}<${Copy} text=${name} /></h1>
+      <h1 class="address">${labelled(service.name, name)}<${Copy} text=${name} /></h1>
       <${State} ...${ofService({ state: service.state, unchecked })} />
       <span class="quiet">${facts.filter(Boolean).join(" · ")}</span>
     </div>
@@ -50,20 +57,31 @@ export function Service() {
     <${ServerTable} name=${name} alone />
     ${mayRead.value && service.port > 0 && html`<${Which} service=${name} />`}
     ${
-      service.reals.length > 0 &&
-      html`<h2>The last 24 hours</h2>
+      checked.length > 0 &&
+      html`<h2>Health checks <span class="aside">${titleOf(period)}</span></h2>
         <div class="strips">
-          ${service.reals.slice(0, MOST_STRIPS).map((real) => {
+          ${checked.map((real) => {
             const key = endpoint(real.address, real.port);
-            return html`<a class="address" href=${link("server", key)}>${key}</a> <${Strip} ...${day(real, key)} />`;
+            return html`<a class="address" href=${link("server", key)}>${real.name ?? key}</a> <${Strip} ...${day(real, key)} period=${period} />`;
           })}
-          <span></span><${Hours} />
+          <span></span><${Axis} period=${period} />
         </div>`
     }
     ${service.in_packets > 0 && html`<${Chart} service=${name} />`}
+    <${Earlier} events=${why.earlier} />
     <p class="quiet"><${Command} text=${`sluice why service ${quoted(name)}`} /></p>
   </article>`;
 }
+
+/**
+ * The period in which the checks of some servers have had a result.
+ * @param {Real[]} reals
+ */
+const periodOfChecks = (reals) =>
+  periodOf(
+    reals.flatMap((real) => [real.check?.since, ...verdicts(real).map((change) => change.at)]),
+    Date.parse(overview.value?.at ?? ""),
+  );
 
 /**
  * What a strip needs of a server.
@@ -99,23 +117,25 @@ export function Server() {
   const why = /** @type {import("../api").WhyReal | null} */ (answer);
   if (!why || why.places.length === 0) return html`<${Missing} name=${name} error=${error} />`;
   return html`<article class="object">
-    <h1 class="address">${name}<${Copy} text=${name} /></h1>
+    <h1 class="address">${labelled(why.places.find((one) => one.real.name)?.real.name, name)}<${Copy} text=${name} /></h1>
     ${why.places.map((one) => {
       const service = `${endpoint(one.vip, one.port)}/${one.protocol}`;
       const { real } = one;
+      const since = real.drain ? real.drain.since : real.check?.since;
       return html`<section>
         <div class="bar">
-          <h2>in <a class="address" href=${link("service", service)}>${service}</a></h2>
-          <${State} ...${ofServer(real.state)} />
-          <span class="quiet">${["draining", "maintenance"].includes(real.state) ? "" : ago(real.check?.since, daemonNow.value)}</span>
-          <span class="quiet">weight ${real.weight === real.configured_weight ? real.weight : `${real.weight} of ${real.configured_weight}`}, ${count(real.active, "connection")}</span>
+          <h2>In <a class="address" href=${link("service", service)}>${labelled(one.service_name, service)}</a></h2>
+          <span><${State} ...${ofReal(real)} />${since && html`<span class="quiet since">for ${ago(since, daemonNow.value)}</span>`}</span>
+          <span class="quiet">${drainNote(real) || count(real.active, "connection")}, weight ${real.configured_weight}</span>
+          ${mayChange.value && html`<span class="chips"><${Actions} service=${service} real=${real} /></span>`}
         </div>
         <${Signs} signs=${one.signs} />
-        <${Day} ...${day(real, name)} />
-        ${real.checks.length === 0 && html`<p class="quiet">Nothing checks it, so nobody knows whether it lives.</p>`}
+        ${real.checks.length > 0 && html`<${Day} ...${day(real, name)} period=${periodOfChecks([real])} />`}
+        ${real.checks.length === 0 && html`<p class="quiet">This server has no health check, so its state is unknown.</p>`}
         ${real.checks.map((check) => html`<${CheckFacts} check=${check} />`)}
       </section>`;
     })}
+    <${Earlier} events=${why.earlier} />
     <p class="quiet"><${Command} text=${`sluice why real ${quoted(name)}`} /></p>
   </article>`;
 }
@@ -127,14 +147,14 @@ function CheckFacts({ check }) {
     <dl class="facts">
       <dt>${check.type}</dt>
       <dd>${check.target}</dd>
-      <dt>newest</dt>
+      <dt>Last result</dt>
       <dd>${fact} <span class="quiet">${millis(check.duration_ms)}${check.at ? `, ${ago(check.at, daemonNow.value)} ago` : ""}</span></dd>
-      ${remedy && html`<dt>remedy</dt><dd>${remedy}</dd>`}
-      <dt>in a row</dt>
-      <dd>${check.in_arow} ${check.passed ? "passed" : "failed"}</dd>
-      <dt>failed</dt>
-      <dd>${check.failed.toLocaleString("en")} of ${check.runs.toLocaleString("en")}</dd>
-      <dt>downtime</dt>
+      ${remedy && html`<dt>Fix</dt><dd>${remedy}</dd>`}
+      <dt>Streak</dt>
+      <dd>${check.in_arow} ${check.passed ? "passed" : "failed"} in a row</dd>
+      <dt>Failed</dt>
+      <dd>${check.failed.toLocaleString("en")} of ${count(check.runs, "check")}</dd>
+      <dt>Downtime</dt>
       <dd>${check.downtime_seconds ? lasting(check.downtime_seconds) : "none"}</dd>
     </dl>
     <ol class="timeline">

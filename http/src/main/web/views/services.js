@@ -33,7 +33,7 @@ export function Services() {
   return html`<section aria-labelledby="services">
     <div class="bar">
       <h1 id="services">Services</h1>
-      <${Field} name="filter" label="Filter the services" hint="Filter: 192.0.2.10 degraded" found="found" />
+      <${Field} name="filter" label="Filter the services" hint="Filter by name, address or state" found="found" />
       <${Counts} services=${all} />
       <span id="found" class="quiet" role="status">
         ${filter ? `${whole(list.length)} of ${count(all.length, "service")}` : ""}
@@ -42,7 +42,7 @@ export function Services() {
     ${
       all.length === 0
         ? html`<p class="empty">
-            No service is configured. A <code>virtual_server</code> block in the configuration makes one.
+            No service is configured. A <code>virtual_server</code> block in the configuration defines one.
           </p>`
         : list.length === 0
           ? html`<p class="empty">
@@ -82,7 +82,7 @@ function Counts({ services }) {
       .sort((a, b) => rank(a.tone) - rank(b.tone))
       .map(
         ({ tone, word, n }) =>
-          html`<button type="button" key=${word} title=${`Show those that are ${word}`} onClick=${() => setQuery({ filter: word })}>
+          html`<button type="button" key=${word} title=${`Show the services that are ${word}`} onClick=${() => setQuery({ filter: word })}>
             <${State} tone=${tone} word=${`${whole(n)} ${word}`} />
           </button>`,
       )}
@@ -135,12 +135,12 @@ function List({ list, open, toggle }) {
         <span role="columnheader">Service</span>
         <span role="columnheader" class="wide">Scheduler</span>
         <span role="columnheader">Servers</span>
-        <span role="columnheader" class="number" title="Present connections">Connections</span>
-        <span role="columnheader" class="number wide">New/s</span>
-        <span role="columnheader" class="number" title="Packets from clients a second">Packets/s</span>
-        <span role="columnheader" class="number wide" title="Bits from clients a second">Bits/s</span>
-        <span role="columnheader" class="number wide" title="Packets a second that reached no server">Drops/s</span>
-        <span role="columnheader" class="number" title="Since the last change of a server">Changed</span>
+        <span role="columnheader" class="number" title="Open connections on this director">Connections</span>
+        <span role="columnheader" class="number wide" title="New connections per second">New conn./s</span>
+        <span role="columnheader" class="number" title="Packets per second from clients">Packets/s</span>
+        <span role="columnheader" class="number wide" title="Bits per second from clients">Bit/s</span>
+        <span role="columnheader" class="number wide" title="Packets per second that reached no server">Drops/s</span>
+        <span role="columnheader" class="number" title="When a server last changed its state">Last change</span>
       </div>
     </div>
     <div role="rowgroup" ref=${body} class="body" onKeyDown=${walk} style=${{ paddingTop: `${above}px`, paddingBottom: `${below}px` }}>
@@ -201,9 +201,10 @@ function Row({ service, index, isOpen, toggle, measured }) {
       <span role="cell"><${State} ...${state} /></span>
       <span role="rowheader" class="name">
         <button class="opener" type="button" aria-expanded=${isOpen} title=${service.name} onClick=${() => toggle(service.name)}>
-          ${service.name}
+          ${service.service_name ?? service.name}
         </button>
-        ${other && html`<span class="quiet note" title=${other}>elsewhere</span>`}
+        ${service.service_name && html`<span class="quiet note">${service.name}</span>`}
+        ${other && html`<span class="quiet note" title=${other}>not served here</span>`}
       </span>
       <span role="cell" class="wide quiet">${service.scheduler} ${service.mode}</span>
       <span role="cell"
@@ -213,8 +214,8 @@ function Row({ service, index, isOpen, toggle, measured }) {
       <span role="cell" class="number wide">${short(rate?.connections)}</span>
       <span role="cell" class="number">${short(rate?.packets)}</span>
       <span role="cell" class="number wide">${bits(rate?.bytes)}</span>
-      <span role="cell" class=${`number wide ${rate?.drops ? "dropping" : "quiet"}`} title=${`${whole(service.dropped)} so far`}>${short(rate?.drops)}</span>
-      <span role="cell" class="number quiet" title=${service.since ?? ""}>${ago(service.since, daemonNow.value)}</span>
+      <span role="cell" class=${`number wide ${rate?.drops ? "dropping" : "quiet"}`} title=${`${whole(service.dropped)} packets in total`}>${short(rate?.drops)}</span>
+      <span role="cell" class="number quiet" title=${service.since ?? ""}>${service.since && `${ago(service.since, daemonNow.value)} ago`}</span>
     </div>
     ${isOpen && html`<${Opened} name=${service.name} measured=${measured} />`}`;
 }

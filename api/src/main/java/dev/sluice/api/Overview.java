@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param edition names this answer in the next question; null: only changes are numbered
  * @param since {@code services} has only those that changed since this edition; null: all
  * @param site of this director, with the other sites; null: it has none
+ * @param sharesChanges whether {@code share_changes} is configured
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Overview(
@@ -37,7 +38,8 @@ public record Overview(
     List<Service> services,
     @Nullable Long edition,
     @Nullable Long since,
-    @Nullable SiteReport site) {
+    @Nullable SiteReport site,
+    boolean sharesChanges) {
 
   /**
    * A director.

@@ -24,6 +24,7 @@ import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.ConnectionSync;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.daemon.journal.EventMemory;
@@ -248,9 +249,11 @@ final class EngineAnswers implements CommandTexts.Subject {
   private OverviewReports glance(@Nullable RowMemory rows) {
 
     var readings = new ServiceSnapshots(parts.services, core);
+    ConnectionSync sync = running.get().connectionSync();
     return new OverviewReports(
         report(""),
         parts.overrides.all().size(),
+        sync != null && sync.shareChanges(),
         parts.sync.snapshot(),
         readings,
         rows == null ? null : rows.look(readings));

@@ -39,7 +39,11 @@ class DashboardTest {
         lb_kind DR
         protocol TCP
         real_server 10.90.0.11 80 {
-          TCP_CHECK {
+          name web1
+          HTTP_GET {
+            url {
+              path /?token=hunter2
+            }
           }
         }
         real_server 10.90.0.12 80 {
@@ -113,7 +117,9 @@ class DashboardTest {
         host,
         Requirements.sluice(),
         "api {\n  listen 127.0.0.1:9180\n}\n"
+            + "site north {\n  network 10.90.0.0/24\n}\n"
             + ConfigBlocks.connectionSync(key, "10.90.0.1", "10.90.0.2")
+                .replace("connection_sync {", "connection_sync {\n  share_changes")
             + ConfigBlocks.instance(priority, "0.2", VIP + "/24")
             + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n    }", "10.90.0.11"));
   }

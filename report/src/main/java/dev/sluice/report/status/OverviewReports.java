@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param status without services
  * @param changes how many things hold over the configuration file
+ * @param sharesChanges whether {@code share_changes} is configured
  * @param peers null: no other director is known
  * @param readings read while the overview is made, on any thread but the core's
  * @param look null: nobody wants to know what has changed
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record OverviewReports(
     StatusReport status,
     int changes,
+    boolean sharesChanges,
     @Nullable SyncSnapshot peers,
     ServiceSnapshots readings,
     RowMemory.@Nullable Look look) {
@@ -73,7 +75,8 @@ public record OverviewReports(
         services,
         edition,
         since,
-        status.site());
+        status.site(),
+        sharesChanges);
   }
 
   private List<Overview.Director> directors() {

@@ -1,0 +1,30 @@
+// A list of events, the newest first.
+import { html } from "../html.js";
+import { Mark } from "./marks.js";
+import { Moment } from "./strip.js";
+
+/** @typedef {import("../api").Event} Event */
+
+/** @param {{events: Event[]}} props the oldest first */
+export const Timeline = ({ events }) =>
+  html`<ol class="timeline">
+    ${events.toReversed().map(
+      (one) =>
+        html`<li key=${one.id}>
+          <${Moment} at=${one.at} />
+          <div class=${one.type === "started" ? "restart" : ""}>
+            ${one.level !== "info" && html`<${Mark} tone=${one.level === "error" ? "bad" : "warn"} /><span class="visually-hidden">${one.level}: </span>`}
+            ${one.text}
+          </div>
+        </li>`,
+    )}
+  </ol>`;
+
+/** @param {{events?: Event[] | null}} props what earlier daemons recorded about an object, the newest first */
+export const Earlier = ({ events }) =>
+  events?.length
+    ? html`<section aria-labelledby="earlier">
+        <h2 id="earlier">Before the last restart</h2>
+        <${Timeline} events=${events.toReversed()} />
+      </section>`
+    : null;

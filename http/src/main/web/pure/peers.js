@@ -1,0 +1,101 @@
+// What the page says about the other directors and their sites.
+import { count } from "./words.js";
+
+/** @typedef {import("../api").Director} Director */
+/** @typedef {import("../api").Overview} Overview */
+/** @typedef {import("./states.js").Tone} Tone */
+/** @typedef {{word: string, tone: Tone}} Label */
+
+/** @param {Director} director */
+export const nameOf = (director) => director.name ?? director.state?.name ?? director.address ?? "another director";
+
+/**
+ * Whether a peer cannot be reached. One that is connecting, or runs an old release, is not down.
+ * @param {Director} director
+ */
+export const isDown = (director) => (director.state ? director.state.sync === "down" : Boolean(director.away_since));
+
+/** @type {Record<string, Label>} */
+const SYNC = {
+  in_sync: { word: "in sync", tone: "ok" },
+  syncing: { word: "syncing", tone: "off" },
+  connecting: { word: "connecting", tone: "off" },
+  one_way: { word: "one direction only", tone: "warn" },
+  down: { word: "down", tone: "bad" },
+};
+
+/**
+ * The state of connection sync with a peer.
+ * @param {import("../api").PeerState} state
+ * @returns {Label}
+ */
+export const ofSync = ({ sync, text }) => SYNC[sync] ?? { word: text, tone: "warn" };
+
+/**
+ * Whether a peer has the same services as this director.
+ * @param {import("../api").PeerState} state
+ * @returns {Label}
+ */
+export function ofDrift({ services, drifted }) {
+  if (services === "same") return { word: "no drift", tone: "ok" };
+  if (services === "different") return { word: `drift in ${count(drifted, "service")}`, tone: "warn" };
+  return { word: "not compared", tone: "off" };
+}
+
+/** @type {Record<string, Label>} */
+const SITES = {
+  up: { word: "up", tone: "ok" },
+  backup: { word: "standby", tone: "off" },
+  drained: { word: "drained", tone: "warn" },
+};
+
+/**
+ * @typedef {{name: string | null, label: Label | null, faults: string[], members: number[]}} Site
+ * name: null for directors whose site is not known; members: indexes into the directors
+ */
+
+/**
+ * The directors by site, this director's site first. Without sites there is one group.
+ * @param {Director[]} directors
+ * @param {import("../api").Site | null | undefined} site
+ * @returns {Site[]}
+ */
+export function bySite(directors, site) {
+  const homes = directors.map((director) => (site && (director.here ? site.name : director.state?.site)) ?? null);
+  const names = new Set([...(site ? [site.name, ...site.others.map((other) => other.name)] : []), ...homes]);
+  return [...names].map((name) => {
+    const members = homes.flatMap((home, index) => (home === name ? [index] : []));
+    if (!site || name === null) return { name, label: null, faults: [], members };
+    if (name === site.name) {
+      const faults = site.state === "drained" ? [] : site.addresses.filter((one) => !one.healthy);
+      return {
+        name,
+        label: faults.length ? { word: "degraded", tone: "warn" } : (SITES[site.state] ?? null),
+        faults: faults.map((one) => `${one.address}: ${one.reason}`),
+        members,
+      };
+    }
+    // Of another site's health, only a drain is known here.
+    const drained = site.others.some((other) => other.name === name && other.drained);
+    return { name, label: drained ? SITES.drained : null, faults: [], members };
+  });
+}
+
+/**
+ * Where a change will apply, in sentences for the confirmation dialog.
+ * @param {Pick<Overview, "directors" | "shares_changes">} overview
+ * @param {boolean} local whether the operator keeps it on this director
+ * @returns {string[]}
+ */
+export function scopeOf({ directors, shares_changes: shared }, local) {
+  const peers = directors.filter((one) => !one.here);
+  const names = (/** @type {Director[]} */ some) => some.map(nameOf).join(", ");
+  if (peers.length === 0) return [];
+  if (!shared) return [`This applies to this director only: repeat it on ${names(peers)}, or enable share_changes.`];
+  if (local) return [`This applies to this director only, and not to ${names(peers)}.`];
+  const down = peers.filter(isDown);
+  return [
+    "This change is shared with the other directors.",
+    ...down.map((one) => `${nameOf(one)} is down, and will get the change when it returns.`),
+  ];
+}
