@@ -27,7 +27,11 @@ final class HttpLoad implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
   private final Map<String, Long> answers = new ConcurrentHashMap<>();
+  private final Queue<Lifetime> completed = new ConcurrentLinkedQueue<>();
   private volatile boolean stopped;
+
+  /** A connection without a failure. */
+  record Lifetime(long openedNanos, long closedNanos) {}
 
   /** A request that failed; {@code openedNanos} is when its connection was begun. */
   record Failure(String path, long openedNanos, String reason) {}
@@ -37,17 +41,23 @@ final class HttpLoad implements AutoCloseable {
     this.to = new InetSocketAddress(address, 80);
   }
 
-  /** Adds clients, each with one connection at a time. One that was held up catches up. */
-  HttpLoad add(int clients, String path, Duration period) {
+  /**
+   * Adds clients, each with one connection at a time. One that was held up catches up.
+   *
+   * @param stagger between their starts, so that their connections are of all ages
+   */
+  HttpLoad add(int clients, String path, Duration period, Duration stagger) {
     for (int i = 0; i < clients; i++) {
-      threads.add(Thread.ofPlatform().daemon().start(() -> run(path, period.toNanos())));
+      long start = System.nanoTime() + i * stagger.toNanos();
+      threads.add(Thread.ofPlatform().daemon().start(() -> run(path, start, period.toNanos())));
     }
     return this;
   }
 
-  private void run(String path, long period) {
+  private void run(String path, long start, long period) {
     NetworkNamespace.enter(client.namespaceFile());
-    long due = System.nanoTime();
+    long due = start;
+    LockSupport.parkNanos(start - System.nanoTime());
     while (!stopped) {
       long opened = System.nanoTime();
       try (var socket = new Socket()) {
@@ -65,6 +75,7 @@ final class HttpLoad implements AutoCloseable {
                       .getBytes(StandardCharsets.US_ASCII));
           open = read(in, path);
         }
+        completed.add(new Lifetime(opened, System.nanoTime()));
       } catch (IOException e) {
         failures.add(new Failure(path, opened, e.toString()));
         LockSupport.parkNanos(period);
@@ -101,6 +112,10 @@ final class HttpLoad implements AutoCloseable {
   /** The complete answers, by path and the header X-Release. */
   Map<String, Long> answers() {
     return Map.copyOf(answers);
+  }
+
+  List<Lifetime> completed() {
+    return List.copyOf(completed);
   }
 
   List<Failure> failures() {

@@ -41,7 +41,7 @@ class RollingDeploymentTest {
   void losesNothingWithASwitchoverAndAKilledMasterInTheMiddle() throws IOException {
     Requirements.nginx();
 
-    Files.write(work.resolve("download"), new byte[1_500_000]);
+    Files.write(work.resolve("download"), new byte[3_000_000]);
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.98.0.9/24");
     for (String name : SERVERS) {
@@ -59,8 +59,8 @@ class RollingDeploymentTest {
     long takenOver;
     var load =
         new HttpLoad(client, VIP)
-            .add(10, "/", Duration.ofMillis(10))
-            .add(6, "/download", Duration.ofMillis(10));
+            .add(10, "/", Duration.ofMillis(10), Duration.ofMillis(300))
+            .add(6, "/download", Duration.ofMillis(10), Duration.ofSeconds(1));
     try (load) {
       lab.await("clients at all servers", () -> load.answers().size() == 2 * SERVERS.size());
       LabProcess loop = startRunbook(a);
@@ -85,6 +85,9 @@ class RollingDeploymentTest {
         .as("failures of connections that did not begin around the master's death")
         .filteredOn(one -> one.openedNanos() < killed - SECOND || one.openedNanos() > takenOver)
         .isEmpty();
+    assertThat(load.completed())
+        .as("connections that outlived the master")
+        .anyMatch(one -> one.openedNanos() < killed - SECOND && one.closedNanos() > takenOver);
     assertThat(load.answers()).containsKeys("/ web1-new", "/ web2-new");
     long requests = load.answers().values().stream().mapToLong(Long::longValue).sum();
     long seconds = (System.nanoTime() - began) / SECOND;

@@ -19,6 +19,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -132,6 +134,15 @@ class FloatingAddressTest {
         CompletableFuture.supplyAsync(
             () -> a.verb("switchover", "web"), task -> Thread.ofPlatform().start(task));
     lab.await("b to ask for the address", () -> cloud.isLocked() && !a.holds(ADDRESS));
+    Instant elected = Instant.parse(b.vrrp("web").get("since").text());
+    Instant called =
+        cloud.requests().stream()
+            .filter(one -> one.server() == 2 && one.at().isAfter(elected))
+            .findFirst()
+            .orElseThrow()
+            .at();
+    System.out.println(
+        "first call after the election: " + Duration.between(elected, called).toMillis() + " ms");
     LabProcess meanwhile = hold(gate);
     assertThat(switchover).isNotDone();
     assertThat(b.verb("why", "vip", ADDRESS).out())
@@ -154,8 +165,13 @@ class FloatingAddressTest {
     lab.await("b to ask for the address", cloud::isLocked);
     b.host().exec("nft", "delete table inet split");
     lab.await("b to yield", () -> b.vrrpState("web").equals("BACKUP"));
+    Instant resumed = Instant.now();
     cloud.stalled = false;
     awaitAt(a, 1);
+    System.out.println(
+        "back at the master after the late action: "
+            + Duration.between(resumed, Instant.now()).toMillis()
+            + " ms");
     assertKept(hold(gate));
     assertThat(a.verb("status").out()).contains("Floating addresses", "held by 1 (this director)");
   }

@@ -40,7 +40,8 @@ class MotoTest {
   @Test
   void elasticIpsAndRoutesMove(Lab lab) throws Exception {
     start(lab);
-    String credentials = createUser();
+    String reader = createUser("reader", "ec2:Describe*");
+    String credentials = createUser("lb", "*");
     String vpc = ec2("vpcId", "CreateVpc&CidrBlock=10.0.0.0/16");
     String subnet = ec2("subnetId", "CreateSubnet&CidrBlock=10.0.0.0/24&VpcId=" + vpc);
     String ours = ec2("networkInterfaceId", "CreateNetworkInterface&SubnetId=" + subnet);
@@ -92,11 +93,8 @@ class MotoTest {
                 .out())
         .contains("held by %s; this director (%s) may take it".formatted(ours, theirs));
 
-    String _ =
-        call(
-            "iam",
-            "RequestId",
-            "PutUserPolicy&UserName=lb&PolicyName=all&PolicyDocument=" + policy("ec2:Describe*"));
+    Files.writeString(tenant.tokenFile, reader);
+    assertThat(holder(here)).isEqualTo(ours);
     assertRefused(here.call(CHECK), Reason.DENIED, "HTTP 403");
     Files.writeString(
         tenant.tokenFile, credentials.replace("secret_access_key = ", "secret_access_key = x"));
@@ -114,19 +112,19 @@ class MotoTest {
     tenant.router.start(
         "moto",
         List.of(moto.toString(), "-H", Cloud.ROUTER, "-p", "5000"),
-        Map.of("INITIAL_NO_AUTH_ACTION_COUNT", "3", "MOTO_EC2_LOAD_DEFAULT_AMIS", "false"));
+        Map.of("INITIAL_NO_AUTH_ACTION_COUNT", "6", "MOTO_EC2_LOAD_DEFAULT_AMIS", "false"));
     lab.await("moto to listen", () -> tenant.router.accepts(Cloud.ROUTER, 5000));
   }
 
-  /** Spends the three calls that need no signature; returns the credentials file. */
-  private String createUser() throws IOException {
-    String _ = call("iam", "UserName", "CreateUser&UserName=lb");
+  /** Spends three of the calls that need no signature; returns the credentials file. */
+  private String createUser(String name, String actions) throws IOException {
+    String _ = call("iam", "UserName", "CreateUser&UserName=" + name);
     String _ =
         call(
             "iam",
             "RequestId",
-            "PutUserPolicy&UserName=lb&PolicyName=all&PolicyDocument=" + policy("*"));
-    String key = post("iam", "CreateAccessKey&UserName=lb");
+            "PutUserPolicy&UserName=" + name + "&PolicyName=all&PolicyDocument=" + policy(actions));
+    String key = post("iam", "CreateAccessKey&UserName=" + name);
     user = element("AccessKeyId", key) + ":" + element("SecretAccessKey", key);
     String credentials =
         "[default]\naws_access_key_id = " + user.replace(":", "\naws_secret_access_key = ") + "\n";
