@@ -1,4 +1,4 @@
-// What needs a human, above everything else: one line, and all of it when somebody asks.
+// What needs a human, above everything else: the first few alerts, and all of them when somebody asks.
 import { useState } from "preact/hooks";
 import { away, overview } from "../daemon.js";
 import { html } from "../html.js";
@@ -9,6 +9,7 @@ import { Command } from "./copy.js";
 import { Mark } from "./marks.js";
 
 const LABEL = "Alerts";
+const FIRST = 3;
 
 export function Warnings() {
   const [open, setOpen] = useState(false);
@@ -20,12 +21,13 @@ export function Warnings() {
     if (away.value) return null;
     return html`<section class="calm" aria-label=${LABEL}><p>No alerts.</p></section>`;
   }
-  const more = all.length - 1;
-  const hides = more > 0 || now.more_warnings || parted(all[0].sentence).remedy !== "";
+  const more = all.length - FIRST;
+  const hides = more > 0 || now.more_warnings || all.some((one) => parted(one.sentence).remedy !== "");
   return html`<section class=${`warnings is-${all[0].tone}`} aria-label=${LABEL}>
-    <${Warning} trouble=${all[0]} open=${open || !hides} />
-    ${open && all.slice(1).map((trouble) => html`<${Warning} trouble=${trouble} open />`)}
-    ${open && now.more_warnings && html`<p class="quiet">There are more alerts: 'sluice status' lists all of them.</p>`}
+    <div class="all">
+      ${(open ? all : all.slice(0, FIRST)).map((trouble) => html`<${Warning} trouble=${trouble} open=${open || !hides} />`)}
+      ${open && now.more_warnings && html`<p class="quiet">There are more alerts: 'sluice status' lists all of them.</p>`}
+    </div>
     ${
       hides &&
       html`<button type="button" class="plain" aria-expanded=${open} onClick=${() => setOpen(!open)}>
