@@ -32,7 +32,16 @@ final class AwsElastic implements Provider {
       throw new Refusal(Reason.DENIED, "the account has no such Elastic IP in this region");
     }
     allocation = found.getFirst().get("allocationId").text();
-    return ec2.holder(found.getFirst().get("networkInterfaceId").textOrNull());
+    String holder = found.getFirst().get("networkInterfaceId").textOrNull();
+    String leadsTo = found.getFirst().get("privateIpAddress").textOrNull();
+    InetAddress target = settings.access().privateAddress();
+    // At another address of this interface, its clients miss the service.
+    boolean misses =
+        target != null
+            && leadsTo != null
+            && ec2.self().equals(holder)
+            && !leadsTo.equals(Addresses.text(target));
+    return ec2.holder(misses ? holder + "/" + leadsTo : holder);
   }
 
   private Map<String, String> association() throws Refusal {

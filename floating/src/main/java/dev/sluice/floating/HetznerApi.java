@@ -29,6 +29,8 @@ final class HetznerApi {
         switch (code) {
           case "locked", "conflict" -> Reason.BUSY;
           case "rate_limit_exceeded" -> Reason.RATE_LIMITED;
+          // Another master's call got in between ours, and the next attempt undoes it.
+          case "ip_not_available", "floating_ip_assigned" -> Reason.UNAVAILABLE;
           default -> response.reason();
         };
     return response.refusal(reason, code, body.get("error").get("message").textOrEmpty());

@@ -207,10 +207,13 @@ final class AddressLoop {
 
   private long onDone(ProviderCall call, long now) {
     failures.clear(call);
-    failures.clear(ProviderCall.CHECK);
-    checkAt = now + CHECK_NANOS;
     if (call == ProviderCall.CHECK) {
+      checkAt = now + CHECK_NANOS;
       return nextLook(now);
+    }
+    // A move does not prove all that a check does, such as that AWS delivers the packets.
+    if (failures.last(ProviderCall.CHECK) != null) {
+      checkAt = now;
     }
     // Reads may lag behind, so the next one is no reason to take it again at once.
     delayTake(now + Math.min(Moment.SECOND << Math.min(takes, 12), interval()));

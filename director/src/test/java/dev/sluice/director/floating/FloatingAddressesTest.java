@@ -97,7 +97,16 @@ class FloatingAddressesTest {
     assertThat(callsDuring(1)).containsExactly(READ, TAKE, READ);
     assertThat(director.view().floating().getFirst().state()).isEqualTo("here");
     run(200);
-    assertThat(callsDuring(300)).hasSize(10).containsOnly(READ);
+    assertThat(callsDuring(150)).hasSize(5).containsOnly(READ);
+  }
+
+  @Test
+  void aMoveDoesNotEndTheTroubleOfAFailedCheck() {
+    refusals.put(CHECK, new Refused(Reason.DENIED, "would drop the packets"));
+    run(1);
+    director.become(VrrpState.MASTER);
+    assertThat(callsDuring(1)).containsExactly(READ, TAKE, READ, CHECK);
+    assertThat(trouble()).contains("would drop the packets");
   }
 
   @Test

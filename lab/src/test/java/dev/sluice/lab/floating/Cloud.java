@@ -44,13 +44,14 @@ abstract class Cloud {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private long holder;
 
-  /** {@code server} is the caller, by its address. */
+  /** {@code server} is the caller, by its address; {@code session} is that of IMDSv2. */
   record Request(
       String method,
       String path,
       String query,
       String body,
       String authorization,
+      String session,
       long server,
       Instant at) {}
 
@@ -92,6 +93,8 @@ abstract class Cloud {
               new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8),
               Objects.requireNonNullElse(
                   exchange.getRequestHeaders().getFirst("Authorization"), ""),
+              Objects.requireNonNullElse(
+                  exchange.getRequestHeaders().getFirst("X-aws-ec2-metadata-token"), ""),
               exchange.getRemoteAddress().getAddress().getAddress()[3] & 0xff,
               Instant.now());
       Reply reply = record(request);

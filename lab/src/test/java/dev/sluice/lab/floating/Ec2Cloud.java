@@ -13,6 +13,9 @@ import java.util.stream.Stream;
 final class Ec2Cloud extends Cloud {
   private static final String MAC = "02:00:00:00:00:01";
 
+  /** The private address that an Elastic IP of eni-1 leads to, which moto does not keep. */
+  private volatile String leadsTo = "10.95.0.1";
+
   Ec2Cloud(Host router) {
     super(router);
   }
@@ -23,6 +26,10 @@ final class Ec2Cloud extends Cloud {
   }
 
   private Reply metadata(Request request) {
+    boolean opensSession = request.path().equals("/latest/api/token");
+    if (opensSession ? !request.method().equals("PUT") : !request.session().equals("session")) {
+      return new Reply(opensSession ? 405 : 401, "IMDSv2 is required");
+    }
     String text =
         switch (request
             .path()
@@ -54,6 +61,16 @@ final class Ec2Cloud extends Cloud {
     }
     if (!admits()) {
       return error(503, "RequestLimitExceeded", "Request limit exceeded.");
+    }
+    if (form.get("Action").equals("DescribeAddresses")) {
+      return new Reply(
+          200,
+          "<R><addressesSet><item><allocationId>eipalloc-1</allocationId><networkInterfaceId>eni-1</networkInterfaceId><privateIpAddress>%s</privateIpAddress></item></addressesSet></R>"
+              .formatted(leadsTo));
+    }
+    if (form.get("Action").equals("AssociateAddress")) {
+      leadsTo = form.getOrDefault("PrivateIpAddress", "10.95.0.1");
+      return new Reply(200, "<R><return>true</return></R>");
     }
     if (form.get("Action").equals("DescribeNetworkInterfaces")) {
       boolean filtered =

@@ -19,6 +19,9 @@ final class HetznerCloud extends Cloud {
   /** Whether an address has to be unassigned before it is assigned to another server. */
   volatile boolean refusesReassignment;
 
+  /** What another master achieves just before each action. */
+  volatile Runnable rival = () -> {};
+
   HetznerCloud(Host router) {
     super(router);
   }
@@ -88,6 +91,7 @@ final class HetznerCloud extends Cloud {
   }
 
   private Reply act(Request request) {
+    rival.run();
     if (isLocked()) {
       return error(423, "locked", "another action is already running");
     }

@@ -59,6 +59,8 @@ class ProvidersTest {
     cloud.refusesReassignment = true;
     assertThat(client.call(TAKE)).isEqualTo(DONE);
     assertThat(holder(client)).isEqualTo("1");
+    cloud.rival = () -> cloud.assign(2);
+    assertRefused(client.call(TAKE), Reason.UNAVAILABLE, "floating_ip_assigned");
     assertThat(holder(tenant.client("2001:db8:1::5", HetznerCloud.ENDPOINT, lines))).isEqualTo("3");
     assertRefused(
         tenant.client("203.0.113.99", HetznerCloud.ENDPOINT, lines).call(READ),
@@ -114,6 +116,9 @@ class ProvidersTest {
     assertThat(cloud.aliases)
         .isEqualTo(Map.of(1L, List.of("10.96.0.51", "10.96.0.100"), 3L, List.of()));
     assertThat(holder(client)).isEqualTo("1");
+    cloud.aliases.clear();
+    cloud.rival = () -> cloud.aliases.put(2L, List.of("10.96.0.100"));
+    assertRefused(client.call(TAKE), Reason.UNAVAILABLE, "ip_not_available");
     assertRefused(
         tenant.client("10.97.0.1", HetznerCloud.ENDPOINT, lines).call(READ),
         Reason.DENIED,
@@ -166,6 +171,18 @@ class ProvidersTest {
             .call(READ),
         Reason.DENIED,
         "aws_access_key_id");
+  }
+
+  @Test
+  void anElasticIpIsHereOnlyAtItsPrivateAddress(Lab lab) throws Exception {
+    var tenant = new Tenant(lab);
+    new Ec2Cloud(tenant.router).start();
+    ProviderClient client =
+        tenant.client(ADDRESS, Cloud.URL, "provider aws_elastic\nprivate_address 10.95.0.51");
+
+    assertThat(holder(client)).isEqualTo("eni-1/10.95.0.1");
+    assertThat(client.call(TAKE)).isEqualTo(DONE);
+    assertThat(holder(client)).isEqualTo("eni-1");
   }
 
   @Test
