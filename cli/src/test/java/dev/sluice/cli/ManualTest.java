@@ -28,6 +28,7 @@ class ManualTest {
   /** Complaints about the machine that runs the test, rather than about an example. */
   private static final Set<String> ABOUT_THIS_MACHINE =
       Set.of(
+          "local-address-absent",
           "interfaces-missing",
           "no-such-interface",
           "server-behind-router",
