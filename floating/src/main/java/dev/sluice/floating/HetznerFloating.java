@@ -73,5 +73,8 @@ final class HetznerFloating implements Provider {
     // A wrong server_id would otherwise show only in the failover.
     Json _ = hetzner.api.get("/servers/" + hetzner.self());
     hetzner.checkWritable(path());
+    if (Objects.equals(hetzner.api.get(path()).get("floating_ip").get("blocked").value(), true)) {
+      throw new Refusal(Reason.DENIED, "Hetzner has blocked the address");
+    }
   }
 }

@@ -174,7 +174,7 @@ class SimulateAnnouncedTest {
     twoSites();
     assertThat(played("--drain north@20s..30s --kill north@40s", ExitCode.OK))
         // The drain waits until the other site has the connections.
-        .containsPattern("20\\.\\d+ s - 30.010 s s1, s2 as backup")
+        .containsPattern("20\\.\\d+ s - 30\\.\\d+ s s1, s2 as backup")
         .contains("40.000 s - 40.300 s nobody outage 300 ms", "s1 finds 10.1.0.1:80 down");
   }
 

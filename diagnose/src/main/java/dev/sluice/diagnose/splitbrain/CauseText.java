@@ -186,7 +186,7 @@ final class CauseText {
             + Addresses.text(claim.vip())
             + ", too, and no advert of it arrives here",
         "it is MASTER as well, and its adverts do not leave it, or the network between"
-            + " drops them; or somebody gave it the address manually",
+            + " drops them; or its daemon has died and the address has not expired yet; or somebody gave it the address manually",
         arriving(host),
         ask(host)
             + "; if it names no cause: "
