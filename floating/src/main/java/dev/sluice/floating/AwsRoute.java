@@ -63,10 +63,22 @@ final class AwsRoute implements Provider {
         ec2.self());
   }
 
+  /** A table that was deleted, or has lost its route, does not hold up the others. */
   @Override
   public void take() throws Refusal {
+    Refusal denied = null;
     for (String table : tables) {
-      Xml _ = ec2.call("ReplaceRoute", route(table));
+      try {
+        Xml _ = ec2.call("ReplaceRoute", route(table));
+      } catch (Refusal e) {
+        if (e.reason != Reason.DENIED) {
+          throw e;
+        }
+        denied = new Refusal(e.reason, table + ": " + e.getMessage());
+      }
+    }
+    if (denied != null) {
+      throw denied;
     }
   }
 

@@ -57,6 +57,9 @@ final class AddressLoop {
   private long checkAt = LONG_AGO;
   private int takes;
 
+  /** Another director may hold the address, and no call has taken it since. */
+  private boolean inDoubt;
+
   /** When the address last had a reason to move. */
   private long changedAt;
 
@@ -117,6 +120,7 @@ final class AddressLoop {
   /** Another director may have been MASTER until now: looks at once, and takes without delay. */
   void settle(long now) {
     losses.settle(now);
+    inDoubt = true;
     takes = 0;
     takeAt = LONG_AGO;
     changedAt = now;
@@ -132,7 +136,8 @@ final class AddressLoop {
     }
     ProviderCall call = next == ProviderCall.TAKE && role != Role.MASTER ? ProviderCall.READ : next;
     if (call == ProviderCall.TAKE && takes++ == 0) {
-      tell(new FloatingEvent.Taking(settings.address(), holder == null ? null : holder.holder()));
+      String from = holder == null || isHere() ? null : holder.holder();
+      tell(new FloatingEvent.Taking(settings.address(), from));
     }
     running = call;
     next = ProviderCall.READ;
@@ -165,6 +170,7 @@ final class AddressLoop {
     long now = time.nanos();
     failures.clear(ProviderCall.READ);
     remember(read, time);
+    inDoubt = !isHere();
     if (isHere()) {
       missingSince = Moment.NEVER;
       takes = 0;
@@ -215,6 +221,7 @@ final class AddressLoop {
     if (failures.last(ProviderCall.CHECK) != null) {
       checkAt = now;
     }
+    inDoubt &= takes == 0; // VRRP may have decided anew during the call
     // Reads may lag behind, so the next one is no reason to take it again at once.
     delayTake(now + Math.min(Moment.SECOND << Math.min(takes, 12), interval()));
     return now;
@@ -225,9 +232,21 @@ final class AddressLoop {
     long retry = failures.add(call, refused, interval(), urgent, now);
     switch (call) {
       case READ -> {
+        // Questions have limits and permissions of their own, and a needless take does no harm.
+        if (role == Role.MASTER && inDoubt && now >= takeAt) {
+          next = ProviderCall.TAKE;
+          return now;
+        }
         return retry;
       }
-      case TAKE -> delayTake(retry);
+      case TAKE -> {
+        delayTake(retry);
+        // A question in between would use up the call that the limit allows next.
+        if (refused.reason() == ProviderAnswer.Reason.RATE_LIMITED && takes > 0) {
+          next = ProviderCall.TAKE;
+          return retry;
+        }
+      }
       case CHECK -> checkAt = retry;
     }
     return Math.min(retry, nextLook(now));
@@ -242,10 +261,11 @@ final class AddressLoop {
 
   /** Often after a change, because a slow call of the last master may still take effect. */
   private long nextLook(long now) {
-    long longest = interval() * (holder != null && holder.scarce() ? SCARCE_SLOWDOWN : 1);
+    int slowdown = holder != null && holder.scarce() ? SCARCE_SLOWDOWN : 1;
+    long longest = interval() * slowdown;
     return now
         + (isLeaving(now)
-            ? Moment.SECOND / 2
+            ? Moment.SECOND / 2 * slowdown
             : Math.clamp((now - changedAt) / 4, Moment.SECOND, longest));
   }
 

@@ -34,6 +34,9 @@ class FloatingAddressesTest {
   private final Map<ProviderCall, Refused> refusals = new EnumMap<>(ProviderCall.class);
   private @Nullable String holder = "lb2";
   private boolean rivalTakesBack;
+  private boolean leavesOneCallASecond;
+  private int tenths;
+  private int servedAt;
   private int answered;
 
   private void run(int seconds) {
@@ -44,6 +47,7 @@ class FloatingAddressesTest {
       }
       holder = rivalTakesBack ? "lb2" : holder;
       director.pass(100);
+      tenths++;
     }
   }
 
@@ -51,6 +55,10 @@ class FloatingAddressesTest {
     if (refusals.containsKey(call)) {
       return refusals.get(call);
     }
+    if (leavesOneCallASecond && tenths - servedAt < 10) {
+      return new Refused(Reason.RATE_LIMITED, "rate_limit_exceeded");
+    }
+    servedAt = tenths;
     holder = call == TAKE ? "lb1" : holder;
     return call == READ
         ? new ProviderAnswer.Holder("lb1", holder, false)
@@ -189,5 +197,54 @@ class FloatingAddressesTest {
               assertThat(switched.answer().result()).isEqualTo("nobody");
               assertThat(switched.answer().reason()).contains("VRRP has moved", "after 30 s");
             });
+  }
+
+  @Test
+  void aNewMasterTakesItAlsoIfOnlyTheQuestionsAreThrottled() {
+    run(200);
+    refusals.put(READ, new Refused(Reason.RATE_LIMITED, "Request limit exceeded."));
+    director.become(VrrpState.MASTER);
+    run(2);
+    assertThat(holder).isEqualTo("lb1");
+    assertThat(callsDuring(100)).doesNotContain(TAKE);
+    assertThat(trouble()).contains("cannot ask who holds it");
+    refusals.clear();
+    run(5);
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
+  void theQuestionsDoNotUseUpWhatIsLeftOfARateLimit() {
+    run(200);
+    leavesOneCallASecond = true;
+    director.become(VrrpState.MASTER);
+    run(4);
+    assertThat(holder).isEqualTo("lb1");
+  }
+
+  @Test
+  void aMasterThatHoldsItTakesNothingWhileItCannotAsk() {
+    becomeMaster();
+    refusals.put(READ, new Refused(Reason.UNAVAILABLE, "HTTP 502"));
+    assertThat(callsDuring(200)).containsOnly(READ);
+  }
+
+  @Test
+  void aSplitBrainEndsAtTheMasterAlsoIfItCannotAsk() {
+    becomeMaster();
+    refusals.put(READ, new Refused(Reason.DENIED, "rtb-1 has no route"));
+    holder = "lb2";
+    director.win();
+    assertThat(callsDuring(100)).containsOnlyOnce(TAKE);
+    assertThat(holder).isEqualTo("lb1");
+  }
+
+  @Test
+  void aBadTokenIsTriedSeldomAndByABackupOnlyWithQuestions() {
+    refusals.put(READ, new Refused(Reason.DENIED, "unauthorized"));
+    refusals.put(TAKE, new Refused(Reason.DENIED, "unauthorized"));
+    assertThat(callsDuring(100)).containsOnly(READ);
+    director.become(VrrpState.MASTER);
+    assertThat(callsDuring(300)).hasSizeLessThan(35);
   }
 }

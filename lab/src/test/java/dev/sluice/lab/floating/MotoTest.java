@@ -74,6 +74,13 @@ class MotoTest {
     assertThat(holder(routed)).isEqualTo(theirs);
     assertThat(routed.call(TAKE)).isEqualTo(DONE);
     assertThat(holder(routed)).isEqualTo(ours);
+    String bare = ec2("routeTableId", "CreateRouteTable&VpcId=" + vpc);
+    String lines = "provider aws_route\nroute_table %s\nroute_table %s\n".formatted(bare, second);
+    assertRefused(
+        tenant.client(Cloud.ADDRESS, MOTO, lines + common + theirs).call(TAKE),
+        Reason.DENIED,
+        bare);
+    assertThat(holder(routed)).as("the other table has followed").isEqualTo(theirs);
 
     // The real launcher, for the plugin's class loader.
     Path file =
