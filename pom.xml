@@ -31,6 +31,7 @@
     <module>announce</module>
     <module>floating</module>
     <module>discovery</module>
+    <module>kubernetes</module>
     <module>director</module>
     <module>hooks</module>
     <module>diagnose</module>
@@ -67,6 +68,7 @@
     <angus-mail.version>2.0.5</angus-mail.version>
     <jsonb.version>3.11</jsonb.version>
     <jackson.version>3.2.4</jackson.version>
+    <fabric8.version>8.0.0</fabric8.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>

@@ -75,6 +75,19 @@
       <artifactId>jline-terminal-ffm</artifactId>
     </dependency>
     <dependency>
+      <!-- A plugin: built with the command line, and never on its module path. -->
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-kubernetes</artifactId>
+      <scope>test</scope>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>

@@ -1,4 +1,4 @@
-/** Real servers from DNS and from files. */
+/** Real servers from DNS and from files, and services from Kubernetes. */
 module dev.sluice.discovery {
   requires transitive dev.sluice.config;
   requires dev.sluice.linux;
@@ -6,4 +6,5 @@ module dev.sluice.discovery {
   requires static transitive org.jspecify;
 
   exports dev.sluice.discovery;
+  exports dev.sluice.discovery.kubernetes;
 }

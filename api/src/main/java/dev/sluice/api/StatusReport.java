@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param site of this director; null: it has none
  * @param editedFiles the configuration file and its includes, as far as they were edited and not
  *     reloaded
+ * @param kubernetes the cluster whose Services are served; null: there is none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -54,7 +55,8 @@ public record StatusReport(
     List<SourceReport> sources,
     @Nullable SiteReport site,
     List<String> editedFiles,
-    List<FloatingReport> floatingAddresses) {
+    List<FloatingReport> floatingAddresses,
+    @Nullable KubernetesReport kubernetes) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -114,7 +116,8 @@ public record StatusReport(
         List.of(),
         null,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 
   /**

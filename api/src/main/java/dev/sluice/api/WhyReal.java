@@ -12,17 +12,25 @@ import org.jspecify.annotations.Nullable;
  * @param places in the order of the configuration
  * @param earlier its changes of state before this daemon started, the newest first; null: an older
  *     daemon does not keep them
+ * @param kubernetes why a node or pod gets no clients, in sentences; null: nothing is to be said
  */
 @Json(naming = Json.Naming.LowerUnderscore)
-public record WhyReal(List<Place> places, @Nullable List<Event> earlier) implements WhyAnswer {
+public record WhyReal(
+    List<Place> places, @Nullable List<Event> earlier, @Nullable List<String> kubernetes)
+    implements WhyAnswer {
   /** Without earlier events. */
   public WhyReal(List<Place> places) {
-    this(places, null);
+    this(places, null, null);
   }
 
   /** The same after these events. */
   public WhyReal after(List<Event> events) {
-    return new WhyReal(places, events);
+    return new WhyReal(places, events, kubernetes);
+  }
+
+  /** The same with what Kubernetes says. */
+  public WhyReal with(List<String> sentences) {
+    return new WhyReal(places, earlier, sentences);
   }
 
   /**

@@ -17,19 +17,29 @@ import org.jspecify.annotations.Nullable;
  *     it does
  * @param earlier its changes of state before this daemon started, the newest first; null: an older
  *     daemon does not keep them
+ * @param kubernetes why a Service is pending, or a node or pod gets none of its clients, in
+ *     sentences; null: nothing is to be said
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record WhyService(
-    List<Place> services, @Nullable String notForwarded, @Nullable List<Event> earlier)
+    List<Place> services,
+    @Nullable String notForwarded,
+    @Nullable List<Event> earlier,
+    @Nullable List<String> kubernetes)
     implements WhyAnswer {
   /** Without earlier events. */
   public WhyService(List<Place> services, @Nullable String notForwarded) {
-    this(services, notForwarded, null);
+    this(services, notForwarded, null, null);
   }
 
   /** The same after these events. */
   public WhyService after(List<Event> events) {
-    return new WhyService(services, notForwarded, events);
+    return new WhyService(services, notForwarded, events, kubernetes);
+  }
+
+  /** The same with what Kubernetes says. */
+  public WhyService with(List<String> sentences) {
+    return new WhyService(services, notForwarded, earlier, sentences);
   }
 
   /**

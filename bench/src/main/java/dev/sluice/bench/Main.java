@@ -6,6 +6,7 @@ import dev.sluice.bench.checks.RemovalBench;
 import dev.sluice.bench.config.ConfigBench;
 import dev.sluice.bench.control.ControlBench;
 import dev.sluice.bench.ipvs.IpvsBench;
+import dev.sluice.bench.kubernetes.KubernetesBench;
 import dev.sluice.bench.packet.ApplyBench;
 import dev.sluice.bench.packet.CoresBench;
 import dev.sluice.bench.packet.CrowdBench;
@@ -71,6 +72,8 @@ public final class Main {
     ALL.put("sync", SyncBench::run);
     ALL.put("fabric", FabricBench::run);
     ALL.put("fabric-routes", FabricBench::routes);
+    ALL.put("kubernetes-faults", KubernetesBench::faults);
+    ALL.put("kubernetes-changes", KubernetesBench::changes);
     ALL.put("bfd-detection", BfdBench::detection);
     ALL.put("bfd-cpu", BfdBench::cost);
     ALL.put("bfd-steady", BfdBench::steady);

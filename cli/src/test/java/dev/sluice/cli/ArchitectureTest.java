@@ -69,6 +69,7 @@ class ArchitectureTest {
               Map.entry("bfd", Set.of("linux")),
               Map.entry("announce", Set.of("config", "linux")),
               Map.entry("discovery", Set.of("config", "linux")),
+              Map.entry("kubernetes", Set.of("discovery", "config", "linux")),
               Map.entry("check", Set.of("config", "linux")),
               Map.entry("lvs", Set.of("config", "linux")),
               Map.entry("sync", Set.of("lvs", "config", "linux")),

@@ -109,49 +109,50 @@ class MainTest {
                    sluice -n -l -D -f FILE    keepalived's own options
 
             On a director:
-              run              [-f FILE]           run the daemon in the foreground
-              reload           [--force]           reload the configuration
-              diff             [FILE]              show what a configuration file would change
-              apply            FILE [--confirm T]  activate another file, optionally on trial
-              rollback                             restore the previous configuration
-              stop                                 stop the daemon and wait until it has exited
-              switchover       INSTANCE [--back]   move addresses to the other director
-              check            FILE                test a configuration file, as keepalived -t does
-              fmt              FILE                format a configuration file
-              status           [--json]            show the daemon's state and any problems
-              top                                  services and servers by load, live
-              get              OBJECT...           list instances, groups, scripts, services, ...
-              metrics                              print metrics for Prometheus
-              ipvsadm          [OPTION...]         list and change services as ipvsadm does
-              why              KIND NAME           explain the state of a VIP, service or server
-              which            CLIENT VIP:PORT     show which server a client would get, and why
-              events           [--since ID]        show past events and follow new ones
-              trace            [--host ADDRESS]    packets, verdicts and servers, live
-              simulate         FILE FILE...        simulate failures with your configuration
-              genhash          -s ADDRESS          compute a page's digest for a health check
-              sync-key         FILE                create the key for connection sync
-              announce-config  bird|frr            print the BIRD or FRR configuration
-              token            create NAME         manage tokens for the HTTP API
-              doctor           [-f FILE]           check this machine and suggest fixes
+              run                [-f FILE]           run the daemon in the foreground
+              reload             [--force]           reload the configuration
+              diff               [FILE]              show what a configuration file would change
+              apply              FILE [--confirm T]  activate another file, optionally on trial
+              rollback                               restore the previous configuration
+              stop                                   stop the daemon and wait until it has exited
+              switchover         INSTANCE [--back]   move addresses to the other director
+              check              FILE                test a configuration file, as keepalived -t does
+              fmt                FILE                format a configuration file
+              status             [--json]            show the daemon's state and any problems
+              top                                    services and servers by load, live
+              get                OBJECT...           list instances, groups, scripts, services, ...
+              metrics                                print metrics for Prometheus
+              ipvsadm            [OPTION...]         list and change services as ipvsadm does
+              why                KIND NAME           explain the state of a VIP, service or server
+              which              CLIENT VIP:PORT     show which server a client would get, and why
+              events             [--since ID]        show past events and follow new ones
+              trace              [--host ADDRESS]    packets, verdicts and servers, live
+              simulate           FILE FILE...        simulate failures with your configuration
+              genhash            -s ADDRESS          compute a page's digest for a health check
+              sync-key           FILE                create the key for connection sync
+              announce-config    bird|frr            print the BIRD or FRR configuration
+              kubernetes-config                      print the manifest of the cluster account
+              token              create NAME         manage tokens for the HTTP API
+              doctor             [-f FILE]           check this machine and suggest fixes
 
             Runtime overrides:
-              drain            KIND [NAME]         stop new connections to a server or director
-              maintenance      KIND NAME           drain a server and pause its checks
-              undrain          KIND [NAME]         end a drain or maintenance
-              set              real NAME weight N  change a weight
-              add              KIND NAME           add a server or a service
-              remove           KIND NAME           remove a server or a service
-              reset            KIND [NAME]         return to the configuration file's settings
+              drain              KIND [NAME]         stop new connections to a server or director
+              maintenance        KIND NAME           drain a server and pause its checks
+              undrain            KIND [NAME]         end a drain or maintenance
+              set                real NAME weight N  change a weight
+              add                KIND NAME           add a server or a service
+              remove             KIND NAME           remove a server or a service
+              reset              KIND [NAME]         return to the configuration file's settings
 
             On a real server:
-              realserver       add|remove VIP...   add a VIP to lo, hidden from ARP
+              realserver         add|remove VIP...   add a VIP to lo, hidden from ARP
 
             To see it work:
-              demo             [nginx]             a whole cluster on this machine, with a failover
+              demo               [nginx]             a whole cluster on this machine, with a failover
 
             About sluice:
-              help             [VERB]              show this page, or the help of one verb
-              version                              print the version
+              help               [VERB]              show this page, or the help of one verb
+              version                                print the version
 
             Every verb accepts --runtime-dir DIR (or SLUICE_RUNTIME_DIR) to pick a daemon.
             Exit codes: 0 ok, 1 failed, 2 bad usage, 3 the answer is no.

@@ -70,7 +70,6 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final DaemonScripts daemonScripts;
   private final Reloader reloader;
   private final EngineAnswers answers;
-  private final HeapReclaimer heap = new HeapReclaimer();
 
   private Engine(
       RunOptions options,
@@ -131,6 +130,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.ipvs::tick,
             parts.overrides::tick,
             parts.discovery::tick,
+            parts.kubernetes::tick,
             parts.orders::tick,
             parts.healthFile::tick,
             parts.events::tick,
@@ -140,7 +140,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             () -> parts.rows.tick(parts.plane.get()),
             this::lookAtFirewall,
             TemporarySysctls::tick,
-            () -> heap.tick(System.nanoTime())));
+            () -> parts.heap.tick(System.nanoTime())));
   }
 
   private void lookAtAdverts() {
@@ -249,7 +249,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     @Override
     public void apply(String name, LoadResult loaded, KeyFiles files, String changes) {
       core.run(CHANGE_MILLIS, () -> configuration.apply(name, loaded, files, changes));
-      heap.reloaded(loaded.configuration(), System.nanoTime());
+      parts.heap.reloaded(loaded.configuration(), System.nanoTime());
     }
 
     @Override
@@ -259,7 +259,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
 
     @Override
     public List<String> overridden(LoadResult file) {
-      ServicePlan plan = configuration.plan(file.configuration());
+      ServicePlan plan =
+          parts.kubernetes.over(file.configuration(), configuration.plan(file.configuration()));
       return options.checkers()
           ? core.take(() ->
               parts.overrides.against(parts.discovery.over(plan, view.planWithoutOverrides())))
@@ -371,6 +372,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private void removeServices() {
     List<ServicePool> ending = List.copyOf(view.all());
     parts.discovery.stop();
+    parts.kubernetes.stop();
     parts.checks.close();
     parts.director.run(new Input.Stopped());
     parts.plane.stop(options.keepPlane());

@@ -49,6 +49,7 @@ import dev.sluice.report.history.EarlierEvents;
 import dev.sluice.report.history.Failovers;
 import dev.sluice.report.source.Version;
 import dev.sluice.report.status.Choosing;
+import dev.sluice.report.status.KubernetesReports;
 import dev.sluice.report.status.OverviewReports;
 import dev.sluice.report.status.RowMemory;
 import dev.sluice.report.status.ServiceSnapshots;
@@ -224,6 +225,8 @@ final class EngineAnswers implements CommandTexts.Subject {
                             view.announced(),
                             parts.services.plane() == null ? view.planeNote() : null))
             .get();
+    KubernetesReports cluster = parts.kubernetes.reports();
+    answer = cluster == null ? answer : cluster.explain(kind, name, answer);
     // /healthz asks about services.
     Duration patience = kind.equals("service") ? EventMemory.BRIEF : EventMemory.PATIENT;
     return answer instanceof WhyAnswer why
@@ -329,7 +332,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             view.announced(),
             parts.discovery.reports(),
             view.site(),
-            edited.paths());
+            edited.paths(),
+            parts.kubernetes.reports());
   }
 
   private List<String> instances() {

@@ -92,6 +92,9 @@ final class RunningConfiguration {
     written = plan(next);
     SourceAddress.avoid(written.owners().shared());
     parts.discovery.follow(written);
+    if (options.checkers()) {
+      parts.kubernetes.configure(next, written);
+    }
     parts.scripts.defaults(user, next.global().scripts().supplementaryGroups());
     parts.notifier.configuration(next, user);
     String processName = next.global().processes().name();
@@ -142,7 +145,9 @@ final class RunningConfiguration {
             predecessor,
             !parts.choice.forbidsConnectionSync(),
             next.announce() == null ? Map.of() : parts.announced.leftBehind());
-    parts.director.run(new Input.Configured(next, written, discovered(), environment));
+    parts.director.run(
+        parts.kubernetes.input(), new Input.Configured(next, written, discovered(), environment));
+    SourceAddress.avoid(parts.director.view().plan().owners().shared());
     parts.ipvs.configured();
   }
 
@@ -222,6 +227,19 @@ final class RunningConfiguration {
       servicesChanged("discovery", changes);
     }
     parts.director.run(new Input.Discovered(found));
+  }
+
+  /** The Kubernetes cluster has other services. */
+  void clusterChanged() {
+    DirectorView view = parts.director.view();
+    ServicePlan before = view.plan();
+    parts.director.run(parts.kubernetes.input());
+    SourceAddress.avoid(view.plan().owners().shared());
+    List<String> changes = OverrideText.differences(before.pools(), view.plan().pools());
+    if (!changes.isEmpty()) {
+      servicesChanged("Kubernetes", changes);
+      parts.heap.changed(running, System.nanoTime());
+    }
   }
 
   /** Begins the next generation, for a change of services without a reload. */

@@ -19,6 +19,7 @@ import dev.sluice.daemon.ipvs.SyncDaemons;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.journal.Journal;
 import dev.sluice.daemon.journal.LogReader;
+import dev.sluice.daemon.kubernetes.KubernetesService;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.order.HandoverOrders;
@@ -26,6 +27,7 @@ import dev.sluice.daemon.order.HealthFile;
 import dev.sluice.daemon.override.ChangeSharing;
 import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
+import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
@@ -68,6 +70,7 @@ final class Subsystems {
   final FirewallWatch firewall = new FirewallWatch();
   final TrafficRecorder traffic = new TrafficRecorder();
   final RowMemory rows = new RowMemory();
+  final HeapReclaimer heap = new HeapReclaimer();
   final HealthFile healthFile = new HealthFile(StateFile.thread());
   final Notifier notifier;
   final Journal journal;
@@ -89,6 +92,7 @@ final class Subsystems {
   final ChangeSharing sharing;
   final RunningConfiguration configuration;
   final DiscoveryService discovery;
+  final KubernetesService kubernetes;
   final HttpService http;
   final SnmpService snmp;
   final BusService dbus;
@@ -153,6 +157,9 @@ final class Subsystems {
             this::append,
             service -> PoolHealth.of(director.view(), plane.get(), service),
             configuration::serversFound);
+    kubernetes =
+        new KubernetesService(
+            runtime.state(), core::soon, director.view(), configuration::clusterChanged);
     http = new HttpService(api, new Tokens(runtime), options.api());
     snmp =
         new SnmpService(

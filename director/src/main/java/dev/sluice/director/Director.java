@@ -1,5 +1,6 @@
 package dev.sluice.director;
 
+import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.port.Effect;
@@ -13,6 +14,7 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
 import dev.sluice.vrrp.VrrpStatus;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -50,7 +52,7 @@ public final class Director {
   public Director(Options options, long seed) {
     this.options = options;
     this.parts = Parts.of(options, seed, this::running, out);
-    this.view = new DirectorView(parts, () -> stoppingSince);
+    this.view = new DirectorView(parts, () -> hostName, () -> stoppingSince);
     this.steps =
         List.of(
             this::tick,
@@ -96,6 +98,11 @@ public final class Director {
       }
       case Input.Configured configured -> configure(configured, now);
       case Input.Discovered found -> parts.sources().discovered(found.services());
+      case Input.Kubernetes found -> {
+        if (parts.sources().cluster(found) && configuration != null && !isStopping()) {
+          configureAddresses(Map.of());
+        }
+      }
       case Input.Overridden changed -> {
         parts.sources().overrides(changed.overrides());
         parts.shared().onOverridden();
@@ -172,24 +179,32 @@ public final class Director {
         parts.waits().relearn(now);
       }
     }
-    configuration = next;
     hostName = machine.hostName();
     reloaded = true;
+    configuration = next;
+    parts.sources().cluster().configure(next, options.services());
     parts.sources().file(input.plan());
     parts.sources().discovered(input.discovered());
     parts.loader().configure(machine.predecessor());
-    parts.plane().configure(next, input.plan().plane());
+
     parts.shared().configure(next, options.services(), hostName);
-    parts.tables().configure(next);
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
     parts.drift().configure(next);
     parts.quorums().configure(next);
-    parts.instances().configure(next);
+
+    configureAddresses(machine.announced());
     parts.floating().configure(next, now);
-    parts
-        .announcements()
-        .configure(options.services() ? next.announce() : null, machine.announced());
+  }
+
+  /** Applies what depends on the virtual addresses, which Kubernetes changes without a reload. */
+  private void configureAddresses(Map<InetAddress, RouteClass> leftAnnounced) {
+    Configuration next = parts.sources().cluster().configuration();
+    configuration = next;
+    parts.plane().configure(next, parts.sources().spec());
+    parts.tables().configure(next);
+    parts.instances().configure(next);
+    parts.announcements().configure(options.services() ? next.announce() : null, leftAnnounced);
   }
 
   private void hear(VrrpStatus status, Moment now) {
@@ -253,7 +268,8 @@ public final class Director {
     ServiceSources sources = parts.sources();
     if (sources.resolve(now)) {
       parts.addresses().configure(sources.plan().owners(), sources.addresses());
-      parts.loader().need(!sources.isEmpty(), now);
+      // A cluster's first Service shall not wait for the plane.
+      parts.loader().need(sources.cluster().isConfigured() || !sources.isEmpty(), now);
       parts.services().planChanged(reloaded);
       parts.instances().servicesChanged();
       reloaded = false;

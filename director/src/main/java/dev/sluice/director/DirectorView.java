@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,10 +43,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectorView {
   private final Parts parts;
+  private final Supplier<String> hostName;
   private final LongSupplier stoppingSince;
 
-  DirectorView(Parts parts, LongSupplier stoppingSince) {
+  DirectorView(Parts parts, Supplier<String> hostName, LongSupplier stoppingSince) {
     this.parts = parts;
+    this.hostName = hostName;
     this.stoppingSince = stoppingSince;
   }
 
@@ -281,6 +284,19 @@ public final class DirectorView {
   /** Whether the start is complete, so that the next director can be restarted. */
   public boolean isReady() {
     return parts.readiness().isReady();
+  }
+
+  /** Whether a service comes from Kubernetes. */
+  public boolean isFromCluster(VirtualServer.Key service) {
+    return parts.sources().cluster().has(service);
+  }
+
+  /** Whether this is the director that gives addresses to the Services of Kubernetes. */
+  public boolean allocatesAddresses() {
+    return parts
+        .sources()
+        .cluster()
+        .allocates(parts.instances().all(), hostName.get(), parts.peers().all());
   }
 
   /** Whether addresses leave this director or come to it, or have a moment ago. */

@@ -12,7 +12,8 @@ import java.util.function.IntSupplier;
  *
  * <p>Without a word the main job ({@link DirectorsDemo}); with {@code nginx} two nginx proxies
  * behind one VIP ({@link ProxyDemo}); with {@code sites} two data centres ({@link SitesDemo}); with
- * {@code --hold} the network stays up to walk about in until it is interrupted.
+ * {@code kubernetes} a cluster ({@link KubernetesDemo}); with {@code --hold} the network stays up
+ * to walk about in until it is interrupted.
  */
 public final class Demo {
   private static final int OK = 0;
@@ -21,13 +22,15 @@ public final class Demo {
   private static final int LOG_LINES = 15;
   private static final String HELP =
       """
-      usage: sluice demo [nginx|sites] [--hold] [--web]
+      usage: sluice demo [nginx|sites|kubernetes] [--hold] [--web]
 
         (nothing)  two directors share a VIP and balance over three web servers;
                    a web server dies, the master dies, both come back
         nginx      two nginx proxies share a VIP, which follows a living nginx
         sites      two sites of two directors each, behind routers with BIRD;
                    a director dies, a site is drained, a site goes dark
+        kubernetes a real control plane; a Service is created, its pods are rolled, the master
+                   dies, the API server stops
         --hold     build the network, show how to enter it, and wait for Ctrl-C
         --web      watch it on a director's web page: begins when you open that;
                    with --hold the network stays afterwards
@@ -47,6 +50,7 @@ public final class Demo {
   public static int run(PrintStream out, PrintStream err, Path launcher, List<String> arguments) {
     boolean nginx = arguments.contains("nginx");
     boolean sites = arguments.contains("sites");
+    boolean kubernetes = arguments.contains("kubernetes");
     boolean hold = arguments.contains("--hold");
     boolean web = arguments.contains("--web");
     if (arguments.contains("--help") || arguments.contains("-h")) {
@@ -54,17 +58,21 @@ public final class Demo {
       return OK;
     }
     for (String argument : arguments) {
-      if (!List.of("nginx", "sites", "--hold", "--web").contains(argument)) {
+      if (!List.of("nginx", "sites", "kubernetes", "--hold", "--web").contains(argument)) {
         err.print("sluice demo: unknown argument '%s'%n%s".formatted(argument, HELP));
         return USAGE;
       }
     }
-    if ((nginx || sites) && web) {
+    if ((nginx || sites || kubernetes) && web) {
       err.println(
-          "sluice demo: there is no web page in the demo with " + (nginx ? "nginx" : "sites"));
+          "sluice demo: there is no web page in the demo with "
+              + (nginx ? "nginx" : sites ? "sites" : "kubernetes"));
       return USAGE;
     }
     String missing = missing(nginx, sites);
+    if (missing.isEmpty() && kubernetes && KubernetesCluster.programs(launcher).isEmpty()) {
+      missing = "this picture " + KubernetesCluster.MISSING;
+    }
     if (!missing.isEmpty()) {
       err.println("sluice demo: " + missing);
       return FAILED;
@@ -81,7 +89,9 @@ public final class Demo {
               ? proxies(lab, output, launcher, hold)
               : sites
                   ? sites(lab, output, launcher, hold)
-                  : directors(lab, output, launcher, hold, web);
+                  : kubernetes
+                      ? kubernetes(lab, output, launcher, hold)
+                      : directors(lab, output, launcher, hold, web);
     }
     if (lab.interrupted()) {
       return FAILED;
@@ -111,6 +121,16 @@ public final class Demo {
           var demo = new SitesDemo(lab, launcher, output);
           List<Host> hosts = demo.build();
           return hold ? hold(output, hosts) : demo.run();
+        });
+  }
+
+  private static int kubernetes(Lab lab, DemoOutput output, Path launcher, boolean hold) {
+    return show(
+        lab,
+        output,
+        () -> {
+          var demo = new KubernetesDemo(lab, launcher, output);
+          return hold ? hold(output, demo.hosts()) : demo.run();
         });
   }
 

@@ -7,6 +7,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -56,6 +57,19 @@ class DemoTest {
     String show = shown.toString(StandardCharsets.UTF_8);
     assertThat(status).as(show).isZero();
     assertThat(show).containsPattern("ok +sluice drain site north .* 0 of 40 downloads lost");
+  }
+
+  @Test
+  @Tag("netns")
+  @Tag("xdp")
+  @Tag("long")
+  void kubernetes() {
+    Requirements.root();
+    Path launcher = Requirements.launcher();
+    Assumptions.assumeTrue(
+        KubernetesCluster.programs(launcher).isPresent(), KubernetesCluster.MISSING);
+    int status = Demo.run(out, out, launcher, List.of("kubernetes"));
+    assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 
   /** The show itself is right when real keepalived plays the part. */

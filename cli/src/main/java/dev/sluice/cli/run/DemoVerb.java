@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice demo [nginx|sites]}. */
+/** {@code sluice demo [nginx|sites|kubernetes]}. */
 public final class DemoVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
@@ -26,11 +26,11 @@ public final class DemoVerb implements Verb {
         PositionalParamSpec.builder()
             .index("0")
             .arity("0..1")
-            .paramLabel("nginx|sites")
+            .paramLabel("nginx|sites|kubernetes")
             .type(String.class)
             .description(
-                "another scenario: two nginx proxies that share a VIP, or two sites behind"
-                    + " BIRD routers that fail over to each other")
+                "another scenario: two nginx proxies that share a VIP, two sites behind"
+                    + " BIRD routers that fail over to each other, or a Kubernetes cluster")
             .build());
     spec.addOption(
         OptionSpec.builder("--hold")

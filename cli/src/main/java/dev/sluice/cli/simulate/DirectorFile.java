@@ -115,7 +115,8 @@ public final class DirectorFile {
         file.announce(),
         file.site(),
         file.api(),
-        List.of());
+        List.of(),
+        file.kubernetes());
   }
 
   public String name() {

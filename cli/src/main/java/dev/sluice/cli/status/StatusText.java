@@ -92,6 +92,9 @@ public final class StatusText {
     if (report.site() != null) {
       section(out, "Site", SiteText.status(report.site()));
     }
+    if (report.kubernetes() != null) {
+      section(out, "Kubernetes", KubernetesText.status(report.kubernetes(), now));
+    }
     if (!report.bfd().isEmpty()) {
       section(out, "BFD", bfd());
     }

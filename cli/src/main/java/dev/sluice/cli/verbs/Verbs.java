@@ -16,6 +16,7 @@ import dev.sluice.cli.config.CheckVerb;
 import dev.sluice.cli.config.DiffVerb;
 import dev.sluice.cli.config.FmtVerb;
 import dev.sluice.cli.config.GenhashVerb;
+import dev.sluice.cli.config.KubernetesConfigVerb;
 import dev.sluice.cli.config.ReloadVerb;
 import dev.sluice.cli.config.RollbackVerb;
 import dev.sluice.cli.doctor.DoctorVerb;
@@ -84,6 +85,7 @@ public final class Verbs {
                   new Entry("genhash", "-s ADDRESS", "compute a page's digest for a health check"),
                   new Entry("sync-key", "FILE", "create the key for connection sync"),
                   new Entry("announce-config", "bird|frr", "print the BIRD or FRR configuration"),
+                  new Entry("kubernetes-config", "", "print the manifest of the cluster account"),
                   new Entry("token", "create NAME", "manage tokens for the HTTP API"),
                   new Entry("doctor", "[-f FILE]", "check this machine and suggest fixes"))),
           new Group(
@@ -157,6 +159,7 @@ public final class Verbs {
       case "genhash" -> new GenhashVerb();
       case "sync-key" -> new SyncKeyVerb();
       case "announce-config" -> new AnnounceConfigVerb();
+      case "kubernetes-config" -> new KubernetesConfigVerb();
       case "token" -> new TokenVerb();
       case "doctor" -> new DoctorVerb();
       case "realserver" -> new RealServerVerb();

@@ -64,7 +64,9 @@ final class WhyRealText {
     if (r.silent()) {
       text.append("    passive_check stopped new connections to it: it did not answer clients\n");
     }
-    if (r.drain() != null || r.state().equals("draining") || r.state().equals("maintenance")) {
+    // Kubernetes drains, too, and has its own sentence.
+    boolean draining = r.state().equals("draining") && why.kubernetes() == null;
+    if (r.drain() != null || draining || r.state().equals("maintenance")) {
       text.append(
           ("    it is drained and gets no new clients; %d active and %d inactive"
                       + " connections are left;")

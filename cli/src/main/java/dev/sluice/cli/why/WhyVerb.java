@@ -23,7 +23,9 @@ import dev.sluice.cli.status.AnnounceText;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
@@ -98,9 +100,15 @@ public final class WhyVerb implements Verb {
     return switch (answer) {
       case Why why -> new WhyText(why, Instant.now()).text();
       case WhyAnnounced why -> AnnounceText.why(why, Instant.now());
-      case WhyReal real -> new WhyRealText(real, Instant.now()).text();
-      case WhyService services -> WhyServiceText.of(services);
+      case WhyReal real -> new WhyRealText(real, Instant.now()).text() + cluster(real.kubernetes());
+      case WhyService services -> WhyServiceText.of(services) + cluster(services.kubernetes());
     };
+  }
+
+  private static String cluster(@Nullable List<String> sentences) {
+    return sentences == null
+        ? ""
+        : sentences.stream().collect(Collectors.joining("\n  ", "Kubernetes:\n  ", "\n"));
   }
 
   /** The daemon's answer, one line of JSON. */

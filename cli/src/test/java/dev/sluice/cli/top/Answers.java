@@ -236,6 +236,7 @@ final class Answers {
         List.of(),
         null,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 }

@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.Forwarding;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.Kubernetes;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.SelectedService;
 import dev.sluice.config.model.Site;
@@ -85,7 +86,10 @@ public final class ConfigurationChanges {
     List<String> lost = new ArrayList<>();
     old.forEach((name, block) -> {
       boolean service =
-          name.startsWith("virtual_server") || name.equals("SSL") || block instanceof Site;
+          name.startsWith("virtual_server")
+              || name.startsWith("kubernetes")
+              || name.equals("SSL")
+              || block instanceof Site;
       if (service ? !checkers : !vrrp) {
         return;
       }
@@ -203,11 +207,26 @@ public final class ConfigurationChanges {
     }
     c.floatingAddresses()
         .forEach(a -> blocks.put("floating_address " + Addresses.text(a.address()), a));
+    if (c.kubernetes() != null) {
+      cluster(blocks, c.kubernetes());
+    }
     if (c.api() != null) {
       blocks.put("api", c.api());
     }
     blocks.put("global_defs", c.global());
     return blocks;
+  }
+
+  /** The lines whose loss would take Services away count as blocks of their own. */
+  private static void cluster(Map<String, Object> blocks, Kubernetes cluster) {
+    blocks.put("kubernetes", cluster);
+    cluster.pools().forEach(pool -> blocks.put("kubernetes pool " + pool.name(), pool));
+    cluster.podNetworks().forEach(net -> blocks.put("kubernetes pod_network " + net, net));
+    blocks.put("kubernetes load_balancer_class " + cluster.loadBalancerClass(), true);
+    blocks.put("kubernetes method " + cluster.method().word(), true);
+    if (cluster.alsoWithoutClass()) {
+      blocks.put("kubernetes also_without_class", true);
+    }
   }
 
   /** Compares blocks without a name, whose lines are reported as one. */

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param announce null: no address is announced to routers
  * @param site null: the director belongs to none
  * @param api null: nothing is answered by HTTP
+ * @param kubernetes null: no cluster is served
  */
 public record Configuration(
     GlobalDefs global,
@@ -31,7 +32,8 @@ public record Configuration(
     @Nullable Announce announce,
     @Nullable Site site,
     @Nullable ApiSettings api,
-    List<FloatingAddress> floatingAddresses) {
+    List<FloatingAddress> floatingAddresses,
+    @Nullable Kubernetes kubernetes) {
 
   public Configuration {
     vrrpInstances = List.copyOf(vrrpInstances);
@@ -54,15 +56,21 @@ public record Configuration(
       VirtualServer old = known.get(s.key());
       kept.add(s.equals(old) ? old : s);
     }
-    return with(vrrpInstances, kept);
+    return with(vrrpInstances, kept, announce);
   }
 
   /** This configuration with other VRRP instances. */
   public Configuration with(List<VrrpInstance> instances) {
-    return with(instances, virtualServers);
+    return with(instances, virtualServers, announce);
   }
 
-  private Configuration with(List<VrrpInstance> instances, List<VirtualServer> servers) {
+  /** This configuration with other announced addresses. */
+  Configuration with(Announce other) {
+    return with(vrrpInstances, virtualServers, other);
+  }
+
+  private Configuration with(
+      List<VrrpInstance> instances, List<VirtualServer> servers, @Nullable Announce announced) {
     return new Configuration(
         global,
         process,
@@ -75,15 +83,16 @@ public record Configuration(
         selectedServices,
         lvs,
         connectionSync,
-        announce,
+        announced,
         site,
         api,
-        floatingAddresses);
+        floatingAddresses,
+        kubernetes);
   }
 
-  /** Whether it has a virtual server of any kind. */
+  /** Whether it has a virtual server of any kind, or a cluster that brings some. */
   public boolean hasServices() {
-    return !virtualServers.isEmpty() || !selectedServices.isEmpty();
+    return !virtualServers.isEmpty() || !selectedServices.isEmpty() || kubernetes != null;
   }
 
   /** Whether it asks for IPVS's sync daemon, by the new keyword or the old one. */
@@ -109,6 +118,7 @@ public record Configuration(
         null,
         null,
         null,
-        List.of());
+        List.of(),
+        null);
   }
 }

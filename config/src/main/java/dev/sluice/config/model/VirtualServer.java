@@ -76,6 +76,12 @@ public record VirtualServer(
       Duration persistenceTimeout,
       int persistenceMask,
       @Nullable String persistenceEngine) {
+    /** The names of IPVS's schedulers, and maglev, which is ours. */
+    public static final List<String> SCHEDULERS =
+        List.of(
+            "rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "mh", "dh", "fo", "ovf", "sed", "nq",
+            "twos", "maglev");
+
     public Scheduling {
       flags = List.copyOf(flags);
     }

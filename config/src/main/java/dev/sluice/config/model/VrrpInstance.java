@@ -38,6 +38,21 @@ public record VrrpInstance(
     return own == null ? link.interfaceName() : own;
   }
 
+  /** This instance with other addresses, routes or rules. */
+  VrrpInstance with(Held other) {
+    return new VrrpInstance(
+        name,
+        virtualRouterId,
+        link,
+        transport,
+        adverts,
+        timing,
+        election,
+        other,
+        tracking,
+        notification);
+  }
+
   /** Whether adverts go to listed peers rather than to the group. */
   public boolean unicast() {
     return !transport.unicastPeers().isEmpty();

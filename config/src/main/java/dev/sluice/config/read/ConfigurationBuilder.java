@@ -15,6 +15,7 @@ import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.service.ClientGroups;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
+import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.LocalAddressGroup;
 import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.read.service.VirtualServerGroups;
@@ -85,6 +86,7 @@ public final class ConfigurationBuilder {
   public @Nullable ClientCertificate certificate;
   public @Nullable ConnectionSyncBuilder connectionSync;
   public @Nullable AnnounceBuilder announce;
+  public @Nullable KubernetesBuilder kubernetes;
   public @Nullable Site site;
   public @Nullable TextSpan siteAt;
   public final List<ApiBuilder> apis = new ArrayList<>();

@@ -98,10 +98,16 @@ public final class Loader {
                 config.lvsSettings,
                 config.certificate),
             config.connectionSync == null ? null : config.connectionSync.build(instances, context),
-            config.announce == null ? null : config.announce.build(config.site, context),
+            config.announce == null
+                ? null
+                : config.announce.build(
+                    config.site,
+                    config.kubernetes != null && config.kubernetes.announces(),
+                    context),
             config.site,
             ApiBuilder.build(config.apis, context),
-            floating);
+            floating,
+            config.kubernetes == null ? null : config.kubernetes.build(config, running, context));
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
     new ServiceLint(config, configuration, context).run();

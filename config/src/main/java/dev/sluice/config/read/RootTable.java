@@ -10,6 +10,7 @@ import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.floating.FloatingTable;
 import dev.sluice.config.read.global.GlobalTable;
+import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.ServiceBlocks;
 import dev.sluice.config.read.service.SiteBuilder;
 import dev.sluice.config.read.track.TrackerDefinitions;
@@ -198,6 +199,7 @@ final class RootTable {
     AnnounceBuilder.add(TABLE);
     SiteBuilder.add(TABLE);
     FloatingTable.add(TABLE);
+    KubernetesBuilder.add(TABLE);
     ApiBuilder.add(TABLE);
     dialects();
   }

@@ -90,12 +90,14 @@ public final class DirectorLoop {
   }
 
   /**
-   * Gives the director an input, and carries out what follows; on the core thread.
+   * Gives the director inputs, and carries out what follows; on the core thread.
    *
    * @throws RuntimeException that of the first effect that failed; the others were carried out
    */
-  public void run(Input input) {
-    director.on(input, now());
+  public void run(Input... together) {
+    for (Input input : together) {
+      director.on(input, now());
+    }
     settle();
   }
 

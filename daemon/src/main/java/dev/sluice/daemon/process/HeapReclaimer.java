@@ -54,6 +54,13 @@ public final class HeapReclaimer {
     dueNanos = isPatient(now) ? nowNanos + REST_NANOS : null;
   }
 
+  /** Services have changed without a reload; changes that never end must not put it off. */
+  public void changed(Configuration running, long nowNanos) {
+    if (dueNanos == null) {
+      reloaded(running, nowNanos);
+    }
+  }
+
   /** Collects when it is due; called once a second. */
   public void tick(long nowNanos) {
     Long due = dueNanos;

@@ -59,7 +59,11 @@ public final class ReloadRule {
       StaticObjects s = c.statics();
       return new Work(
           vrrp ? c.vrrpInstances().size() : 0,
-          checkers ? c.virtualServers().size() + c.selectedServices().size() : 0,
+          checkers
+              ? c.virtualServers().size()
+                  + c.selectedServices().size()
+                  + (c.kubernetes() == null ? 0 : 1)
+              : 0,
           vrrp ? s.addresses().size() + s.routes().size() + s.rules().size() : 0);
     }
 

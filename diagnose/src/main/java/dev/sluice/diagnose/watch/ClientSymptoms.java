@@ -49,6 +49,9 @@ final class ClientSymptoms {
    */
   private static final long LOOP_HOLD_NANOS = 300_000_000_000L;
 
+  /** A node returns the packets of a new Service until its kube-proxy has heard of it, too. */
+  private static final long KUBE_PROXY_NANOS = 30_000_000_000L;
+
   private final Consumer<JournalEvent> journal;
   private final Map<VirtualServer.Key, HandshakeMonitor> judges = new HashMap<>();
   private Map<Object, ActiveSymptom> standing = new LinkedHashMap<>();
@@ -87,9 +90,19 @@ final class ClientSymptoms {
   /** Whether all servers of a symptom fail their checks, and get clients by {@code fail_open}. */
   private final Predicate<Symptom.Scope> down;
 
+  /** Whether a service's servers are the nodes or pods of Kubernetes. */
+  private final Predicate<VirtualServer.Key> fromCluster;
+
+  /** When each of these services came into the table. */
+  private final Map<VirtualServer.Key, Long> addedAt = new HashMap<>();
+
   ClientSymptoms(
-      Consumer<JournalEvent> journal, ServerInquiries inquiries, Predicate<Symptom.Scope> down) {
+      Consumer<JournalEvent> journal,
+      ServerInquiries inquiries,
+      Predicate<Symptom.Scope> down,
+      Predicate<VirtualServer.Key> fromCluster) {
     this.down = down;
+    this.fromCluster = fromCluster;
     this.journal = journal;
     this.inquiries = inquiries;
   }
@@ -134,7 +147,7 @@ final class ClientSymptoms {
    * @return whether the set of servers without new connections has changed
    */
   boolean look(@Nullable Plane plane, ServiceTable holds, long now) {
-    follow(holds);
+    follow(holds, now);
     loops.values().removeIf(loop -> now - loop.nanos >= LOOP_HOLD_NANOS);
     Set<VirtualServer.Key> due = new HashSet<>(watched);
     due.addAll(concerned);
@@ -151,8 +164,11 @@ final class ClientSymptoms {
       if (s.reals().isEmpty() || counted.isEmpty()) {
         continue;
       }
-      if (plane != null && plane.isProxying(s.key())) {
-        // What is half open is the flood's, and all that comes now counts as established.
+      Long added = addedAt.get(s.key());
+      if ((added != null && now - added < KUBE_PROXY_NANOS)
+          || (plane != null && plane.isProxying(s.key()))) {
+        // With a SYN proxy, what is half open is the flood's, and all that comes now counts as
+        // established.
         judges.remove(s.key());
         watched.remove(s.key());
         continue;
@@ -172,7 +188,7 @@ final class ClientSymptoms {
   }
 
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
-  private void follow(ServiceTable holds) {
+  private void follow(ServiceTable holds, long now) {
     if (holds == table) {
       return;
     }
@@ -180,6 +196,8 @@ final class ClientSymptoms {
     Set<VirtualServer.Key> services =
         holds.services().stream().map(ServiceTable.Service::key).collect(Collectors.toSet());
     judges.keySet().retainAll(services);
+    addedAt.keySet().retainAll(services);
+    services.stream().filter(fromCluster).forEach(key -> addedAt.putIfAbsent(key, now));
     watched.retainAll(services);
     proved.removeIf(way -> !services.contains(way.service));
     concerned = concerned();
@@ -218,7 +236,10 @@ final class ClientSymptoms {
       if (comesBack(s.key(), r) && s.key().protocol() == Protocol.TCP && s.key().port() != 0) {
         looping |= confirmLoop(scope(s, r), found, now);
       }
-      if (comesBack(s.key(), r) && s.key().protocol() == Protocol.UDP && !mentionedUdp) {
+      if (comesBack(s.key(), r)
+          && s.key().protocol() == Protocol.UDP
+          && !mentionedUdp
+          && !addedAt.containsKey(s.key())) {
         mentionedUdp = true;
         LOG.log(
             System.Logger.Level.WARNING,

@@ -59,7 +59,8 @@ public final class ServiceWatch {
         new ClientSymptoms(
             journal,
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
-            scope -> view.failedOpen(scope.service()).containsAll(scope.servers()));
+            scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
+            view::isFromCluster);
     this.links = new LinkWatch(core, this::around, freed);
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);

@@ -41,12 +41,15 @@ class ClientSymptomsTest {
 
   private final BlockingQueue<Runnable> core = new LinkedBlockingQueue<>();
   private volatile ProbeResult probe = ProbeResult.Direct.SILENT;
+  private boolean fromCluster;
+  private ServiceTable table = TABLE;
   private final ClientSymptoms symptoms =
       new ClientSymptoms(
           _ -> {},
           new ServerInquiries(
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
-          _ -> false);
+          _ -> false,
+          _ -> fromCluster);
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;
   private long second;
@@ -69,7 +72,7 @@ class ClientSymptomsTest {
             Proxy.newProxyInstance(
                 Plane.class.getClassLoader(), new Class<?>[] {Plane.class}, answers);
     for (int i = 0; i < seconds; i++, second++) {
-      boolean _ = symptoms.look(plane, TABLE, TimeUnit.SECONDS.toNanos(second));
+      boolean _ = symptoms.look(plane, table, TimeUnit.SECONDS.toNanos(second));
       if (returnsIcmp && second % PROBE_SECONDS == 0) {
         Runnable result = core.poll(1, TimeUnit.MINUTES);
         assertThat(result).as("the probe's result").isNotNull();
@@ -103,6 +106,18 @@ class ClientSymptomsTest {
     symptoms.around(LinkProbe.Answer.NONE);
     pass(1);
     assertThat(out()).isFalse();
+  }
+
+  @Test
+  void aNodeHasTimeToHearOfANewService() throws InterruptedException {
+    returnsIcmp = false;
+    fromCluster = true;
+    table = new ServiceTable(TABLE.services());
+    pass(1);
+    totals = totals(30, 4);
+    pass(10);
+    assertThat(out()).isFalse();
+    assertThat(symptoms.standing()).isEmpty();
   }
 
   @Test

@@ -122,6 +122,11 @@ public final class AddressTable {
     return hostChanges;
   }
 
+  /** Whether an instance that has this address is MASTER. */
+  public boolean isMastered(InetAddress address) {
+    return mastered.contains(address);
+  }
+
   /** Who owns which address. */
   public AddressOwners owners() {
     return owners;

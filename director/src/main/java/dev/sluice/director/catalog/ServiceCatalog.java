@@ -9,6 +9,7 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -109,6 +110,11 @@ public final class ServiceCatalog {
         .filter(s -> !isConfigured(s.key()))
         .map(s -> without(s, manualUnusable.getOrDefault(s.key(), Map.of()).keySet()))
         .toList();
+  }
+
+  /** See {@link ClusterServices#outdated}. */
+  public Map<InetAddress, String> outdated() {
+    return sources.cluster().outdated(addresses::isMastered);
   }
 
   /** The plan that runs. */

@@ -6,8 +6,10 @@ import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -19,12 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All sources of services, and the plan that they make together: the file's services, with the
- * servers that DNS and files name, under the runtime overrides; and beside them those of ipvsadm.
+ * servers that DNS and files name, and those of Kubernetes, under the runtime overrides; and beside
+ * them those of ipvsadm.
  */
 public final class ServiceSources {
   private final Outbox out;
   private ServicePlan file = ServicePlan.of(Configuration.empty(), false, false);
   private Map<VirtualServer.Key, VirtualServer> discovered = Map.of();
+  private final ClusterServices cluster = new ClusterServices();
   private Overrides overrides = Overrides.NONE;
   private List<ServiceTable.Service> manual = List.of();
   private @Nullable ServicePlan resolved;
@@ -49,6 +53,23 @@ public final class ServiceSources {
     discovered = next;
     resolved = null;
     stale = true;
+  }
+
+  /** Takes the services of Kubernetes; as {@link ClusterServices#on}. */
+  public boolean cluster(Input.Kubernetes next) {
+    resolved = null;
+    stale = true;
+    return cluster.on(next);
+  }
+
+  /** The Kubernetes cluster. */
+  public ClusterServices cluster() {
+    return cluster;
+  }
+
+  /** The plane's settings. */
+  public PlaneSpec spec() {
+    return cluster.spec(file.plane());
   }
 
   /** Takes the runtime overrides. */
@@ -93,6 +114,7 @@ public final class ServiceSources {
         discovered.forEach(pools::replace);
         resolved = file.with(pools);
       }
+      resolved = cluster.addTo(resolved);
     }
     return resolved;
   }

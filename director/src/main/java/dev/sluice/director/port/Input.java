@@ -55,6 +55,21 @@ public sealed interface Input {
   /** The services that get servers from DNS or files, with the servers that are known now. */
   record Discovered(Map<VirtualServer.Key, VirtualServer> services) implements Input {}
 
+  /**
+   * All services of the Kubernetes cluster; at a reload they come just before {@link Configured}.
+   */
+  record Kubernetes(List<VirtualServer> services, Origin origin) implements Input {
+    /** Without a cluster. */
+    public static final Kubernetes NONE = new Kubernetes(List.of(), Origin.NOWHERE);
+
+    /** Where they are known from. */
+    public enum Origin {
+      NOWHERE,
+      DISK,
+      API_SERVER
+    }
+  }
+
   /** All runtime overrides. */
   record Overridden(Overrides overrides) implements Input {}
 

@@ -182,7 +182,7 @@ public final class Readiness {
   public Map<InetAddress, String> unforwarded() {
     if (version != services.version()) {
       version = services.version();
-      Map<InetAddress, String> found = new HashMap<>();
+      Map<InetAddress, String> found = new HashMap<>(catalog.outdated());
       // While the plane is loaded VRRP waits for it, and the peers are not in step with us.
       if (!plane.forwardsAll() && !loader.isAwaited()) {
         of(addresses.owners().shared(), Purpose.PREEMPT)

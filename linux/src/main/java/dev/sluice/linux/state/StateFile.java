@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -197,6 +198,17 @@ public final class StateFile {
     wanted = text;
     pending.set(true);
     writing = CompletableFuture.runAsync(this::writeIfPending, disk);
+  }
+
+  /** As {@link #keep}, for a long text: the writing thread makes it. */
+  public void keepResultOf(Supplier<String> text) {
+    writing =
+        CompletableFuture.runAsync(
+            () -> {
+              wanted = text.get();
+              write();
+            },
+            disk);
   }
 
   private void writeIfPending() {

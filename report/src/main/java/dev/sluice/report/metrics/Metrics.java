@@ -1,6 +1,7 @@
 package dev.sluice.report.metrics;
 
 import dev.sluice.api.AnnounceReport;
+import dev.sluice.api.KubernetesReport;
 import dev.sluice.api.SiteReport;
 import dev.sluice.api.SourceReport;
 import dev.sluice.api.StatusReport;
@@ -58,6 +59,9 @@ public final class Metrics {
     metrics.bfd(report);
     metrics.peers(report.peers());
     PeerMetrics.write(report, metrics.out);
+    if (report.kubernetes() != null) {
+      metrics.kubernetes(report.kubernetes());
+    }
     if (report.announce() != null) {
       metrics.announce(report.announce());
     }
@@ -172,6 +176,23 @@ public final class Metrics {
     var exports = gauge("announce_exports", "BGP sessions that export the address.");
     for (AnnounceReport.Address a : report.addresses()) {
       exports.add(a.exportedTo().size(), "address", a.address());
+    }
+  }
+
+  private void kubernetes(KubernetesReport report) throws IOException {
+    gauge(
+            "kubernetes_connected",
+            "1 if the API server is connected, 0 if the last good state is served.")
+        .add(report.connected() ? 1 : 0);
+    gauge("kubernetes_pending_services", "Services of type LoadBalancer without an address.")
+        .add(report.pending());
+    var size = gauge("kubernetes_pool_addresses", "Addresses in the pool.");
+    for (KubernetesReport.Pool pool : report.pools()) {
+      size.add(pool.size(), "pool", pool.name());
+    }
+    var used = gauge("kubernetes_pool_used_addresses", "Addresses of the pool that Services have.");
+    for (KubernetesReport.Pool pool : report.pools()) {
+      used.add(pool.used(), "pool", pool.name());
     }
   }
 

@@ -79,6 +79,7 @@ public final class StatusReports {
    * @param sources of real servers
    * @param site null: the director has none
    * @param editedFiles of the configuration, since the last reload
+   * @param kubernetes null: it serves no cluster
    */
   public StatusReport report(
       @Nullable String name,
@@ -96,7 +97,8 @@ public final class StatusReports {
       @Nullable AnnounceReports announced,
       List<SourceReport> sources,
       @Nullable SiteReport site,
-      List<String> editedFiles) {
+      List<String> editedFiles,
+      @Nullable KubernetesReports kubernetes) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
@@ -107,6 +109,7 @@ public final class StatusReports {
     sources.stream()
         .filter(source -> source.fault() != null)
         .forEach(source -> faults.add("real_server " + source.source() + ": " + source.fault()));
+    faults.addAll(kubernetes == null ? List.of() : kubernetes.warnings());
     faults.addAll(otherFaults);
     if (!editedFiles.isEmpty()) {
       faults.add(edited(editedFiles));
@@ -140,7 +143,8 @@ public final class StatusReports {
         sources,
         site,
         editedFiles,
-        services.view().floating());
+        services.view().floating(),
+        kubernetes == null ? null : kubernetes.report());
   }
 
   private static String edited(List<String> files) {

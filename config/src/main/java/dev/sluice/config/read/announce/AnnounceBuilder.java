@@ -69,9 +69,9 @@ public final class AnnounceBuilder {
                 + " directors serve them at the same time.");
   }
 
-  /** What it says; null, with a warning, when it has no address. */
-  public @Nullable Announce build(@Nullable Site site, Context context) {
-    if (lines.isEmpty()) {
+  /** What it says; null, with a warning, when it has no address and no cluster brings any. */
+  public @Nullable Announce build(@Nullable Site site, boolean forCluster, Context context) {
+    if (lines.isEmpty() && !forCluster) {
       context
           .diagnostics()
           .lint(
@@ -137,7 +137,7 @@ public final class AnnounceBuilder {
         }
       });
     }
-    if (lines.isEmpty() || in.connectionSync() != null) {
+    if (in.announce() == null || in.connectionSync() != null) {
       return;
     }
     lintFullNat(in, served, diagnostics);

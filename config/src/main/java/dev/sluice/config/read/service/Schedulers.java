@@ -1,18 +1,15 @@
 package dev.sluice.config.read.service;
 
+import dev.sluice.config.model.VirtualServer;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
-/** The names of IPVS's schedulers, and maglev, which is ours. */
+/** The schedulers, as values of a keyword. */
 final class Schedulers {
   static final Map<String, String> BY_NAME = new LinkedHashMap<>();
 
   static {
-    for (String name :
-        List.of(
-            "rr", "wrr", "lc", "wlc", "lblc", "lblcr", "sh", "mh", "dh", "fo", "ovf", "sed", "nq",
-            "twos", "maglev")) {
+    for (String name : VirtualServer.Scheduling.SCHEDULERS) {
       BY_NAME.put(name, name);
     }
   }

@@ -1,0 +1,55 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.cli.command.Verb;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code sluice kubernetes-config}: the cluster's part of the block {@code kubernetes}. */
+public final class KubernetesConfigVerb implements Verb {
+  private static final String MANIFEST =
+      """
+      apiVersion: v1
+      kind: ServiceAccount
+      metadata: {name: sluice, namespace: kube-system}
+      ---
+      apiVersion: v1
+      kind: Secret
+      type: kubernetes.io/service-account-token
+      metadata:
+        name: sluice
+        namespace: kube-system
+        annotations: {kubernetes.io/service-account.name: sluice}
+      ---
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: ClusterRole
+      metadata: {name: sluice}
+      rules:
+        - {apiGroups: [""], resources: [services, nodes], verbs: [list, watch]}
+        - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch]}
+        - {apiGroups: [""], resources: [services/status], verbs: [patch]}
+        - {apiGroups: [""], resources: [events], verbs: [create]}
+      ---
+      apiVersion: rbac.authorization.k8s.io/v1
+      kind: ClusterRoleBinding
+      metadata: {name: sluice}
+      roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: sluice}
+      subjects:
+        - {kind: ServiceAccount, name: sluice, namespace: kube-system}
+      """;
+
+  @Override
+  public void declare(CommandSpec spec) {
+    spec.usageMessage()
+        .description(
+            "Prints the manifest of a service account with the least rights that the block 'kubernetes' needs,"
+                + " and of its token, for 'kubectl apply -f -'. It needs no daemon.");
+  }
+
+  @Override
+  public int run(ParseResult line, Context context) {
+    context.terminal().out().print(MANIFEST);
+    context.terminal().out().flush();
+    return ExitCode.OK;
+  }
+}

@@ -1,0 +1,65 @@
+package dev.sluice.config.model;
+
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Adds the addresses of a cluster's Services to the instance or {@code announce} that carries them.
+ */
+public final class CarriedAddresses {
+  private CarriedAddresses() {}
+
+  /** The configuration as if the file had these addresses, too. */
+  public static Configuration addTo(Configuration file, List<InetAddress> addresses) {
+    Kubernetes cluster = file.kubernetes();
+    if (cluster == null || addresses.isEmpty()) {
+      return file;
+    }
+    Announce announce = file.announce();
+    if (cluster.instance() == null && announce != null) {
+      boolean backup = file.site() != null && file.site().backup();
+      List<Announce.Address> all = new ArrayList<>(announce.addresses());
+      addresses.forEach(address -> all.add(new Announce.Address(address, backup)));
+      return file.with(
+          new Announce(
+              all,
+              announce.routingDaemon(),
+              announce.controlSocket(),
+              announce.holdUp(),
+              announce.vipLeaseSeconds(),
+              announce.quorumOfAll()));
+    }
+    return file.with(
+        file.vrrpInstances().stream()
+            .map(i -> i.name().equals(cluster.instance()) ? with(i, addresses) : i)
+            .toList());
+  }
+
+  /** They stay out of adverts: those hold 255 addresses, and have to agree on all routers. */
+  private static VrrpInstance with(VrrpInstance instance, List<InetAddress> addresses) {
+    VrrpInstance.Held held = instance.held();
+    // An instance without an interface names the device with each address.
+    String device =
+        instance.device() != null || held.addresses().isEmpty()
+            ? null
+            : held.addresses().getFirst().device();
+    List<VirtualAddress> excluded = new ArrayList<>(held.excludedAddresses());
+    for (InetAddress address : addresses) {
+      VirtualAddress one = VirtualAddress.of(address, Addresses.width(address));
+      excluded.add(device == null ? one : one.on(device));
+    }
+    return instance.with(
+        new VrrpInstance.Held(
+            held.addresses(),
+            excluded,
+            held.repeated(),
+            held.routes(),
+            held.rules(),
+            held.accept(),
+            held.vipLeaseSeconds(),
+            held.garp(),
+            held.garpExtraInterfaceSeconds()));
+  }
+}

@@ -1,0 +1,330 @@
+package dev.sluice.config.read.service;
+
+import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.Kubernetes;
+import dev.sluice.config.model.Kubernetes.Method;
+import dev.sluice.config.model.Kubernetes.Pool;
+import dev.sluice.config.model.Kubernetes.Range;
+import dev.sluice.config.model.MarkMatch;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.table.AddressLiterals;
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.ClosestWord;
+import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.table.ValueType;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.Word;
+import dev.sluice.linux.ObjectNames;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** {@code kubernetes} while it is read, its table, and its errors. */
+public final class KubernetesBuilder {
+  private static final Block<KubernetesBuilder> TABLE = Block.named("kubernetes");
+  private static final String ANNOUNCE = "announce";
+
+  private final TextSpan at;
+  private final List<Pool> pools = new ArrayList<>();
+  private final List<Net> podNetworks = new ArrayList<>();
+  private final List<InetAddress> localAddresses = new ArrayList<>();
+  private @Nullable Word kubeconfig;
+  private @Nullable Word carrier;
+  private String loadBalancerClass = "sluice.dev/lb";
+  private boolean alsoWithoutClass;
+  private Method method = Method.DIRECT;
+  private String scheduler = "wrr";
+  private Duration delayLoop = Duration.ofSeconds(2);
+  private int nodeCheckPort = 10256;
+
+  private KubernetesBuilder(TextSpan at) {
+    this.at = at;
+  }
+
+  /** Adds the block to those of the outermost level. */
+  public static void add(Block<ConfigurationBuilder> root) {
+    root.block(
+            "kubernetes",
+            "",
+            TABLE,
+            KubernetesBuilder::open,
+            (b, child, context) -> b.kubernetes = child)
+        .since("sluice")
+        .meaning(
+            "Gives the Services of type LoadBalancer of a Kubernetes cluster addresses, and serves them.");
+  }
+
+  private static @Nullable KubernetesBuilder open(ConfigurationBuilder config, Args args) {
+    if (config.kubernetes == null) {
+      return new KubernetesBuilder(args.at());
+    }
+    args.diagnostics()
+        .error(
+            args.at(),
+            "second-cluster",
+            "there is a block kubernetes already",
+            "this one is skipped",
+            "a daemon serves one cluster");
+    return null;
+  }
+
+  /** Whether the block {@code announce} is to carry the addresses. */
+  public boolean announces() {
+    return carrier != null && carrier.text().equals(ANNOUNCE);
+  }
+
+  /** What it says; null, with an error, if something is missing. */
+  public @Nullable Kubernetes build(
+      ConfigurationBuilder config, Set<String> instances, Context context) {
+    if (kubeconfig == null) {
+      return leftOut(
+          context,
+          at,
+          "kubernetes" + context.hasNo(this, "kubeconfig"),
+          "kubeconfig /etc/sluice/kubeconfig");
+    }
+    if (pools.isEmpty()) {
+      return leftOut(
+          context,
+          at,
+          "kubernetes" + context.hasNo(this, "pool"),
+          "pool public 192.0.2.100-192.0.2.199");
+    }
+    if (carrier == null) {
+      return leftOut(
+          context,
+          at,
+          "kubernetes" + context.hasNo(this, "carried_by"),
+          "carried_by INSTANCE, or carried_by announce");
+    }
+    if (announces() && config.announce == null) {
+      return leftOut(
+          context, carrier.at(), "there is no block announce", "add one; it may be empty");
+    }
+    if (!announces() && !instances.contains(carrier.text())) {
+      return leftOut(
+          context,
+          carrier.at(),
+          context.thereIsNo("vrrp_instance", carrier.text(), ""),
+          ClosestWord.of(carrier.text(), instances)
+              .map(near -> "did you mean '" + near + "'?")
+              .orElse("carried_by INSTANCE, or carried_by announce"));
+    }
+    if (method == Method.PODS && podNetworks.isEmpty()) {
+      return leftOut(
+          context,
+          at,
+          "kubernetes has method pods, and no pod_network",
+          "pod_network 10.244.0.0/16");
+    }
+    Path file = Path.of(kubeconfig.text());
+    if (!context.environment().file(file).regular()) {
+      context
+          .diagnostics()
+          .lint(
+              kubeconfig.at(),
+              "no-kubeconfig",
+              "there is no file " + file,
+              "the cluster is not reached until there is",
+              "correct the path; 'sluice kubernetes-config' prints the account for it");
+    }
+    return new Kubernetes(
+        file,
+        announces() ? null : carrier.text(),
+        pools,
+        loadBalancerClass,
+        alsoWithoutClass,
+        method,
+        scheduler,
+        podNetworks,
+        localAddresses,
+        delayLoop,
+        nodeCheckPort);
+  }
+
+  private static @Nullable Kubernetes leftOut(
+      Context context, TextSpan at, String message, String remedy) {
+    context
+        .diagnostics()
+        .error(at, "kubernetes", message, "the block kubernetes is left out", remedy);
+    return null;
+  }
+
+  private void addPool(Pool pool, Args args) {
+    for (Pool other : pools) {
+      boolean overlaps =
+          pool.ranges().stream().anyMatch(r -> other.contains(r.first()))
+              || other.ranges().stream().anyMatch(r -> pool.contains(r.first()));
+      if (overlaps || other.name().equals(pool.name())) {
+        args.invalid(
+            args.words().get(1),
+            "pool-twice",
+            overlaps
+                ? "pool " + pool.name() + " overlaps pool " + other.name()
+                : "there is a pool " + pool.name() + " already",
+            "write each pool once, with all its ranges on one line");
+        return;
+      }
+    }
+    pools.add(pool);
+  }
+
+  /** A pool is read as a whole: with a part missing, Services would lose their addresses. */
+  private static final class PoolLine implements ValueType<Pool> {
+    @Override
+    public String syntax() {
+      return "NAME FIRST-LAST|PREFIX… [on_request]";
+    }
+
+    @Override
+    public @Nullable Pool read(Args args) {
+      Word name = args.require("a name");
+      if (name == null) {
+        return null;
+      }
+      List<Word> words = new ArrayList<>(args.rest());
+      boolean onRequest = words.removeIf(word -> word.text().equals("on_request"));
+      if (!ObjectNames.isName(name.text()) || words.isEmpty()) {
+        args.invalid(
+            name,
+            "not-a-pool",
+            "a pool needs a name, and then its addresses",
+            "pool public 192.0.2.100-192.0.2.199");
+        return null;
+      }
+      List<Range> ranges = new ArrayList<>();
+      for (Word word : words) {
+        Range range = range(word.text());
+        if (range == null || !isUnicast(range.first()) || !isUnicast(range.last())) {
+          args.invalid(
+              word,
+              "not-a-range",
+              "'" + word.text() + "' is no range of addresses for Services",
+              "192.0.2.100-192.0.2.199, 192.0.2.128/26 or 2001:db8::100/120");
+          return null;
+        }
+        ranges.add(range);
+      }
+      return new Pool(name.text(), ranges, onRequest);
+    }
+
+    private static @Nullable Range range(String text) {
+      int dash = text.indexOf('-');
+      if (dash < 0) {
+        MarkMatch.Net net = MatchLine.net(text);
+        Range range = net == null ? null : Range.of(new Net(net.address(), net.bits()));
+        // 192.0.2.100/24 is how an address is written elsewhere, and does not mean its whole
+        // network.
+        return net != null && range != null && range.first().equals(net.address()) ? range : null;
+      }
+      InetAddress first = AddressLiterals.parse(text.substring(0, dash));
+      InetAddress last =
+          first == null ? null : VirtualServerGroups.rangeEnd(first, text.substring(dash + 1));
+      Range range = first == null || last == null ? null : new Range(first, last, 0);
+      return range != null && range.contains(range.last()) ? range : null;
+    }
+
+    private static boolean isUnicast(InetAddress address) {
+      return !address.isAnyLocalAddress()
+          && !address.isMulticastAddress()
+          && !address.isLoopbackAddress()
+          && !address.isLinkLocalAddress();
+    }
+
+    @Override
+    public List<String> accepted() {
+      return List.of("a 192.0.2.100-192.0.2.199", "a 192.0.2.128/26 2001:db8::100/120 on_request");
+    }
+
+    @Override
+    public List<String> refused() {
+      return List.of(
+          "a",
+          "a 192.0.2.9-192.0.2.1",
+          "a 192.0.2.100/24",
+          "a 127.0.0.0/8",
+          "192.0.2.0/24 192.0.3.0/24");
+    }
+  }
+
+  static {
+    TABLE
+        .rowAt("kubeconfig", Types.text("FILE"), (b, v, a) -> b.kubeconfig = a.words().get(1))
+        .absentIsError()
+        .since("sluice")
+        .meaning(
+            "The API server and the account, in kubectl's format; the file's current context applies.");
+    TABLE
+        .rowAt(
+            "carried_by",
+            Types.text("INSTANCE|announce"),
+            (b, v, a) -> b.carrier = a.words().get(1))
+        .absentIsError()
+        .since("sluice")
+        .meaning("The vrrp_instance that holds the addresses of Services, or the block announce.");
+    TABLE
+        .rowAt("pool", new PoolLine(), (b, v, a) -> b.addPool(v, a))
+        .absentIsError()
+        .since("sluice")
+        .meaning(
+            "Addresses for Services; may be repeated. With on_request only for Services that ask for them.");
+    TABLE
+        .row("load_balancer_class", Types.text("NAME"), (b, v) -> b.loadBalancerClass = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("sluice.dev/lb")
+        .meaning("Services with this loadBalancerClass are served.");
+    TABLE
+        .flag("also_without_class", b -> b.alsoWithoutClass = true)
+        .since("sluice")
+        .meaning("Services without a loadBalancerClass are served, too.");
+    TABLE
+        .row(
+            "method",
+            Types.oneOf(
+                Map.of("direct", Method.DIRECT, "nodeport", Method.NODEPORT, "pods", Method.PODS)),
+            (b, v) -> b.method = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("direct")
+        .meaning(
+            "Direct routing to nodes, full NAT to node ports, or full NAT to pods, unless an annotation says otherwise.");
+    TABLE
+        .row("lb_algo", Types.oneOf(Schedulers.BY_NAME), (b, v) -> b.scheduler = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("wrr")
+        .meaning("The scheduler, unless an annotation says otherwise.");
+    TABLE
+        .row("pod_network", new Networks(), (b, v) -> b.podNetworks.addAll(v))
+        .absentIsError()
+        .since("sluice")
+        .meaning("The method pods forwards only to addresses in these networks; may be repeated.");
+    TABLE
+        .row("local_address", new LocalAddresses(), (b, v) -> b.localAddresses.addAll(v))
+        .absentIsError()
+        .since("sluice")
+        .standard("as in a virtual_server")
+        .meaning("The addresses of this machine from which full NAT sends; may be repeated.");
+    TABLE
+        .row("delay_loop", Types.seconds("0.1", "3600"), (b, v) -> b.delayLoop = v)
+        .absentIsError()
+        .since("sluice")
+        .standard("2")
+        .meaning("Seconds between two health checks of a node or pod.");
+    TABLE
+        .row("node_check_port", Types.integer(0, 65535), (b, v) -> b.nodeCheckPort = v.intValue())
+        .absentIsError()
+        .since("sluice")
+        .standard("10256")
+        .meaning(
+            "The port of kube-proxy's /healthz, checked with externalTrafficPolicy Cluster; 0: no check.");
+  }
+}

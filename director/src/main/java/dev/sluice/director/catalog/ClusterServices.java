@@ -1,0 +1,187 @@
+package dev.sluice.director.catalog;
+
+import dev.sluice.config.model.CarriedAddresses;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.Kubernetes;
+import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.director.plan.AddressOwners;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.Input;
+import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The services of a Kubernetes cluster, and what they add to the configuration of the file. */
+public final class ClusterServices {
+  private Configuration file = Configuration.empty();
+  private Input.Kubernetes known = Input.Kubernetes.NONE;
+  private Set<InetAddress> addresses = Set.of();
+  private Configuration carrying = file;
+  private @Nullable AddressOwners owners;
+  private @Nullable Kubernetes settings;
+  private int servers;
+
+  /** Creates it, without a cluster. */
+  public ClusterServices() {}
+
+  /**
+   * Takes the configuration of the file.
+   *
+   * @param services whether the daemon runs any
+   */
+  public void configure(Configuration next, boolean services) {
+    file = next;
+    settings = services ? next.kubernetes() : null;
+    carry();
+  }
+
+  private void carry() {
+    carrying = CarriedAddresses.addTo(file, List.copyOf(addresses));
+    owners = null;
+  }
+
+  /**
+   * Takes the services; says whether {@link #configuration} or {@link #spec} have to be applied
+   * again.
+   */
+  public boolean on(Input.Kubernetes next) {
+    known = next;
+    Set<InetAddress> before = addresses;
+    addresses =
+        next.services().stream()
+            .map(VirtualServer::address)
+            .collect(Collectors.toCollection(LinkedHashSet::new));
+    int fewer = servers;
+    servers = next.services().stream().mapToInt(s -> s.realServers().size()).sum();
+    if (!addresses.equals(before)) {
+      carry();
+      return true;
+    }
+    // A plane may grow to twice the servers of its spec.
+    return Integer.highestOneBit(servers) > Integer.highestOneBit(fewer);
+  }
+
+  /** Whether a cluster is served. */
+  public boolean isConfigured() {
+    return settings != null;
+  }
+
+  /** A plan with the cluster's services, and the owners of their addresses. */
+  ServicePlan addTo(ServicePlan plan) {
+    if (known.services().isEmpty()) {
+      return plan;
+    }
+    var pools = new LinkedHashMap<>(plan.pools());
+    known.services().forEach(service -> pools.putIfAbsent(service.key(), service));
+    if (owners == null) {
+      List<VrrpInstance> running =
+          plan.owners().instances().isEmpty() ? List.of() : carrying.vrrpInstances();
+      owners = AddressOwners.of(running).with(carrying.announce());
+    }
+    return new ServicePlan(
+        pools,
+        plan.groups(),
+        plan.rules(),
+        owners,
+        plan.scripts(),
+        plan.announceInitial(),
+        plan.plane());
+  }
+
+  /**
+   * The plane's settings, with room for the cluster's services. The virtual addresses stay those of
+   * the file: full NAT sends from them, and an allocated one would take other Services' connections
+   * with it when it goes.
+   */
+  public PlaneSpec spec(PlaneSpec ofFile) {
+
+    if (settings == null) {
+      return ofFile;
+    }
+    int slots =
+        known.services().stream()
+            .mapToInt(s -> PlaneSpec.slots(s.scheduling().scheduler(), s.realServers().size()))
+            .sum();
+    return new PlaneSpec(
+        ofFile.settings(),
+        ofFile.services() + known.services().size(),
+        ofFile.reals() + servers,
+        ofFile.slots() + slots,
+        ofFile.fullNat()
+            || settings.method() != Kubernetes.Method.DIRECT
+            || !settings.podNetworks().isEmpty(),
+        ofFile.virtualAddresses());
+  }
+
+  /** Whether a service is one of the cluster's. */
+  public boolean has(VirtualServer.Key service) {
+    return addresses.contains(service.address());
+  }
+
+  /** The configuration in which an instance or {@code announce} has the services' addresses. */
+  public Configuration configuration() {
+    return carrying;
+  }
+
+  /**
+   * The addresses that must not be taken from a living master, which may serve Services that this
+   * director has not heard of; with the reason. A master may go on with its stored state.
+   */
+  public Map<InetAddress, String> outdated(Predicate<InetAddress> isMaster) {
+
+    if (settings == null || known.origin() == Input.Kubernetes.Origin.API_SERVER) {
+      return Map.of();
+    }
+    boolean stored = known.origin() == Input.Kubernetes.Origin.DISK;
+    String reason =
+        stored
+            ? "it has only the Kubernetes Services that it stored before its start"
+            : "it does not know the Kubernetes Services yet";
+    String carrier = settings.instance();
+    Map<InetAddress, String> all = new HashMap<>();
+    file.vrrpInstances().stream()
+        .filter(instance -> instance.name().equals(carrier))
+        .flatMap(instance ->
+            Stream.concat(
+                instance.held().addresses().stream(), instance.held().excludedAddresses().stream()))
+        .map(VirtualAddress::address)
+        .filter(address -> !(stored && isMaster.test(address)))
+        .forEach(address -> all.put(address, reason));
+    return all;
+  }
+
+  /**
+   * The director that allocates addresses: the master of the instance; with {@code announce} the
+   * living one whose host name sorts first.
+   *
+   * @return whether it is this one
+   */
+  public boolean allocates(
+      List<VrrpStatus.Instance> instances, String hostName, List<SyncSnapshot.Peer> peers) {
+
+    if (settings == null) {
+      return false;
+    }
+    String carrier = settings.instance();
+    return carrier != null
+        ? instances.stream()
+            .anyMatch(i -> i.name().equals(carrier) && i.state() == VrrpState.MASTER)
+        : peers.stream()
+            .noneMatch(
+                peer -> peer.summary() != null && peer.summary().name().compareTo(hostName) < 0);
+  }
+}

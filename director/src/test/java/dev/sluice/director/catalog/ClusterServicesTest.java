@@ -1,0 +1,112 @@
+package dev.sluice.director.catalog;
+
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.ip;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Input.Kubernetes.Origin;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.EveryInterface;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The services of Kubernetes in a director: their addresses, and who may take and allocate them.
+ */
+class ClusterServicesTest {
+  private static final String ALLOCATED = "192.0.2.100";
+
+  private static String cluster(String carrier) {
+    return "kubernetes {\nkubeconfig /k\npool a 192.0.2.100-199\ncarried_by " + carrier + "\n}\n";
+  }
+
+  private static Input.Kubernetes services(Origin origin) {
+    String text = Blocks.service(ALLOCATED, "", Blocks.ONE);
+    return new Input.Kubernetes(
+        ConfigLoader.parse("x", text, new EveryInterface()).configuration().virtualServers(),
+        origin);
+  }
+
+  private static List<InetAddress> excluded(TestDirector director) {
+    return director
+        .last(Effect.ConfigureVrrp.class)
+        .configuration()
+        .vrrpInstances()
+        .getFirst()
+        .held()
+        .excludedAddresses()
+        .stream()
+        .map(VirtualAddress::address)
+        .toList();
+  }
+
+  @Test
+  void theInstanceGetsAnAddressAfterThePlaneAndFullNatNeverSendsFromIt() {
+    String file = Blocks.instance(100) + cluster("web");
+    var director = TestDirector.of(file);
+    assertThat(director.all(Effect.OpenPlane.class)).hasSize(1);
+    director.forget();
+    director.give(services(Origin.API_SERVER));
+    assertThat(director.all(Effect.class))
+        .filteredOn(e -> e instanceof Effect.ApplyTable || e instanceof Effect.ConfigureVrrp)
+        .first()
+        .isInstanceOf(Effect.ApplyTable.class);
+    assertThat(director.view().instancesOf(ip(ALLOCATED))).containsExactly("web");
+    assertThat(director.last(Effect.ConfigurePlane.class).spec().virtualAddresses())
+        .map(PlaneSpec.VirtualAddress::address)
+        .containsExactly(VIP);
+
+    assertThat(excluded(director.configure(file))).containsExactly(ip(ALLOCATED));
+    director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
+    assertThat(excluded(director)).isEmpty();
+    assertThat(director.view().inForce().services()).isEmpty();
+  }
+
+  @Test
+  void aDirectorThatMayLackServicesDoesNotPreempt() {
+    var director = TestDirector.of(Blocks.instance(100) + cluster("web"));
+    Supplier<Set<InetAddress>> barred =
+        () -> director.last(Effect.HoldVrrp.class).holds().unforwarded().keySet();
+    director.become(VrrpState.MASTER);
+    assertThat(barred.get()).containsExactly(VIP);
+    director.give(services(Origin.DISK));
+    assertThat(barred.get()).as("a master goes on with its stored state").isEmpty();
+    assertThat(director.view().allocatesAddresses()).isTrue();
+    director.become(VrrpState.BACKUP);
+    assertThat(barred.get()).containsExactly(VIP);
+    assertThat(director.view().allocatesAddresses()).isFalse();
+    director.give(services(Origin.API_SERVER));
+    assertThat(barred.get()).isEmpty();
+  }
+
+  @Test
+  void announceCarriesThemAndTheFirstNameAllocates() {
+    var director =
+        TestDirector.of(Blocks.SYNC + "announce {\nhold_up 0\n}\n" + cluster("announce"));
+    director.give(services(Origin.API_SERVER));
+    director.check(true, Blocks.ONE);
+    for (String peer : List.of("lb0", "lb2")) {
+      director.hear(
+          TestDirector.peer(
+              SyncSnapshot.Stage.IN_STEP, new DirectorSummary(peer, false, false, List.of())));
+      assertThat(director.view().allocatesAddresses()).isEqualTo(peer.equals("lb2"));
+    }
+    director.pass(60_000);
+    assertThat(director.last(Effect.AnnounceRoutes.class).classes())
+        .containsOnlyKeys(ip(ALLOCATED));
+    director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
+    assertThat(director.last(Effect.AnnounceRoutes.class).classes()).isEmpty();
+  }
+}

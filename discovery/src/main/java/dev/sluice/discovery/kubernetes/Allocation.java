@@ -1,0 +1,24 @@
+package dev.sluice.discovery.kubernetes;
+
+import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
+import java.net.InetAddress;
+import java.util.List;
+
+/**
+ * The addresses of one of our Services.
+ *
+ * @param served those that its status has, and that it may keep: every director serves them
+ * @param status what its status should be; the director that allocates writes it
+ */
+public record Allocation(
+    ClusterService service,
+    ServiceOptions options,
+    List<InetAddress> served,
+    List<Ingress> status,
+    List<Problem> problems) {
+
+  /** Whether the Service's status is as it should be. */
+  boolean isRecorded() {
+    return status.equals(service.ingress());
+  }
+}

@@ -1,0 +1,224 @@
+package dev.sluice.discovery.kubernetes;
+
+import dev.sluice.config.model.AdminState;
+import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.ConnectionLimits;
+import dev.sluice.config.model.ConnectionLimits.LostServer;
+import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.Forwarding;
+import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.FullNat;
+import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.Kubernetes.Method;
+import dev.sluice.config.model.PoolPolicy;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.ServerNotification;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.discovery.kubernetes.ClusterService.Port;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the virtual servers of Services: one for each address and port. Equal parts are one object,
+ * as thousands of Services have the same nodes; so a mapper is for one set of nodes.
+ */
+final class ServiceMapper {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  /** kube-proxy may learn of a pod a second after we do: that must not count as a failure. */
+  private static final int RETRIES = 2;
+
+  private static final ServerNotification QUIET = new ServerNotification(null, null, false, null);
+
+  private final Scope scope;
+  private final Checker.Pace pace;
+  private final List<Checker.Url> healthz;
+  private final VirtualServer.Pool pool;
+  private final Map<InetAddress, List<Checker>> nodeChecks = new HashMap<>();
+  private final Map<AllNodes, List<RealServer>> directNodes = new HashMap<>();
+
+  /** The servers of direct routing with policy {@code Cluster} depend on nothing else. */
+  private record AllNodes(int family, int port) {}
+
+  ServiceMapper(Scope scope) {
+    this.scope = scope;
+    Duration interval = scope.settings().delayLoop();
+    pace = new Checker.Pace(interval, RETRIES, SECOND, interval, false);
+    var ok = new BitSet();
+    ok.set(200);
+    healthz = List.of(new Checker.Url("/healthz", null, ok, null));
+    PoolPolicy policy =
+        scope.tiers() == null
+            ? null
+            : new PoolPolicy(Duration.ZERO, null, 0, List.of(), scope.tiers());
+    pool = new VirtualServer.Pool(false, false, 1, 0, null, false, false, policy);
+  }
+
+  List<VirtualServer> map(Allocation allocation, Cluster cluster) {
+    List<VirtualServer> all = new ArrayList<>();
+    for (InetAddress address : allocation.served()) {
+      allocation
+          .service()
+          .ports()
+          .forEach(port -> all.add(map(allocation, address, port, cluster)));
+    }
+    return List.copyOf(all);
+  }
+
+  private VirtualServer map(
+      Allocation allocation, InetAddress address, Port port, Cluster cluster) {
+    ClusterService service = allocation.service();
+    ServiceOptions options = allocation.options();
+    int family = Addresses.width(address);
+    boolean direct = options.method() == Method.DIRECT;
+    return new VirtualServer(
+        address,
+        port.port(),
+        port.protocol(),
+        0,
+        new VirtualServer.Scheduling(
+            options.scheduler(),
+            List.of(),
+            false,
+            false,
+            Duration.ofSeconds(service.affinitySeconds()),
+            0,
+            null),
+        Forwarding.by(direct ? ForwardingMethod.DR : ForwardingMethod.FULLNAT),
+        pool,
+        limits(options.sourceRanges(), family, port.protocol()),
+        QUIET,
+        direct && !service.isLocal()
+            ? directNodes.computeIfAbsent(
+                new AllNodes(family, port.port()), _ -> servers(allocation, family, port, cluster))
+            : servers(allocation, family, port, cluster),
+        service.id());
+  }
+
+  private static ConnectionLimits limits(
+      @Nullable List<Net> ranges, int family, Protocol protocol) {
+    if (ranges == null && protocol != Protocol.UDP) {
+      return ConnectionLimits.none();
+    }
+    List<Net> allow =
+        ranges == null
+            ? List.of()
+            : ranges.stream().filter(n -> Addresses.width(n.address()) == family).toList();
+    // An empty list would admit everybody.
+    List<Net> deny =
+        ranges != null && allow.isEmpty()
+            ? List.of(new Net(Addresses.of(new byte[family / 8]), 0))
+            : List.of();
+    // A UDP client that keeps its port has to follow a pod that was replaced.
+    LostServer lost = protocol == Protocol.UDP ? LostServer.RESCHEDULE : LostServer.STANDARD;
+    return new ConnectionLimits(
+        0,
+        0,
+        0,
+        lost,
+        allow,
+        deny,
+        0,
+        ConnectionLimits.SynProxy.OFF,
+        ConnectionLimits.none().drain());
+  }
+
+  /** The nodes or pods that a Service is forwarded to, with those that are left out. */
+  List<Backend> backends(Allocation allocation, int family, Cluster cluster) {
+    return allocation.options().method() == Method.PODS
+        ? Backend.pods(allocation.service(), family, cluster, scope)
+        : Backend.nodes(allocation.service(), family, cluster, scope);
+  }
+
+  private List<RealServer> servers(Allocation allocation, int family, Port port, Cluster cluster) {
+    Forwarding way = forwarding(allocation.options(), family, port.protocol());
+    Map<InetAddress, RealServer> servers = new LinkedHashMap<>();
+    for (Backend backend : backends(allocation, family, cluster)) {
+      InetAddress address = backend.address();
+      int target =
+          switch (allocation.options().method()) {
+            case DIRECT -> port.port();
+            case NODEPORT -> port.nodePort();
+            case PODS -> backend.ports().getOrDefault(port.name(), 0);
+          };
+      if (address == null || target == 0) {
+        continue;
+      }
+      // A failed check takes the weight only: a node answers 503 while its last pod still serves.
+      servers.putIfAbsent(
+          address,
+          new RealServer(
+              address,
+              target,
+              Math.max(1, backend.weight()),
+              way,
+              RealServer.Thresholds.none(),
+              true,
+              false,
+              checks(allocation, backend, address, port.protocol(), target, way),
+              List.of(),
+              QUIET,
+              backend.weight() == 0 ? AdminState.DRAIN : null,
+              ObjectNames.isName(backend.name()) ? backend.name() : null));
+    }
+    return List.copyOf(servers.values());
+  }
+
+  private Forwarding forwarding(ServiceOptions options, int family, Protocol protocol) {
+    if (options.method() == Method.DIRECT) {
+      return Forwarding.by(ForwardingMethod.DR);
+    }
+    // Version 1 is defined for TCP only, version 2 for UDP, too.
+    boolean header =
+        protocol == Protocol.TCP
+            || (protocol == Protocol.UDP && options.proxyProtocol() == ClientAddress.PROXY_V2);
+    return Forwarding.by(
+        new FullNat(
+            scope.settings().localAddresses().stream()
+                .filter(a -> Addresses.width(a) == family)
+                .toList(),
+            header ? options.proxyProtocol() : ClientAddress.HIDDEN));
+  }
+
+  private List<Checker> checks(
+      Allocation allocation,
+      Backend backend,
+      InetAddress address,
+      Protocol protocol,
+      int target,
+      Forwarding way) {
+    ClusterService service = allocation.service();
+    if (backend.weight() == 0) {
+      return List.of();
+    }
+    if (allocation.options().method() == Method.PODS) {
+      // Readiness comes by the API server, which may be gone when a pod dies.
+      var to =
+          new Checker.Connection(
+              address, target, null, 0, null, 0, SECOND, null, way.fullNat().tells());
+      return protocol == Protocol.TCP ? List.of(new Checker.Tcp(to, pace)) : List.of();
+    }
+    // The Service's own check fails on a node whose pods are terminating.
+    if (service.isLocal() && backend.note().isEmpty()) {
+      return healthz(address, service.healthCheckPort());
+    }
+    int port = scope.settings().nodeCheckPort();
+    return port == 0 ? List.of() : nodeChecks.computeIfAbsent(address, _ -> healthz(address, port));
+  }
+
+  private List<Checker> healthz(InetAddress node, int port) {
+    var to = new Checker.Connection(node, port, null, 0, null, 0, SECOND);
+    return List.of(
+        new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_1_1, true, healthz));
+  }
+}

@@ -1,0 +1,236 @@
+package dev.sluice.discovery.kubernetes;
+
+import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.Kubernetes;
+import dev.sluice.config.model.Kubernetes.Method;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.linux.Addresses;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a Service asks for by annotations and fields, parsed into types. A value that is not
+ * understood is a {@link Problem}, and the default applies; a source range admits nobody then.
+ *
+ * @param addresses the wanted ones; null: they are not understood, so none is allocated
+ * @param pool the wanted one; empty: any
+ * @param sharingKey Services with the same one may share an address; empty: none
+ * @param sourceRanges the admitted clients; null: all
+ */
+public record ServiceOptions(
+    @Nullable List<InetAddress> addresses,
+    String pool,
+    String sharingKey,
+    String scheduler,
+    Method method,
+    ClientAddress proxyProtocol,
+    @Nullable List<Net> sourceRanges,
+    List<Problem> problems) {
+
+  private static final String KUBE_VIP = "kube-vip.io/loadbalancerIPs";
+
+  // Of several names the first that is there applies.
+  private static final List<String> ADDRESSES =
+      List.of(
+          "sluice.dev/addresses",
+          "metallb.io/loadBalancerIPs",
+          "metallb.universe.tf/loadBalancerIPs",
+          KUBE_VIP);
+  private static final List<String> POOL =
+      List.of("sluice.dev/pool", "metallb.io/address-pool", "metallb.universe.tf/address-pool");
+  private static final List<String> SHARING =
+      List.of(
+          "sluice.dev/shared-address",
+          "metallb.io/allow-shared-ip",
+          "metallb.universe.tf/allow-shared-ip");
+  private static final String SCHEDULER = "sluice.dev/scheduler";
+  private static final String METHOD = "sluice.dev/method";
+  private static final String PROXY = "sluice.dev/proxy-protocol";
+  private static final String RANGES = "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+  private static final Set<String> KNOWN =
+      Stream.of(ADDRESSES, POOL, SHARING, List.of(SCHEDULER, METHOD, PROXY, RANGES))
+          .flatMap(List::stream)
+          .collect(Collectors.toUnmodifiableSet());
+
+  private static final Map<String, String> SCHEDULERS =
+      VirtualServer.Scheduling.SCHEDULERS.stream().collect(Collectors.toMap(s -> s, s -> s));
+
+  /** The access lists of the plane are shared by all services. */
+  private static final int MOST_RANGES = 1000;
+
+  /** Whether an annotation matters; one of ours that is misspelt is reported. */
+  public static boolean isRead(String annotation) {
+    return KNOWN.contains(annotation) || annotation.startsWith("sluice.dev/");
+  }
+
+  /** A literal address; null: the text is something else. No name is looked up. */
+  public static @Nullable InetAddress address(String text) {
+    try {
+      InetAddress address = text.indexOf('%') < 0 ? InetAddress.ofLiteral(text) : null;
+      // The JDK also takes "1", "010.0.0.1", brackets, and IPv4 addresses mapped to IPv6.
+      boolean plain =
+          address instanceof Inet6Address
+              ? !text.startsWith("[")
+              : address != null && Addresses.text(address).equals(text);
+      return plain ? address : null;
+    } catch (IllegalArgumentException _) {
+      return null;
+    }
+  }
+
+  static ServiceOptions of(ClusterService service, Kubernetes settings) {
+    var reader = new Reader(service, new ArrayList<>());
+    service.annotations().keySet().stream()
+        .filter(name -> !KNOWN.contains(name))
+        .sorted()
+        .forEach(name ->
+            reader.invalid(
+                "the annotation " + Problem.quote(name) + " is unknown, and is ignored"));
+    Method method = reader.method(settings);
+    String sharingKey = reader.first(SHARING);
+    return new ServiceOptions(
+        reader.addresses(),
+        reader.first(POOL),
+        // kube-vip lets Services share an address by asking for the same one.
+        sharingKey.isEmpty() && service.annotations().containsKey(KUBE_VIP) ? KUBE_VIP : sharingKey,
+        reader.choice(SCHEDULER, SCHEDULERS, settings.scheduler()),
+        method,
+        reader.proxyProtocol(method),
+        reader.sourceRanges(),
+        List.copyOf(reader.problems));
+  }
+
+  private record Reader(ClusterService service, List<Problem> problems) {
+    void invalid(String text) {
+      problems.add(new Problem("InvalidConfiguration", text));
+    }
+
+    String first(List<String> names) {
+      return names.stream()
+          .map(name -> service.annotations().getOrDefault(name, "").strip())
+          .filter(value -> !value.isEmpty())
+          .findFirst()
+          .orElse("");
+    }
+
+    <T> T choice(String annotation, Map<String, T> values, T otherwise) {
+      String word = first(List.of(annotation));
+      T value = values.get(word);
+      if (value == null && !word.isEmpty()) {
+        invalid(
+            "%s: %s is unknown, and is ignored; write one of %s"
+                .formatted(
+                    annotation,
+                    Problem.quote(word),
+                    String.join(", ", new TreeSet<>(values.keySet()))));
+      }
+      return value == null ? otherwise : value;
+    }
+
+    Method method(Kubernetes settings) {
+      Method method =
+          choice(
+              METHOD,
+              Map.of("direct", Method.DIRECT, "nodeport", Method.NODEPORT, "pods", Method.PODS),
+              settings.method());
+      boolean reachesPods = !settings.podNetworks().isEmpty();
+      if (method == Method.PODS && !reachesPods) {
+        invalid(
+            METHOD
+                + ": 'pods' is ignored, because the director's block kubernetes has no pod_network");
+        method = settings.method();
+      }
+      if (method == Method.NODEPORT
+          && service.ports().stream().anyMatch(port -> port.nodePort() == 0)) {
+        if (reachesPods) {
+          return Method.PODS;
+        }
+        invalid(
+            "a port has no nodePort, and is not served; set allocateLoadBalancerNodePorts, or give the director a pod_network");
+      }
+      return method;
+    }
+
+    ClientAddress proxyProtocol(Method method) {
+      ClientAddress version =
+          choice(
+              PROXY,
+              Map.of("v1", ClientAddress.PROXY_V1, "v2", ClientAddress.PROXY_V2),
+              ClientAddress.HIDDEN);
+      if (version != ClientAddress.HIDDEN && method == Method.DIRECT) {
+        invalid(PROXY + " is ignored with direct routing; set " + METHOD + " to nodeport or pods");
+        return ClientAddress.HIDDEN;
+      }
+      return version;
+    }
+
+    @Nullable List<InetAddress> addresses() {
+      String annotated = first(ADDRESSES);
+      String text = annotated.isEmpty() ? service.loadBalancerIp().strip() : annotated;
+      List<InetAddress> all = new ArrayList<>();
+      for (String word : text.isEmpty() ? new String[0] : text.split(",", -1)) {
+        InetAddress address = address(word.strip());
+        if (address == null
+            || !service.families().contains(Addresses.width(address))
+            || all.stream().anyMatch(other -> Addresses.width(other) == Addresses.width(address))) {
+          invalid(
+              "the requested address "
+                  + Problem.quote(text)
+                  + " is not valid; write at most one address for each of the Service's ipFamilies, with a comma between");
+          return null;
+        }
+        all.add(address);
+      }
+      return List.copyOf(all);
+    }
+
+    @Nullable List<Net> sourceRanges() {
+      String annotated = first(List.of(RANGES));
+      List<String> texts =
+          service.sourceRanges().isEmpty() && !annotated.isEmpty()
+              ? List.of(annotated.split(",", -1))
+              : service.sourceRanges();
+      if (texts.size() > MOST_RANGES) {
+        invalid(
+            "only the first "
+                + MOST_RANGES
+                + " source ranges admit clients; join them into larger ones");
+      }
+      List<Net> nets = new ArrayList<>();
+      for (String text : texts.subList(0, Math.min(texts.size(), MOST_RANGES))) {
+        Net net = net(text.strip());
+        if (net == null) {
+          invalid(
+              "the source range "
+                  + Problem.quote(text)
+                  + " is not valid, and admits nobody; write ADDRESS/LENGTH");
+        } else {
+          nets.add(net);
+        }
+      }
+      return texts.isEmpty() ? null : nets.stream().distinct().toList();
+    }
+
+    private static @Nullable Net net(String text) {
+      String[] parts = text.split("/", -1);
+      InetAddress address = address(parts[0]);
+      if (address == null || parts.length != 2 || !parts[1].matches("[0-9]{1,3}")) {
+        return null;
+      }
+      int bits = Integer.parseInt(parts[1]);
+      return bits > Addresses.width(address)
+          ? null
+          : new Net(Kubernetes.Range.of(new Net(address, bits)).first(), bits);
+    }
+  }
+}

@@ -1,0 +1,248 @@
+package dev.sluice.discovery.kubernetes;
+
+import static dev.sluice.discovery.kubernetes.TestCluster.SCOPE;
+import static dev.sluice.discovery.kubernetes.TestCluster.ip;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.ConnectionLimits;
+import dev.sluice.config.model.Kubernetes;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
+import dev.sluice.linux.Addresses;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/** Which Service gets which address, and what is written to the cluster. */
+class AllocatorTest {
+  private final TestCluster cluster = new TestCluster();
+
+  /** Each Service as "NAME [STATUS] [REASONS]". */
+  private List<String> allocate(Scope scope) {
+    return Allocator.allocate(scope, cluster.mirror.snapshot().services().values(), Map.of())
+        .stream()
+        .map(a ->
+            a.service().name()
+                + " "
+                + texts(a.status())
+                + (a.problems().isEmpty()
+                    ? ""
+                    : " " + a.problems().stream().map(Problem::reason).toList()))
+        .toList();
+  }
+
+  private static List<String> texts(List<Ingress> status) {
+    return status.stream().map(i -> Addresses.text(i.address())).toList();
+  }
+
+  @Test
+  void requestsComeBeforeFreeChoiceAndTheFilesAddressesAreNeverGiven() {
+    cluster.service("a").dualStack();
+    cluster.service("b").annotate("metallb.universe.tf/loadBalancerIPs", "192.0.2.100");
+    cluster.service("c");
+    cluster.service("d");
+    cluster.service("e").annotate("sluice.dev/pool", "extra");
+    assertThat(allocate(SCOPE))
+        .containsExactly(
+            "a [2001:db8:1::1, 192.0.2.101]",
+            "b [192.0.2.100]",
+            "c [192.0.2.102]",
+            "d [] [PoolExhausted]",
+            "e [192.0.2.200]");
+    assertThat(cluster.plan().services()).as("nothing is served before it is recorded").isEmpty();
+  }
+
+  @Test
+  void ofTwoServicesWithOneAddressTheOlderKeepsIt() {
+    cluster.service("old").has("192.0.2.101");
+    cluster.service("new").has("192.0.2.101");
+    assertThat(allocate(SCOPE))
+        .containsExactly("old [192.0.2.101]", "new [192.0.2.100] [AddressConflict]");
+    assertThat(cluster.plan().services()).map(VirtualServer::name).containsExactly("ns/old");
+  }
+
+  @Test
+  void aRequestTakesNoAddressAway() {
+    cluster.service("old").has("192.0.2.100").annotate("sluice.dev/addresses", "192.0.2.101");
+    cluster.service("new").has("192.0.2.101");
+    assertThat(allocate(SCOPE))
+        .containsExactly("old [192.0.2.100] [AddressUnavailable]", "new [192.0.2.101]");
+  }
+
+  @Test
+  void movingFromAnotherLoadBalancerChangesNoAddress() {
+    cluster
+        .service("a")
+        .ofClass("")
+        .has("192.0.2.100")
+        .annotate("metallb.io/address-pool", "first-pool");
+    cluster.service("b").ofClass("").has("198.51.100.7");
+    cluster
+        .service("c")
+        .ofClass("")
+        .has("192.0.2.200")
+        .annotate("kube-vip.io/loadbalancerIPs", "192.0.2.200");
+    cluster
+        .service("d")
+        .ofClass("")
+        .has("192.0.2.200")
+        .annotate("kube-vip.io/loadbalancerIPs", "192.0.2.200")
+        .port(81);
+    cluster.service("e");
+    assertThat(allocate(SCOPE)).containsExactly("e [192.0.2.101]");
+    assertThat(allocate(TestCluster.scope(true)))
+        .containsExactly(
+            "a [192.0.2.100] [UnknownPool]",
+            "b [198.51.100.7] [AddressNotInPool]",
+            "c [192.0.2.200]",
+            "d [192.0.2.200]",
+            "e [192.0.2.101]");
+  }
+
+  @Test
+  void servicesShareAnAddressByKeyUnlessTheirPortsClash() {
+    cluster.service("a").has("192.0.2.100").annotate("sluice.dev/shared-address", "k");
+    cluster.service("b").annotate("metallb.io/allow-shared-ip", "k").port(443);
+    cluster.service("c").annotate("sluice.dev/shared-address", "k");
+    cluster.service("d").annotate("sluice.dev/addresses", "192.0.2.100").port(22);
+    assertThat(allocate(SCOPE))
+        .containsExactly(
+            "a [192.0.2.100]", "b [192.0.2.100]", "c [192.0.2.101]", "d [] [AddressUnavailable]");
+  }
+
+  @Test
+  void theClusterCannotNameAnAddressOutsideThePools() {
+    List<String> texts =
+        List.of(
+            "198.51.100.7",
+            "192.0.2.103",
+            "localhost",
+            "3221226084",
+            "::ffff:192.0.2.100",
+            "192.0.2.100,192.0.2.101",
+            "2001:db8:1::5",
+            "\033[2J\n");
+    for (String text : texts) {
+      cluster.service("a").annotate("sluice.dev/addresses", text);
+      assertThat(allocate(SCOPE)).as(text).singleElement().asString().startsWith("a [] [");
+      assertThat(cluster.plan().allocations().getFirst().problems().getFirst().text())
+          .doesNotContain("\033", "\n");
+    }
+    cluster.service("a").has("192.0.2.103");
+    cluster.service("b").has("198.51.100.7");
+    assertThat(cluster.plan().services()).isEmpty();
+  }
+
+  @Test
+  void whateverTheClusterHoldsNoPortIsGivenTwiceAndWritingComesToRest() {
+    for (int seed = 0; seed < 500; seed++) {
+      var random = new Random(seed);
+      var some = new TestCluster();
+      Supplier<String> address = () -> "192.0.2." + (99 + random.nextInt(6));
+      for (int i = 0; i < 6; i++) {
+        TestCluster.Draft service = some.service("s" + i).port(80 + random.nextInt(2));
+        service.has(random.nextBoolean() ? new String[] {address.get()} : new String[0]);
+        service.annotate("sluice.dev/addresses", random.nextInt(3) == 0 ? address.get() : "");
+        service.annotate("sluice.dev/shared-address", random.nextBoolean() ? "k" : "");
+        service.annotate("sluice.dev/pool", random.nextInt(5) == 0 ? "extra" : "");
+      }
+      for (int round = 0;
+          !some.plan().allocations().stream().allMatch(Allocation::isRecorded);
+          round++) {
+        assertThat(round).as("seed " + seed).isLessThan(8);
+        assertThat(some.plan().services())
+            .map(VirtualServer::key)
+            .as("seed " + seed)
+            .doesNotHaveDuplicates();
+        some.plan()
+            .allocations()
+            .forEach(a -> some.mirror.setService(a.service().id(), a.service().with(a.status())));
+      }
+      assertThat(some.plan().services())
+          .map(VirtualServer::key)
+          .as("seed " + seed)
+          .doesNotHaveDuplicates()
+          .allMatch(key -> SCOPE.refusal(key.address()) == null);
+    }
+  }
+
+  /** Records the writes, and shows none of them to the mirror. */
+  private static final class Writes implements ClusterApi {
+    final List<String> all = new ArrayList<>();
+
+    @Override
+    public String open(Path kubeconfig) {
+      return "";
+    }
+
+    @Override
+    public void follow(ClusterMirror mirror) {}
+
+    @Override
+    public void verify() {}
+
+    @Override
+    public boolean setStatus(ClusterService service, List<Ingress> status) {
+      return all.add(service.name() + " " + texts(status));
+    }
+
+    @Override
+    public void addEvent(ClusterService service, boolean warning, String reason, String message) {
+      if (warning) {
+        all.add(service.name() + " " + reason);
+      }
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  private final StatusWriter writer = new StatusWriter();
+
+  private List<String> write(boolean allocates, Duration at) throws IOException {
+    var api = new Writes();
+    writer.remember(cluster.mirror.snapshot());
+    writer.write(api, SCOPE, cluster.mirror.snapshot(), () -> allocates, at.toNanos());
+    return api.all;
+  }
+
+  @Test
+  void anAddressIsTakenBeforeTheWatchShowsIt() throws IOException {
+    TestCluster.Draft older = cluster.service("older").ofClass("other");
+    cluster.service("a");
+    assertThat(write(false, Duration.ZERO)).isEmpty();
+    assertThat(write(true, Duration.ZERO)).containsExactly("a [192.0.2.100]");
+    older.ofClass("ours");
+    assertThat(write(true, Duration.ZERO)).containsExactly("older [192.0.2.101]");
+  }
+
+  @Test
+  void aStatusThatABackupLacksGetsItsAddressAgain() throws IOException {
+    TestCluster.Draft service = cluster.service("a").has("192.0.2.102");
+    assertThat(write(false, Duration.ZERO)).isEmpty();
+    service.has();
+    assertThat(write(true, Duration.ZERO)).containsExactly("a [192.0.2.102]");
+  }
+
+  @Test
+  void anEventIsRepeatedOnlyBeforeItExpires() throws IOException {
+    cluster.service("a").annotate("sluice.dev/pool", "none");
+    assertThat(write(true, Duration.ZERO)).containsExactly("a UnknownPool");
+    assertThat(write(true, Duration.ofMinutes(1))).isEmpty();
+    assertThat(write(true, Duration.ofMinutes(31))).containsExactly("a UnknownPool");
+  }
+
+  @Test
+  void aPrefixKeepsItsFirstAndLastAddressForThoseWhoAsk() {
+    var range = Kubernetes.Range.of(new ConnectionLimits.Net(ip("203.0.113.0"), 24));
+    assertThat(List.of(range.get(0), range.get(range.size() - 1)))
+        .containsExactly(ip("203.0.113.1"), ip("203.0.113.254"));
+    assertThat(range.contains(ip("203.0.113.255"))).isTrue();
+  }
+}

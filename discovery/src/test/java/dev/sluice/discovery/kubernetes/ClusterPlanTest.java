@@ -1,0 +1,161 @@
+package dev.sluice.discovery.kubernetes;
+
+import static dev.sluice.discovery.kubernetes.TestCluster.SCOPE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatRuntimeException;
+
+import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.VirtualServer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The virtual servers that follow from a cluster. */
+class ClusterPlanTest {
+  private final TestCluster cluster = new TestCluster();
+  private final TestCluster.Draft web = cluster.service("web").has("192.0.2.100");
+
+  private VirtualServer service() {
+    return cluster.plan().services().getFirst();
+  }
+
+  /** Each as "NAME:PORT WEIGHT|drained CHECKED-PORTS". */
+  private List<String> servers() {
+    return service().realServers().stream()
+        .map(real ->
+            "%s:%d %s %s"
+                .formatted(
+                    real.name(),
+                    real.port(),
+                    real.admin() == null ? real.weight() : "drained",
+                    real.checkers().stream()
+                        .map(c ->
+                            c instanceof Checker.Http http
+                                ? http.connection().port()
+                                : ((Checker.Tcp) c).connection().port())
+                        .toList()))
+        .toList();
+  }
+
+  @Test
+  void policyClusterUsesAllNodesButThoseThatLeave() {
+    assertThat(servers()).containsExactly("n1:80 1 [10256]", "n2:80 1 [10256]");
+    assertThat(service().realServers()).allMatch(RealServer::inhibitOnFailure);
+    cluster.node("n1", "", true);
+    assertThat(servers()).containsExactly("n1:80 drained []", "n2:80 1 [10256]");
+    cluster.node("n2", "it is being deleted", false);
+    assertThat(servers()).containsExactly("n1:80 1 [10256]", "n2:80 drained []");
+  }
+
+  @Test
+  void policyLocalWeighsNodesAndUsesTerminatingPodsLast() {
+    web.local().annotate("sluice.dev/method", "nodeport");
+    cluster.pods(
+        "web", "a 10.244.1.2 n1 READY", "b 10.244.1.3 n1 READY", "c 10.244.2.2 n2 TERMINATING");
+    assertThat(servers()).containsExactly("n1:30000 2 [31000]", "n2:30000 drained []");
+    cluster.pods("web", "a 10.244.1.2 n1 NOT_READY", "c 10.244.2.2 n2 TERMINATING");
+    assertThat(servers()).containsExactly("n1:30000 drained []", "n2:30000 1 [10256]");
+  }
+
+  @Test
+  void aPodInTwoSlicesCountsOnce() {
+    web.local();
+    cluster.pods("web", "a 10.244.1.2 n1 READY");
+    cluster.mirror.setSlice(
+        "ns/web-2", cluster.mirror.snapshot().slices().values().iterator().next().getFirst());
+    assertThat(servers()).containsExactly("n1:80 1 [31000]");
+  }
+
+  @Test
+  void endpointsCannotLeadOutOfThePodNetwork() {
+    web.annotate("sluice.dev/method", "pods");
+    cluster.pods(
+        "web",
+        "a 10.244.1.2 n1 READY",
+        "b 127.0.0.1 n1 READY",
+        "c 192.0.2.1 n1 READY",
+        "\033 10.244.1.3 n1 READY");
+    assertThat(servers()).containsExactly("ns/a:8080 1 [8080]", "null:8080 1 [8080]");
+    assertThat(new Explanations(cluster.plan()).ofServer("ns/c"))
+        .containsExactly(
+            "in ns/web, pod ns/c: its address 192.0.2.1 is not a pod's in any pod_network");
+  }
+
+  @Test
+  void anAnnotationThatIsNotUnderstoodChangesNothing() {
+    VirtualServer before = service();
+    web.annotate("sluice.dev/scheduler", "rr\nnotify_up /bin/sh")
+        .annotate("sluice.dev/proxy-protocol", "v2")
+        .annotate("sluice.dev/metod", "pods")
+        .annotate("sluice.dev/addresses", "x");
+    assertThat(service()).isEqualTo(before);
+    assertThat(cluster.plan().allocations().getFirst().problems()).hasSize(4);
+    web.annotate("sluice.dev/scheduler", "maglev");
+    assertThat(service().scheduling().scheduler()).isEqualTo("maglev");
+  }
+
+  @Test
+  void sourceRangesFailClosed() {
+    web.annotate(
+        "service.beta.kubernetes.io/load-balancer-source-ranges", "198.51.100.7/24, 2001:db8::/32");
+    assertThat(service().limits().allow()).hasToString("[198.51.100.0/24]");
+    for (String range : List.of("2001:db8::/32", "10.0.0.0/33", "everybody")) {
+      web.ranges(range);
+      assertThat(service().limits().allow()).isEmpty();
+      assertThat(service().limits().deny()).hasToString("[0.0.0.0/0]");
+    }
+  }
+
+  @Test
+  void aPlanFromTheLastOneEqualsAFreshOneAndKeepsUnchangedObjects() {
+    cluster.service("other").has("192.0.2.101").local();
+    List<Runnable> changes =
+        List.of(
+            () -> cluster.pods("other", "a 10.244.1.2 n1 READY"),
+            () -> cluster.node("n3", "", false),
+            () -> web.port(81),
+            () -> cluster.mirror.setSlice("ns/other-1", null),
+            () -> cluster.mirror.setNode("n1", null),
+            () -> cluster.mirror.setService("ns/other", null));
+    ClusterPlan plan = cluster.plan();
+    for (Runnable change : changes) {
+      List<VirtualServer> before = plan.services();
+      change.run();
+      plan = new ClusterPlan(SCOPE, cluster.mirror.snapshot(), plan);
+      assertThat(plan.services()).isEqualTo(cluster.plan().services()).isNotEqualTo(before);
+      if (plan.services().getFirst().equals(before.getFirst())) {
+        assertThat(plan.services().getFirst()).isSameAs(before.getFirst());
+      }
+    }
+  }
+
+  @Test
+  void theStoredStateGivesTheSameCluster() {
+    web.dualStack()
+        .local()
+        .ranges(" 10.0.0.0/8")
+        .annotate("sluice.dev/pool", "a b\n%+ä")
+        .has("192.0.2.100", "2001:db8:1::1");
+    cluster.pods("web", " 10.244.1.2  READY", "b fd00::2 n2 TERMINATING");
+    cluster.node("n2", "it is being deleted", true);
+    Cluster all = cluster.mirror.snapshot();
+    String text = StoredCluster.write(all);
+    assertThat(StoredCluster.read(text)).isEqualTo(all);
+    assertThatRuntimeException()
+        .isThrownBy(() -> StoredCluster.read(text.substring(0, text.length() - 20)));
+  }
+
+  @Test
+  void whyExplainsServicesThatAreNotServed() {
+    cluster.service("new");
+    cluster.service("plain").ofClass("");
+    var why = new Explanations(cluster.plan());
+    assertThat(why.ofService("ns/new", "nobody allocates"))
+        .containsExactly("ns/new is pending: nobody allocates");
+    assertThat(why.ofService("ns/plain", ""))
+        .singleElement()
+        .asString()
+        .contains("also_without_class");
+    assertThat(why.ofService("ns/none", "")).isEmpty();
+  }
+}

@@ -1,0 +1,166 @@
+package dev.sluice.discovery.kubernetes;
+
+import dev.sluice.config.model.ConnectionLimits;
+import dev.sluice.config.model.Kubernetes;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
+import dev.sluice.discovery.kubernetes.ClusterService.Port;
+import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;
+import dev.sluice.discovery.kubernetes.EndpointSlice.State;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * A cluster with the nodes n1 and n2, and a director with the pools "main" (.100 to .103) and
+ * "extra" (.200).
+ */
+final class TestCluster {
+  static final Scope SCOPE = scope(false);
+
+  final ClusterMirror mirror = new ClusterMirror(() -> {});
+  private int services;
+
+  TestCluster() {
+    node("n1", "", false);
+    node("n2", "", false);
+  }
+
+  static Scope scope(boolean alsoWithoutClass) {
+    var main =
+        new Kubernetes.Pool(
+            "main",
+            List.of(
+                new Kubernetes.Range(ip("192.0.2.100"), ip("192.0.2.103"), 0),
+                Kubernetes.Range.of(new ConnectionLimits.Net(ip("2001:db8:1::"), 64))),
+            false);
+    var extra =
+        new Kubernetes.Pool(
+            "extra", List.of(new Kubernetes.Range(ip("192.0.2.200"), ip("192.0.2.200"), 0)), true);
+    return new Scope(
+        new Kubernetes(
+            Path.of("kubeconfig"),
+            "web",
+            List.of(main, extra),
+            "ours",
+            alsoWithoutClass,
+            Kubernetes.Method.DIRECT,
+            "wrr",
+            List.of(new ConnectionLimits.Net(ip("10.244.0.0"), 16)),
+            List.of(),
+            Duration.ofSeconds(2),
+            10256),
+        Set.of(ip("192.0.2.103")),
+        null);
+  }
+
+  static InetAddress ip(String text) {
+    return InetAddress.ofLiteral(text);
+  }
+
+  void node(String name, String exclusion, boolean cordoned) {
+    mirror.setNode(
+        name,
+        new ClusterNode(name, List.of(ip("192.0.2.1" + name.substring(1))), exclusion, cordoned));
+  }
+
+  /** Sets the pods of a Service, each as "NAME ADDRESS NODE STATE". */
+  void pods(String service, String... pods) {
+    List<Endpoint> endpoints =
+        Stream.of(pods)
+            .map(pod -> pod.split(" ", -1))
+            .map(w -> new Endpoint(ip(w[1]), w[0], w[2], State.valueOf(w[3])))
+            .toList();
+    mirror.setSlice(
+        "ns/" + service + "-1", new EndpointSlice("ns/" + service, Map.of("", 8080), endpoints));
+  }
+
+  /** Adds a Service that is younger than those before; each call of its methods changes it. */
+  Draft service(String name) {
+    return new Draft(name, ++services).put();
+  }
+
+  final class Draft {
+    private final String name;
+    private final int created;
+    private final Map<String, String> annotations = new HashMap<>();
+    private String loadBalancerClass = "ours";
+    private List<Integer> families = List.of(32);
+    private List<String> ranges = List.of();
+    private List<Ingress> status = List.of();
+    private int port = 80;
+    private int healthCheckPort;
+    private int version;
+
+    private Draft(String name, int created) {
+      this.name = name;
+      this.created = created;
+    }
+
+    Draft annotate(String key, String value) {
+      annotations.put(key, value);
+      return put();
+    }
+
+    Draft has(String... addresses) {
+      status = Stream.of(addresses).map(a -> new Ingress(ip(a), false)).toList();
+      return put();
+    }
+
+    Draft ofClass(String other) {
+      loadBalancerClass = other;
+      return put();
+    }
+
+    Draft dualStack() {
+      families = List.of(128, 32);
+      return put();
+    }
+
+    Draft port(int other) {
+      port = other;
+      return put();
+    }
+
+    Draft local() {
+      healthCheckPort = 31000;
+      return put();
+    }
+
+    Draft ranges(String... all) {
+      ranges = List.of(all);
+      return put();
+    }
+
+    private Draft put() {
+      mirror.setService(
+          "ns/" + name,
+          new ClusterService(
+              "ns",
+              name,
+              "uid-" + name,
+              "v" + ++version,
+              created,
+              loadBalancerClass,
+              families,
+              false,
+              List.of(new Port("", Protocol.TCP, port, 30000)),
+              healthCheckPort,
+              0,
+              ranges,
+              "",
+              annotations,
+              status));
+      return this;
+    }
+  }
+
+  ClusterPlan plan() {
+    return new ClusterPlan(SCOPE, mirror.snapshot(), null);
+  }
+}

@@ -1,0 +1,367 @@
+package dev.sluice.kubernetes;
+
+import dev.sluice.discovery.kubernetes.ClusterApi;
+import dev.sluice.discovery.kubernetes.ClusterMirror;
+import dev.sluice.discovery.kubernetes.ClusterService;
+import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.FileError;
+import dev.sluice.linux.HostName;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.Service;
+import io.fabric8.kubernetes.api.model.ServiceList;
+import io.fabric8.kubernetes.api.model.Status;
+import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
+import io.fabric8.kubernetes.client.Config;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.KubernetesClientBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Informable;
+import io.fabric8.kubernetes.client.http.HttpResponse;
+import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
+import io.fabric8.kubernetes.client.jdkhttp.JdkHttpClientFactory;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
+import io.fabric8.kubernetes.client.utils.URLUtils;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpClient;
+import java.net.http.HttpTimeoutException;
+import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.json.JsonMapper;
+
+/** A connection to an API server: three informers, and the two kinds of writes. */
+public final class Fabric8Api implements ClusterApi {
+  private static final int REQUEST_SECONDS = 15;
+  private static final int CONNECT_SECONDS = 5;
+  private static final int LIST_SECONDS = 300;
+
+  /** With a limit the informers' lists are consistent reads, not those of a stale cache. */
+  private static final long PAGE = 200;
+
+  private static final String RIGHTS = "apply the manifest of 'sluice kubernetes-config'";
+
+  private final KubernetesSerialization json = new KubernetesSerialization(new JsonMapper(), false);
+  private final List<SharedIndexInformer<?>> informers = new ArrayList<>();
+  private volatile @Nullable KubernetesClient client;
+  private volatile String server = "";
+  private volatile @Nullable Throwable informerFault;
+  private long version;
+
+  /** Called by the plugin loader. */
+  public Fabric8Api() {}
+
+  /** Checks allow weak algorithms in the whole process, so a client with a secret names its own. */
+  private static final class StrongTls extends JdkHttpClientFactory {
+    @Override
+    protected void additionalConfig(HttpClient.Builder builder) {
+      String[] suites = {
+        "TLS_AES_128_GCM_SHA256",
+        "TLS_AES_256_GCM_SHA384",
+        "TLS_CHACHA20_POLY1305_SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+        "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+        "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+        "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384"
+      };
+      builder.sslParameters(new SSLParameters(suites, new String[] {"TLSv1.3", "TLSv1.2"}));
+    }
+  }
+
+  @Override
+  public String open(Path kubeconfig) throws IOException {
+    Config config = read(kubeconfig);
+    config.setConnectionTimeout(CONNECT_SECONDS * 1000);
+    config.setRequestTimeout(REQUEST_SECONDS * 1000);
+    config.setRequestRetryBackoffLimit(0);
+    // With HTTP/2 the watches then share one connection with verify(), which notices its loss.
+    config.setOnlyHttpWatches(true);
+    config.setWatchReconnectLimit(2);
+    config.setUserAgent("sluice");
+    server = config.getMasterUrl().replaceFirst("/$", "");
+    try {
+      client =
+          new KubernetesClientBuilder()
+              .withConfig(config)
+              .withHttpClientFactory(new StrongTls())
+              .withHttpClientBuilderConsumer(
+                  http -> http.addOrReplaceInterceptor("ascii", new AsciiAnswers()))
+              .withKubernetesSerialization(json)
+              .build();
+    } catch (RuntimeException e) {
+      throw new IOException(
+          "the certificates or the key of " + kubeconfig + " cannot be used: " + reason(e), e);
+    }
+    return server;
+  }
+
+  private static Config read(Path kubeconfig) throws IOException {
+    try {
+      FileError.demandRegular(kubeconfig);
+      Files.newInputStream(kubeconfig).close();
+    } catch (IOException e) {
+      throw new IOException("cannot read " + kubeconfig + ": " + FileError.reason(e), e);
+    }
+    Config config;
+    try {
+      config = Config.fromKubeconfig(kubeconfig.toFile());
+    } catch (RuntimeException e) {
+      // The parser's message would quote the file, and so its token.
+      throw new IOException(
+          kubeconfig + " is no valid kubeconfig; try it with 'kubectl --kubeconfig'", e);
+    }
+    // Without a cluster the library would turn to the one that it runs in.
+    if (config.getCurrentContext() == null
+        || config.getMasterUrl().contains("//kubernetes.default.svc")) {
+      throw new IOException(
+          kubeconfig
+              + " has no current-context with a cluster; set one with 'kubectl config use-context'");
+    }
+    return config;
+  }
+
+  private KubernetesClient client() {
+    return Objects.requireNonNull(client);
+  }
+
+  @Override
+  public void follow(ClusterMirror mirror) throws IOException {
+    version = readVersion();
+    List<CompletableFuture<Void>> lists =
+        List.of(
+            inform(
+                client().resources(Service.class).inAnyNamespace(),
+                Service::new,
+                (key, s) -> mirror.setService(key, s == null ? null : ApiObjects.service(s))),
+            inform(
+                client().resources(Node.class),
+                Node::new,
+                (key, n) -> mirror.setNode(key, n == null ? null : ApiObjects.node(n))),
+            inform(
+                client()
+                    .resources(EndpointSlice.class)
+                    .inAnyNamespace()
+                    .withoutLabel("service.kubernetes.io/headless"),
+                EndpointSlice::new,
+                (key, s) -> mirror.setSlice(key, s == null ? null : ApiObjects.slice(s))));
+    for (CompletableFuture<Void> list : lists) {
+      Void _ = await(list, LIST_SECONDS);
+    }
+  }
+
+  private <T extends HasMetadata> CompletableFuture<Void> inform(
+      Informable<T> objects, Supplier<T> blank, ForwardingStore.Receiver<T> receiver) {
+    SharedIndexInformer<T> informer =
+        objects
+            .withLimit(PAGE)
+            .runnableInformer(0)
+            .removeNamespaceIndex()
+            .itemStore(new ForwardingStore<>(blank, receiver));
+    informer.exceptionHandler((_, fault) -> {
+      informerFault = fault;
+      return false;
+    });
+    informers.add(informer);
+    return informer.start().toCompletableFuture();
+  }
+
+  @Override
+  public void verify() throws IOException {
+    long now = readVersion();
+    // A watch from a version that lies in the server's future stays silent.
+    if (now < version) {
+      throw new IOException(
+          server + " has returned to an earlier state, as after the restore of a backup");
+    }
+    version = now;
+    Throwable fault = informerFault;
+    if (fault != null) {
+      throw failure(fault);
+    }
+  }
+
+  /** The present version of the cluster's store; 0: it is no number. */
+  private long readVersion() throws IOException {
+    HttpResponse<String> answer = send("GET", "api/v1/namespaces/default/services?limit=1", "", "");
+    demandSuccess(answer);
+    String text =
+        json.unmarshal(answer.body(), ServiceList.class).getMetadata().getResourceVersion();
+    return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
+  }
+
+  @Override
+  public boolean setStatus(ClusterService service, List<Ingress> status) throws IOException {
+    List<Map<String, String>> ingress =
+        status.stream()
+            .map(i ->
+                Map.of("ip", Addresses.text(i.address()), "ipMode", i.proxy() ? "Proxy" : "VIP"))
+            .toList();
+    // With the version in it, the patch fails if somebody else has written meanwhile.
+    var patch =
+        Map.of(
+            "metadata",
+            Map.of("resourceVersion", service.version()),
+            "status",
+            Map.of("loadBalancer", Map.of("ingress", ingress)));
+    HttpResponse<String> answer =
+        send(
+            "PATCH",
+            "api/v1/namespaces/%s/services/%s/status"
+                .formatted(service.namespace(), service.name()),
+            "application/merge-patch+json",
+            json.asJson(patch));
+    if (answer.code() == 409 || answer.code() == 404) {
+      return false;
+    }
+    demandSuccess(answer);
+    return true;
+  }
+
+  @Override
+  public void addEvent(ClusterService service, boolean warning, String reason, String message)
+      throws IOException {
+    String now = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+    var event =
+        Map.of(
+            "metadata",
+            Map.of("generateName", service.name() + "-"),
+            "involvedObject",
+            Map.of(
+                "apiVersion",
+                "v1",
+                "kind",
+                "Service",
+                "namespace",
+                service.namespace(),
+                "name",
+                service.name(),
+                "uid",
+                service.uid()),
+            "type",
+            warning ? "Warning" : "Normal",
+            "reason",
+            reason,
+            "message",
+            message,
+            "source",
+            Map.of("component", "sluice", "host", HostName.ofKernel()),
+            "firstTimestamp",
+            now,
+            "lastTimestamp",
+            now,
+            "count",
+            1);
+    HttpResponse<String> answer =
+        send(
+            "POST",
+            "api/v1/namespaces/" + service.namespace() + "/events",
+            "application/json",
+            json.asJson(event));
+    // A namespace that is being deleted takes no Events.
+    if (answer.code() != 404
+        && !(answer.code() == 403 && answer.body().contains("NamespaceTerminating"))) {
+      demandSuccess(answer);
+    }
+  }
+
+  private HttpResponse<String> send(String method, String path, String type, String body)
+      throws IOException {
+    var http = client().getHttpClient();
+    var request =
+        http.newHttpRequestBuilder()
+            .uri(URLUtils.pathJoin(server, path))
+            .timeout(REQUEST_SECONDS, TimeUnit.SECONDS);
+    if (!body.isEmpty()) {
+      request.method(method, type, body);
+    }
+    return await(http.sendAsync(request.build(), String.class), REQUEST_SECONDS + CONNECT_SECONDS);
+  }
+
+  private void demandSuccess(HttpResponse<String> answer) throws IOException {
+    if (answer.isSuccessful()) {
+      return;
+    }
+    String message;
+    try {
+      message = json.unmarshal(answer.body(), Status.class).getMessage();
+    } catch (RuntimeException _) {
+      // A proxy's page.
+      message = null;
+    }
+    throw new IOException(refusal(answer.code(), message));
+  }
+
+  private String refusal(int code, @Nullable String message) {
+    String said = server + " answers " + code + (message == null ? "" : ": " + printable(message));
+    return switch (code) {
+      case 401 -> said + "; renew the token or certificate in the kubeconfig";
+      case 403 -> said + "; " + RIGHTS;
+      default -> said;
+    };
+  }
+
+  private <T> T await(CompletableFuture<T> result, int seconds) throws IOException {
+    try {
+      return result.get(seconds, TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      result.cancel(true);
+      throw failure(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("the connection is being closed", e);
+    }
+  }
+
+  private IOException failure(Throwable fault) {
+    for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
+      if (cause instanceof KubernetesClientException e && e.getCode() > 0) {
+        return new IOException(
+            refusal(e.getCode(), e.getStatus() == null ? null : e.getStatus().getMessage()), fault);
+      }
+    }
+    return new IOException("cannot reach " + server + ": " + reason(fault), fault);
+  }
+
+  /** The innermost cause that says something. */
+  private static String reason(Throwable fault) {
+    String reason = "the connection was closed";
+    for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
+      reason =
+          switch (cause) {
+            case UnresolvedAddressException _ -> "its name is not known";
+            case TimeoutException _, HttpTimeoutException _ -> "no answer in time";
+            case ConnectException e when e.getMessage() == null -> "connection refused";
+            default -> cause.getMessage() == null ? reason : printable(cause.getMessage());
+          };
+    }
+    return reason;
+  }
+
+  private static String printable(String text) {
+    return text.substring(0, Math.min(text.length(), 300)).replaceAll("\\p{Cc}", " ");
+  }
+
+  @Override
+  public void close() {
+    informers.forEach(SharedIndexInformer::stop);
+    KubernetesClient open = client;
+    if (open != null) {
+      open.close();
+    }
+  }
+}

@@ -1,0 +1,403 @@
+package dev.sluice.lab;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A real etcd, API server, controller manager and two kube-proxies, with a client and a pair of
+ * directors on their segment. There is no kubelet, which would change settings of the whole
+ * machine.
+ *
+ * <pre>
+ *   192.0.2.0/24, 2001:db8::/64:  directors .1 and .2, their VIP .10, control plane .5, client .9,
+ *                                 nodes n1 .11 and n2 .12
+ *   10.244.N.0/24, fd00:244:N::/64:  the pods of node N
+ * </pre>
+ */
+public final class KubernetesCluster {
+  /** Why a machine cannot run one. */
+  public static final String MISSING =
+      "needs etcd, kubectl, the servers of Kubernetes, nft and openssl: './dev setup' fetches them, where micromamba is installed";
+
+  public static final String SERVICES = "/api/v1/namespaces/default/services";
+  public static final String CLIENT = "192.0.2.9";
+  static final String VIP = "192.0.2.10";
+  static final int PORT = 6443;
+  private static final String CONTROL_PLANE = "192.0.2.5";
+  private static final List<String> PROGRAMS =
+      List.of(
+          "etcd", "etcdctl", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-proxy");
+
+  private final Lab lab;
+  private final Path programs;
+  private final Path launcher;
+  private final Path folder;
+  private final Segment lan;
+  private final Host control;
+  private final Host client;
+  private final List<Host> nodes;
+  private final KubernetesApi api;
+  private final List<LabProcess> servers = new ArrayList<>();
+  private final List<LabProcess> others = new ArrayList<>();
+  private int pods;
+
+  /**
+   * The folder with the programs: that of {@code ./dev setup}, else that of kube-apiserver on the
+   * PATH.
+   */
+  public static Optional<Path> programs(Path launcher) {
+    return Stream.concat(
+            Stream.of(launcher.resolveSibling(".build/kubernetes/bin")),
+            Command.find("kube-apiserver").map(Path::getParent).stream())
+        .filter(dir -> PROGRAMS.stream().allMatch(name -> Files.isExecutable(dir.resolve(name))))
+        .filter(_ -> Command.find("nft").isPresent() && Command.find("openssl").isPresent())
+        .findFirst();
+  }
+
+  /** Starts the cluster, and returns when its API server is ready. */
+  public KubernetesCluster(Lab lab, Path launcher) {
+    this.lab = lab;
+    this.launcher = launcher;
+    programs = programs(launcher).orElseThrow(() -> new LabException(MISSING));
+    folder = lab.folder("cluster");
+    lan = lab.segment("lan");
+    control = join("control", 5);
+    writeCredentials();
+    api = new KubernetesApi(control, CONTROL_PLANE, folder.resolve("tls.crt"));
+    lab.onClose("the connection to the API server", api::disconnect);
+    launchApiServer();
+    client = join("client", 9);
+    nodes = List.of(node(1), node(2));
+    awaitApiServer();
+    others.add(
+        start(
+            control,
+            "kube-controller-manager",
+            "--kubeconfig=" + admin(),
+            "--leader-elect=false",
+            "--secure-port=0",
+            "--service-account-private-key-file=" + folder.resolve("tls.key"),
+            "--controllers=endpointslice-controller,serviceaccount-token-controller"));
+    for (int n = 1; n <= nodes.size(); n++) {
+      addNode("n" + n, "192.0.2.1" + n, "2001:db8::1" + n);
+      // Without the options for conntrack and the OOM score it would change the whole machine.
+      others.add(
+          start(
+              nodes.get(n - 1),
+              "kube-proxy",
+              "--kubeconfig=" + admin(),
+              "--hostname-override=n" + n,
+              "--proxy-mode=nftables",
+              "--cluster-cidr=10.244.0.0/16,fd00:244::/32",
+              "--conntrack-max-per-core=0",
+              "--conntrack-tcp-timeout-established=0",
+              "--conntrack-tcp-timeout-close-wait=0",
+              "--oom-score-adj=0"));
+    }
+  }
+
+  /** A new host on the segment, with routes to the pods. */
+  public Host join(String name, int number) {
+    Host host = lan.join(lab.host(name), "192.0.2." + number + "/24");
+    host.sysctl("net.ipv4.ip_forward", number == 9 ? "0" : "1"); // all but the client
+    host.ip("addr", "add", "2001:db8::" + number + "/64", "dev", "eth0", "nodad");
+    for (int n = 1; n <= 2; n++) {
+      if (number != 10 + n) {
+        host.ip("route", "add", "10.244." + n + ".0/24", "via", "192.0.2.1" + n);
+        host.ip("route", "add", "fd00:244:" + n + "::/64", "via", "2001:db8::1" + n);
+      }
+    }
+    return host;
+  }
+
+  private Host node(int n) {
+    Host node = join("n" + n, 10 + n);
+
+    node.sysctl("net.ipv6.conf.all.forwarding", "1");
+    node.ip(
+        "link",
+        "add",
+        "pods",
+        "up",
+        "address",
+        "02:00:00:00:00:0" + n,
+        "type",
+        "bridge",
+        "forward_delay",
+        "0");
+    node.address("pods", "10.244." + n + ".1/24");
+    node.ip("addr", "add", "fd00:244:" + n + "::1/64", "dev", "pods", "nodad");
+    return node;
+  }
+
+  /** Registers a node. */
+  public void addNode(String name, String... addresses) {
+    String all =
+        Stream.of(addresses)
+            .map(a -> "{'type':'InternalIP','address':'" + a + "'}")
+            .collect(Collectors.joining(","));
+    api.create(
+        "/api/v1/nodes",
+        "{'metadata':{'name':'%s'},'status':{'addresses':[%s],'conditions':[{'type':'Ready','status':'True'}]}}"
+            .formatted(name, all));
+  }
+
+  /** Starts a ready pod with the label {@code app}, on node 1 or 2. */
+  public KubernetesPod pod(String name, int node, String app) {
+    int number = 1 + ++pods;
+    Host host = lab.host(name);
+    Host on = nodes.get(node - 1);
+    String ipv4 = "10.244." + node + "." + number;
+    String ipv6 = "fd00:244:" + node + "::" + number;
+    on.ip(
+        "link",
+        "add",
+        "pod" + number,
+        "up",
+        "master",
+        "pods",
+        "type",
+        "veth",
+        "peer",
+        "name",
+        "eth0",
+        "netns",
+        host.namespace());
+    host.ip("link", "set", "eth0", "up");
+    host.address("eth0", ipv4 + "/24");
+    host.ip("addr", "add", ipv6 + "/64", "dev", "eth0", "nodad");
+    host.ip("route", "add", "default", "via", "10.244." + node + ".1");
+    host.ip("route", "add", "default", "via", "fd00:244:" + node + "::1");
+    return new KubernetesPod(api, host, "n" + node, app, ipv4, ipv6);
+  }
+
+  private void writeCredentials() {
+    String _ =
+        control.exec(
+            "openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "rsa:2048",
+            "-nodes",
+            "-days",
+            "2",
+            "-subj",
+            "/CN=cluster",
+            "-keyout",
+            folder + "/tls.key",
+            "-out",
+            folder + "/tls.crt",
+            "-addext",
+            "subjectAltName=IP:" + CONTROL_PLANE + ",IP:192.0.2.99");
+    write("tokens", KubernetesApi.TOKEN + ",admin,1,system:masters\n");
+    write(
+        "admin.conf",
+        """
+        apiVersion: v1
+        kind: Config
+        current-context: lab
+        contexts: [{name: lab, context: {cluster: lab, user: admin}}]
+        clusters: [{name: lab, cluster: {server: "https://%s:%d", certificate-authority: tls.crt}}]
+        users: [{name: admin, user: {token: %s}}]
+        """
+            .formatted(CONTROL_PLANE, PORT, KubernetesApi.TOKEN));
+  }
+
+  private void write(String name, String text) {
+    try {
+      Files.writeString(folder.resolve(name), text);
+    } catch (IOException e) {
+      throw new LabException("cannot write " + name + ": " + e.getMessage());
+    }
+  }
+
+  /** The administrator's kubeconfig. */
+  public Path admin() {
+    return folder.resolve("admin.conf");
+  }
+
+  private LabProcess start(Host host, String program, String... arguments) {
+    return host.start(
+        program,
+        Stream.concat(Stream.of(programs.resolve(program).toString()), Stream.of(arguments))
+            .toList());
+  }
+
+  private void launchApiServer() {
+    Path key = folder.resolve("tls.key");
+    servers.add(
+        start(control, "etcd", "--data-dir=" + folder.resolve("etcd"), "--unsafe-no-fsync"));
+    servers.add(
+        start(
+            control,
+            "kube-apiserver",
+            "--etcd-servers=http://127.0.0.1:2379",
+            "--advertise-address=" + CONTROL_PLANE,
+            "--tls-cert-file=" + folder.resolve("tls.crt"),
+            "--tls-private-key-file=" + key,
+            "--token-auth-file=" + folder.resolve("tokens"),
+            "--authorization-mode=RBAC",
+            "--service-account-issuer=https://kubernetes.default.svc",
+            "--service-account-key-file=" + key,
+            "--service-account-signing-key-file=" + key,
+            "--disable-admission-plugins=ServiceAccount",
+            "--service-cluster-ip-range=10.96.0.0/16,fd00:96::/112",
+            "--service-node-port-range=20000-32767"));
+  }
+
+  private void awaitApiServer() {
+    lab.await(
+        "the API server",
+        () -> {
+          for (LabProcess server : servers) {
+            if (!server.alive()) {
+              throw new LabException(server + " has ended:\n" + lab.logs(10));
+            }
+          }
+          return api.has("/readyz") && api.has(SERVICES + "/kubernetes");
+        });
+  }
+
+  /** Kills the API server and etcd. */
+  public void stopApiServer() {
+    servers.reversed().forEach(LabProcess::kill);
+    servers.clear();
+    api.disconnect();
+  }
+
+  /** Starts them again, and waits until they are ready. */
+  public void startApiServer() {
+    launchApiServer();
+    awaitApiServer();
+  }
+
+  /** Ends the controller manager and the kube-proxies; the nodes keep their rules. */
+  public void stopControllers() {
+    others.forEach(LabProcess::kill);
+  }
+
+  /**
+   * Runs shell commands on a host, in the cluster's folder, with sluice and the administrator's
+   * kubectl.
+   */
+  public Command.Result shell(Host host, String script) {
+    return host.run(
+        "env",
+        "HOME=" + folder,
+        "KUBECONFIG=" + admin(),
+        "PATH=%s:%s:/usr/bin:/bin".formatted(launcher.getParent(), programs),
+        "JAVA_HOME=" + System.getProperty("java.home"),
+        "bash",
+        "-ec",
+        "cd; " + script);
+  }
+
+  /**
+   * Two directors that share their connections; not started yet. The first has the higher priority.
+   *
+   * @param lines of the block {@code kubernetes}
+   */
+  public List<Director> pair(String lines) {
+    Path key = folder.resolve("sync.key");
+    String _ = shell(control, "sluice sync-key " + key).orThrow();
+    return Stream.of(1, 2)
+        .map(n ->
+            Director.sluice(
+                join("director" + n, n),
+                launcher,
+                """
+                connection_sync {
+                    key %s
+                    peer 192.0.2.1
+                    peer 192.0.2.2
+                }
+                vrrp_instance cluster {
+                    interface eth0
+                    virtual_router_id 63
+                    priority %d
+                    advert_int 1
+                    fast_failover on
+                    virtual_ipaddress {
+                        %s/24
+                    }
+                }
+                kubernetes {
+                    carried_by cluster
+                %s}
+                """
+                    .formatted(key, 200 - 50 * n, VIP, lines.indent(4))))
+        .toList();
+  }
+
+  /**
+   * Creates a Service of type LoadBalancer and of sluice's class, with TCP port 80 for the pods of
+   * an app.
+   *
+   * @param annotations members of a JSON object
+   * @param spec further members, each behind a comma; they may name other ports
+   */
+  public void service(String name, String app, String annotations, String spec) {
+    String ports = spec.contains("'ports'") ? "" : ",'ports':[{'port':80,'targetPort':8080}]";
+    api.create(
+        SERVICES,
+        ("{'metadata':{'name':'%s','annotations':{%s}},'spec':{'type':'LoadBalancer',"
+                + "'loadBalancerClass':'sluice.dev/lb','selector':{'app':'%s'}%s%s}}")
+            .formatted(name, annotations, app, ports, spec));
+  }
+
+  /** The addresses in a Service's status. */
+  public List<String> addresses(String service) {
+    return api
+        .get(SERVICES + "/" + service)
+        .get("status")
+        .get("loadBalancer")
+        .get("ingress")
+        .items()
+        .stream()
+        .map(ingress -> ingress.get("ip").text())
+        .toList();
+  }
+
+  /** Waits until a Service has an address, and returns its first. */
+  public String awaitAddress(String service) {
+    return Await.value(
+        "an address for " + service,
+        Lab.PATIENCE,
+        () -> addresses(service).stream().findFirst(),
+        () -> lab.logs(20));
+  }
+
+  public KubernetesApi api() {
+    return api;
+  }
+
+  public Host client() {
+    return client;
+  }
+
+  public Segment lan() {
+    return lan;
+  }
+
+  /** The machine of the API server. */
+  public Host control() {
+    return control;
+  }
+
+  /** The folder of {@link #shell}. */
+  Path folder() {
+    return folder;
+  }
+
+  /** The machines but for directors and pods. */
+  List<Host> hosts() {
+    return Stream.concat(Stream.of(client, control), nodes.stream()).toList();
+  }
+}
