@@ -35,6 +35,7 @@ class NameLintTest {
   void aMachineHasItsNameInEveryService() {
     assertThat(codes("name web1", "", "name web1")).isEmpty();
     assertThat(codes("name web1", "", "")).containsExactly("missing-name");
+    assertThat(codes("name web1", "", "name web-1")).containsExactly("other-name");
   }
 
   @Test

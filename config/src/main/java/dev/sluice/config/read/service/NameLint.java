@@ -62,5 +62,21 @@ final class NameLint {
             "add 'name " + elsewhere + "' to this real_server");
       }
     }
+    // One machine may have a name for each of its ports, if a service has them all.
+    for (RealServer real : servers(b)) {
+      String elsewhere = names.get(real.address());
+      if (real.name() != null
+          && elsewhere != null
+          && !real.name().equals(elsewhere)
+          && !real.address().equals(addresses.get(elsewhere))) {
+        diagnostics.lint(
+            b.at,
+            "other-name",
+            "real_server %s is named %s in virtual_server %s, but %s elsewhere"
+                .formatted(Addresses.text(real.address()), real.name(), b.label(), elsewhere),
+            "'sluice drain real " + elsewhere + "' does not drain it here",
+            "give the machine one name, unless its ports are drained separately");
+      }
+    }
   }
 }
