@@ -38,6 +38,7 @@ public final class SecretKeywords {
         }
       }
     });
+    BY_PART.put("token", Secrecy.NOT_A_PATH);
   }
 
   private SecretKeywords() {}

@@ -3,9 +3,11 @@ package dev.sluice.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.FloatingAddress;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FloatingAddressTest {
   private static final String INSTANCE =
@@ -28,6 +30,38 @@ class FloatingAddressTest {
     assertThat(loaded.losses()).isEmpty();
   }
 
+  @Test
+  void trackQuorumNeedsTheAddressInTheInstance() {
+    String text =
+        "connection_sync {\nkey /k\n}\nvrrp_instance web {\ninterface eth0\nvirtual_router_id 1\nunicast_peer {\n10.0.0.2\n}\nno_virtual_ipaddress\ntrack_quorum\n}\n";
+    assertThat(ConfigLoader.parse("test.conf", text, new FakeEnvironment()).diagnostics())
+        .anyMatch(
+            one -> one.code().equals("track-quorum") && one.consequence().contains("addresses"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "%s",
+        "token %s",
+        "HCLOUD_TOKEN=%s",
+        "provider hetzner %s",
+        "provider %s",
+        "token_file %s",
+        "token_file /t %s",
+        "server_id %s",
+        "interval %s",
+        "command /absent --key %s"
+      })
+  void aTokenInTheWrongPlaceIsNotShown(String line) {
+    for (String token : List.of("jEh3".repeat(16), "dop_v1_" + "0a1b".repeat(16))) {
+      LoadResult loaded = load("203.0.113.10", line.formatted(token));
+      assertThat(loaded.diagnostics()).isNotEmpty();
+      assertThat(loaded.diagnostics() + " " + loaded.text().blocksWith("", 100))
+          .doesNotContain(token.substring(8, 20));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -39,6 +73,8 @@ class FloatingAddressTest {
           203.0.113.10    | provider hetzner;token_file /t;server_id lb1   | not a number
           203.0.113.10    | provider hetzner;token_file /t;endpoint api.io | wrong value
           203.0.113.10    | provider aws_private;route_table rtb-1         | does not use
+          203.0.113.10    | provider aws_private;serverid eni-1            | misspelt
+          203.0.113.10    | provider aws_private;endpiont https://api.io   | misspelt
           203.0.113.10    | provider aws_route                             | no route table
           203.0.113.10    | provider command;command /absent               | no command that can run
           203.0.113.10    | provider aws_private;vrrp_instance wbe         | does not exist

@@ -21,7 +21,13 @@ final class SecretKeywordsTest {
   private static final String MARKER = "5ec4e7x";
 
   private static final Map<String, String> HEADERS =
-      Map.of("virtual_server", " 10.0.0.1 80", "real_server", " 10.0.0.2 80");
+      Map.of(
+          "floating_address",
+          " 10.0.0.1",
+          "virtual_server",
+          " 10.0.0.1 80",
+          "real_server",
+          " 10.0.0.2 80");
 
   /** K is the keyword, V a value with the marker, M the marker alone. */
   private static final List<String> MISTAKES =
@@ -71,7 +77,9 @@ final class SecretKeywordsTest {
   private static void check(Entry entry) {
     List<String> values =
         switch (entry.secrecy()) {
-          case NONE, VALUE -> List.of("M", "MMMM");
+          case URL_WITH_CREDENTIALS ->
+              List.of("https://me:M@example.net", "https://example.net/?key=M");
+          case NONE, VALUE, NOT_A_PATH -> List.of("M", "MMMM");
           case HEADER_VALUE -> List.of("Authorization: Bearer M", "Authorization Bearer M", "M");
           case QUERY -> List.of("/health?key=M");
           case ARGUMENTS -> List.of("/usr/bin/true M", "/absent --key=M", "KEY=M /usr/bin/true");

@@ -17,6 +17,10 @@ public enum Secrecy {
   QUERY("query", "[^?]*\\?"),
   /** What follows the program. A shell's {@code NAME=value} in its place is hidden, too. */
   ARGUMENTS("arguments", "[^\\s=]*[\\s=]\\s*"),
+  /** What is not an absolute path: it may be what belongs into the file. */
+  NOT_A_PATH("anything but a path", "(?:\"?/\\S*\\s*)?"),
+  /** All of a URL that has a user or a query. */
+  URL_WITH_CREDENTIALS("a URL with user or query", "(?=.*[@?])"),
   /** What follows the ID of {@code ID MATERIAL}. */
   KEY_MATERIAL("key material", "(?:\\d{1,3}\\s+)?");
 

@@ -77,7 +77,7 @@ public final class Loader {
     GlobalDefs global = config.global.build(scripts, vrrpCounts, checkersRun);
     TrackerDefs trackers = trackers(config, context, vrrpScripts);
     List<FloatingAddress> floating =
-        FloatingBuilder.build(config.floating, instances, scripts, context.diagnostics());
+        FloatingBuilder.build(config.floating, instances, scripts, context);
     scripts.judge();
     Configuration configuration =
         new Configuration(

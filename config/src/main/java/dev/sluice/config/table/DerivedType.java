@@ -1,5 +1,6 @@
 package dev.sluice.config.table;
 
+import dev.sluice.config.model.Secrecy;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,11 @@ abstract class DerivedType<S, T> implements ValueType<T> {
   @Override
   public String syntax() {
     return type.syntax();
+  }
+
+  @Override
+  public Secrecy secrecy() {
+    return type.secrecy();
   }
 
   @Override

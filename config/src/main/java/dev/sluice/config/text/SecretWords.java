@@ -20,6 +20,10 @@ final class SecretWords {
   /** What a keyword may follow: a brace, a generator, a definition, a comment sign. */
   private static final String BEFORE_KEYWORD = "{})=#!";
 
+  /** An API token of Hetzner or DigitalOcean, which is secret wherever it was pasted. */
+  private static final Pattern TOKEN =
+      Pattern.compile("(?=.*[a-z])(?=.*[A-Z])[A-Za-z0-9]{64}|do[a-z]_v1_[0-9a-f]{64}");
+
   private SecretWords() {}
 
   /** Where the first secret of a line begins; the line's length if it has none. */
@@ -29,6 +33,10 @@ final class SecretWords {
     int previousEnd = 0;
     Matcher separator = SEPARATOR.matcher(line);
     for (Matcher word = WORD.matcher(line); word.find() && word.start() < start; ) {
+      if (TOKEN.matcher(word.group()).matches()) {
+        start = word.start();
+        break;
+      }
       String gap = line.substring(previousEnd, word.start());
       previousEnd = word.end();
       keywordPlace |= gap.chars().anyMatch(c -> BEFORE_KEYWORD.indexOf(c) >= 0);

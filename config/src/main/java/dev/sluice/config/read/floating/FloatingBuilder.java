@@ -5,6 +5,7 @@ import dev.sluice.config.model.FloatingAddress.ProviderKind;
 import dev.sluice.config.model.Script;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.read.script.Scripts;
+import dev.sluice.config.table.Context;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.TextSpan;
@@ -32,6 +33,18 @@ public final class FloatingBuilder {
       EnumSet.of(ProviderKind.AWS_PRIVATE, ProviderKind.AWS_ELASTIC, ProviderKind.AWS_ROUTE);
   private static final Set<ProviderKind> WITH_IPV6 =
       EnumSet.of(ProviderKind.HETZNER, ProviderKind.AWS_ROUTE, ProviderKind.COMMAND);
+
+  /** Without one of these lines, a default could send the address, or the token, elsewhere. */
+  private static final Set<String> DECISIVE =
+      Set.of(
+          "vrrp_instance",
+          "token_file",
+          "server_id",
+          "endpoint",
+          "metadata_endpoint",
+          "region",
+          "route_table",
+          "private_address");
 
   final InetAddress address;
   final TextSpan at;
@@ -62,17 +75,21 @@ public final class FloatingBuilder {
       List<FloatingBuilder> blocks,
       List<VrrpInstance> instances,
       Scripts scripts,
-      Diagnostics diagnostics) {
+      Context context) {
     return blocks.stream()
-        .flatMap(block -> Stream.ofNullable(block.build(instances, scripts, diagnostics)))
+        .flatMap(block -> Stream.ofNullable(block.build(instances, scripts, context)))
         .toList();
   }
 
   private @Nullable FloatingAddress build(
-      List<VrrpInstance> instances, Scripts scripts, Diagnostics diagnostics) {
+      List<VrrpInstance> instances, Scripts scripts, Context context) {
+    Diagnostics diagnostics = context.diagnostics();
     Script script = command == null ? null : scripts.provider(command);
     VrrpInstance owner = owner(instances);
-    Fault fault = fault(script);
+    Fault fault =
+        context.hasFailed(this, DECISIVE)
+            ? new Fault("has a misspelt line", "correct that line")
+            : fault(script);
     if (fault == null && owner == null) {
       fault =
           instance == null

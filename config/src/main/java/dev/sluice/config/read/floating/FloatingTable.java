@@ -1,6 +1,7 @@
 package dev.sluice.config.read.floating;
 
 import dev.sluice.config.model.FloatingAddress.ProviderKind;
+import dev.sluice.config.model.Secrecy;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
@@ -89,6 +90,7 @@ public final class FloatingTable {
         .standard("the instance that has the address, or the only one")
         .meaning("The instance whose master holds the address.");
     essential("token_file", FloatingValues.file(), (b, v) -> b.tokenFile = v)
+        .secret(Secrecy.NOT_A_PATH)
         .meaning(
             "File with the API token; for AWS an optional credentials file. Read for each call.");
     essential("server_id", FloatingValues.id("ID", "4711"), (b, v) -> b.serverId = v)
@@ -98,6 +100,7 @@ public final class FloatingTable {
         .meaning(
             "Another director at the provider; may be repeated. Any other holder is reported.");
     essential("endpoint", FloatingValues.url(), (b, v) -> b.endpoint = v)
+        .secret(Secrecy.URL_WITH_CREDENTIALS)
         .standard("the provider's")
         .meaning("Base URL of the API.");
     essential("metadata_endpoint", FloatingValues.url(), (b, v) -> b.metadata = v)

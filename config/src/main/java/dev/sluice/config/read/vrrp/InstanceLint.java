@@ -59,6 +59,15 @@ final class InstanceLint {
               ? "the address owner is always MASTER"
               : "a master does not learn whether its backup has the quorum",
           owner ? "use a priority below 255" : "add a connection_sync block on all directors");
+    } else if (instance.election().trackQuorum()
+        && instance.held().addresses().isEmpty()
+        && instance.held().excludedAddresses().isEmpty()) {
+      diagnostics.lint(
+          builder.at,
+          "track-quorum",
+          "track_quorum of " + instance.name() + " has no effect",
+          "it follows the services of the instance's addresses, and there are none",
+          "remove the line, or add the services' addresses to the instance");
     }
   }
 
