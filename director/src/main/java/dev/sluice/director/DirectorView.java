@@ -158,7 +158,7 @@ public final class DirectorView {
 
   /** How far servers are that an operator waits for, after {@link Input.Watched}. */
   public ServerWaitAnswer awaited(ServerWait.Until until, List<ServerUse.ServerId> servers) {
-    return parts.servers().answer(until, servers);
+    return parts.servers().answer(until, servers, changeScope().shared());
   }
 
   /** Whether the clients have left a drained site. */

@@ -363,13 +363,14 @@ public final class ServerDrains {
   }
 
   /** How far servers are that were named in {@link Input.Watched}. */
-  public ServerWaitAnswer answer(ServerWait.Until until, List<ServerId> ids) {
+  public ServerWaitAnswer answer(
+      ServerWait.Until until, List<ServerId> ids, boolean sharesChanges) {
     List<WatchedServer> servers =
         ids.stream()
             .map(id -> watched.containsKey(id) ? watched.get(id) : new WatchedServer(id))
             .toList();
     return switch (until) {
-      case DRAINED -> new WaitAnswers(peerUse).drained(servers);
+      case DRAINED -> new WaitAnswers(peerUse).drained(servers, sharesChanges);
       case UP -> new WaitAnswers(peerUse).up(servers, this::isSuspended);
     };
   }

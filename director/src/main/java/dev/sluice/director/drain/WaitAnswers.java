@@ -23,7 +23,7 @@ final class WaitAnswers {
   }
 
   /** Whether no director has a connection to them. */
-  ServerWaitAnswer drained(List<WatchedServer> servers) {
+  ServerWaitAnswer drained(List<WatchedServer> servers, boolean sharesChanges) {
     for (WatchedServer server : servers) {
       if (server.admin() == null) {
         return new ServerWaitAnswer(
@@ -45,7 +45,7 @@ final class WaitAnswers {
       } else if (!server.count.empty() && left == 0) {
         waitingFor.add("the last connections are closing");
       }
-      notePeers(server);
+      notePeers(server, sharesChanges);
     }
     peers
         .unreachable()
@@ -70,7 +70,7 @@ final class WaitAnswers {
         + " not counted: idle for longer than drain_idle, or ended unseen";
   }
 
-  private void notePeers(WatchedServer server) {
+  private void notePeers(WatchedServer server, boolean sharesChanges) {
     if (!server.serves && !peers.isShared()) {
       notes.add(
           "this director does not have the address of "
@@ -81,13 +81,15 @@ final class WaitAnswers {
       Row row = peer.row(server.id);
       if (row != null
           && (row.admission() == Admission.READY || row.admission() == Admission.NOT_READY)) {
-        notes.add(
-            server.id.server()
-                + " is not drained on "
-                + peer.name()
-                + (row.serves()
-                    ? ", which has the clients"
-                    : ": a failover sends clients to it again"));
+        // Without share_changes, a script drains the directors in turn, and must get to the next.
+        (sharesChanges && row.serves() ? waitingFor : notes)
+            .add(
+                server.id.server()
+                    + " is not drained on "
+                    + peer.name()
+                    + (row.serves()
+                        ? ", which has the clients"
+                        : ": a failover sends clients to it again"));
       }
     }
   }

@@ -6,9 +6,11 @@ import dev.sluice.config.model.AdminState;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Changes of services in words. */
@@ -156,7 +158,7 @@ public final class OverrideText {
     return (onlyDrained ? "sluice undrain " : "sluice reset ") + o.words();
   }
 
-  /** New deadlines, and what happens then, a sentence part each. */
+  /** New and ended deadlines, and what happens then, a sentence part each. */
   public static List<String> deadlines(Overrides before, Overrides after) {
     var found = new ArrayList<String>();
     for (ServiceOverride o : after.all()) {
@@ -171,6 +173,20 @@ public final class OverrideText {
                   case DROP -> " are dropped at ";
                 }
                 + o.deadline());
+      }
+    }
+    // A repeated drain replaces the first one.
+    Set<List<String>> unlimited = new HashSet<>();
+    for (ServiceOverride o : after.all()) {
+      if (o.then() == null && "drain".equals(o.admin())) {
+        unlimited.add(List.of(o.service(), String.valueOf(o.real())));
+      }
+    }
+    for (ServiceOverride o : before.all()) {
+      if (o.then() != null
+          && o.then() != Then.KEEP
+          && unlimited.contains(List.of(o.service(), String.valueOf(o.real())))) {
+        found.add("connections to " + name(o) + " no longer end at " + o.deadline());
       }
     }
     return found;

@@ -152,6 +152,21 @@ class ServerDrainsTest {
   }
 
   @Test
+  void aSharedDrainIsNotOverWhileTheMasterStillSendsClients() {
+    var pair = new TestPair(FILE, FILE);
+    pair.b.configure(FILE + Blocks.SYNC.replace("key", "share_changes\nkey"));
+    drain(pair.b);
+    pair.pass(3_000);
+    assertThat(drained(pair.b).waitingFor())
+        .singleElement()
+        .asString()
+        .contains("is not drained on lb1");
+    drain(pair.a);
+    pair.pass(3_000);
+    assertThat(drained(pair.b).done()).isTrue();
+  }
+
+  @Test
   void theBackupWaitsForTheConnectionsOfTheMaster() {
     var pair = new TestPair(FILE, FILE);
     use(pair.a);

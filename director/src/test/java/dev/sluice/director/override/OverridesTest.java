@@ -97,6 +97,18 @@ class OverridesTest {
   }
 
   @Test
+  void aRepeatedDrainSaysThatItEndsTheDeadline() {
+    Overrides first = change(Overrides.NONE, drain("10.0.0.2", Duration.ofMinutes(1), Then.RESET));
+    Overrides again =
+        change(first, new ServiceChange(Operation.DRAIN, null, "10.0.0.2", null, null, null, null));
+    assertThat(OverrideText.deadlines(first, again))
+        .singleElement()
+        .asString()
+        .endsWith("no longer end at 2026-11-01T12:01:00Z");
+    assertThat(OverrideText.deadlines(first, Overrides.NONE)).isEmpty();
+  }
+
+  @Test
   void withoutOverridesTheFileCounts() {
     assertThat(Overrides.NONE.over(FILE, NOW)).isSameAs(FILE);
   }
