@@ -83,6 +83,11 @@ final class AddressLoop {
 
   /** A reload tries everything again: it is what people do after they have changed a token. */
   void configure(FloatingAddress reloaded, long now) {
+    if (!Objects.equals(settings.serverId(), reloaded.serverId())) {
+      // The old ID's address was not taken from this master.
+      missingSince = role == Role.MASTER ? now : missingSince;
+      settle(now);
+    }
     settings = reloaded;
     checkAt = LONG_AGO;
     if (losses.count() < 2) {

@@ -45,7 +45,8 @@ final class Troubles {
           Kind.MISPLACED,
           "the master has not taken it; "
               + whereabouts(loop)
-              + "; remedy: run 'sluice status' on the master");
+              + "; remedy: run 'sluice status' on the master"
+              + (loop.isHere() ? ", and check that it has the block and another server_id" : ""));
     }
     FloatingAddress settings = loop.settings();
     Holder read = loop.holder();

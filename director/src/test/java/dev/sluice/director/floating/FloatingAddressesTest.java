@@ -129,6 +129,16 @@ class FloatingAddressesTest {
   }
 
   @Test
+  void aCorrectedServerIdIsNoLoss() {
+    becomeMaster();
+    director.configure(FILE.replace("peer_id lb2", "server_id lb1"));
+    holder = "the-wrong-id";
+    run(2);
+    assertThat(holder).isEqualTo("lb1");
+    assertThat(trouble()).isEmpty();
+  }
+
+  @Test
   void twoMastersTakeTurnsEverMoreSlowlyUntilTheyMeet() {
     becomeMaster();
     rivalTakesBack = true;
