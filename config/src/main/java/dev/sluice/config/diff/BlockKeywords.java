@@ -26,6 +26,8 @@ final class BlockKeywords {
           Map.entry("tcpFinSeconds", "timeout_tcpfin"),
           Map.entry("udpSeconds", "timeout_udp"),
           Map.entry("newConnections", "max_new_connections"),
+          Map.entry("Drain.idleSeconds", "drain_idle"),
+          Map.entry("Drain.udp", "drain_udp"),
           Map.entry("realServers", "real_server"),
           Map.entry("sources", "real_server"),
           Map.entry("matches", "match"),
