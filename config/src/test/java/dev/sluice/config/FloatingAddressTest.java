@@ -31,6 +31,18 @@ class FloatingAddressTest {
   }
 
   @Test
+  void aMissingBraceDoesNotSwallowTheNextInstance() {
+    String text =
+        "floating_address 203.0.113.10 {\nprovider aws_elastic\n"
+            + INSTANCE.formatted("web", 2, "203.0.113.10");
+    assertThat(
+            ConfigLoader.parse("test.conf", text, new FakeEnvironment())
+                .configuration()
+                .vrrpInstances())
+        .hasSize(1);
+  }
+
+  @Test
   void trackQuorumNeedsTheAddressInTheInstance() {
     String text =
         "connection_sync {\nkey /k\n}\nvrrp_instance web {\ninterface eth0\nvirtual_router_id 1\nunicast_peer {\n10.0.0.2\n}\nno_virtual_ipaddress\ntrack_quorum\n}\n";

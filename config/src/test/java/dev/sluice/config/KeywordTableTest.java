@@ -120,7 +120,11 @@ final class KeywordTableTest {
   private static LoadResult load(String line, List<String> path) {
     StringBuilder text = new StringBuilder();
     for (String block : path) {
-      text.append(HEADERS.getOrDefault(block, block)).append(" {\n");
+      text.append(
+              block.equals("floating_address")
+                  ? block + " 10.0.0.1"
+                  : HEADERS.getOrDefault(block, block))
+          .append(" {\n");
     }
     text.append(line).append('\n');
     for (String block : path.reversed()) {

@@ -135,7 +135,7 @@ public final class Parser {
     for (Keyword<?> row : block.rows()) {
       Block<?> table = row.block();
       if (table != null && visited.add(table)) {
-        table.rows().forEach(inner -> into.add(inner.name()));
+        table.rows().stream().filter(Keyword::isBlock).forEach(inner -> into.add(inner.name()));
         innerNames(table, visited, into);
       }
     }
@@ -193,7 +193,8 @@ public final class Parser {
     }
     Word first = words.get(0);
     Keyword<B> row = block.find(first.text());
-    if (row == null && depth > 0 && beginsOutermost(line)) {
+    // A line may refer to such a block by its keyword, as 'vrrp_instance NAME' does.
+    if ((row == null || outermost.contains(row.name())) && depth > 0 && beginsOutermost(line)) {
       unwind(line, block.name(), innermost);
       return;
     }
