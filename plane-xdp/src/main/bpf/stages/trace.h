@@ -31,12 +31,15 @@ static __always_inline int matches_filter(const struct address *a, const struct 
 		 ((a->word[3] ^ w->address.word[3]) & w->mask.word[3]));
 }
 
-/* Stores the record if the filter matches: one end has the address, and one end the port. */
-__noinline int store_trace_record(struct trace_record *s)
+/*
+ * Stores this processor's record if the filter matches: one end has the address, and one end the port. It looks the
+ * record up itself, as Linux 6.1 takes no argument of a global function for a map's new value.
+ */
+__noinline int store_trace_record(void)
 {
 	__u32 first = 0, number, slot;
 	struct trace_filter *w = bpf_map_lookup_elem(&watches, &first);
-	struct trace_record *to;
+	struct trace_record *s = bpf_map_lookup_elem(&trace_records, &first), *to;
 
 	if (!s || !w || (w->family && w->family != s->family))
 		return 0;
@@ -127,7 +130,7 @@ static __always_inline void trace_end(__u32 verdict)
 	if (!s || !s->family)
 		return;
 	s->verdict = verdict;
-	store_trace_record(s);
+	store_trace_record();
 	s->family = 0;
 }
 
