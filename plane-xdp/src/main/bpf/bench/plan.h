@@ -96,7 +96,7 @@ static __always_inline __u32 next_flow(void)
 	r ^= r >> 17;
 	r ^= r << 5;
 	plan.random = r;
-	return r & plan.mask;
+	return (r & plan.mask) + plan.next;
 }
 
 /* Clients use any of 32,768 ports. Not in turn: that would place their connections in an order. */

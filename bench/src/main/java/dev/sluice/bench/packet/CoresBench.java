@@ -122,14 +122,15 @@ public final class CoresBench {
       for (int i = 0; i < processors; i++) {
         sharing.add(new Core(i, planes.getFirst()));
         apart.add(new Core(i, planes.get(i)));
-        prepare(sharing.get(i), i, row);
-        prepare(apart.get(i), i, row);
+        fill(apart.get(i), row);
+        aim(sharing.get(i), i, row);
+        aim(apart.get(i), processors + i, row);
       }
       Map<String, DoubleSupplier> blocks = new LinkedHashMap<>();
-      blocks.put(ONE, () -> net(sharing.subList(0, 1)));
-      blocks.put(ALL, () -> net(sharing));
-      blocks.put(CONTROL, () -> net(apart));
-      Figures net = Figures.inTurn(0, run.number(21, 7), blocks);
+      blocks.put(ONE, () -> Core.together(sharing.subList(0, 1)));
+      blocks.put(ALL, () -> Core.together(sharing));
+      blocks.put(CONTROL, () -> Core.together(apart));
+      Figures net = Figures.shuffled(0, run.number(31, 11), blocks);
       Spread factor = factor(net, ALL);
       factors.put(row.name, factor.median());
       table.row(
@@ -151,22 +152,34 @@ public final class CoresBench {
     return Spread.inner(net.ratios(ONE, name).stream().map(ratio -> ratio * processors).toList());
   }
 
-  /** Gives the core clients of its own, and fills the plane's table with them. */
-  private static void prepare(Core core, int number, Row row) {
-    byte[] frame = Frames.request(row.method(), false);
-    frame[26] += (byte) number; // the first byte of the client's address
+  /** Fills the plane's table. Each plane gets the connections of all cores, so all are alike. */
+  private void fill(Core core, Row row) {
     Rounds rounds = new Rounds(core.plane, core.sender, 0);
-    List<Candidate> packets = List.of(new Candidate(row.name, core.plane.xdp(), frame));
+    Candidate packets =
+        new Candidate(row.name, core.plane.xdp(), Frames.request(row.method(), false));
     if (row.syns) {
-      rounds.fill(packets, 1 << 19);
-    } else {
-      rounds.establish(packets, ESTABLISHED);
-      core.sender.clients(ESTABLISHED, false);
+      rounds.fill(List.of(packets), 1 << 19);
+      return;
     }
+    int clients = ESTABLISHED * Integer.highestOneBit(2 * processors - 1);
+    // At random, or the first core's connections would have the best places.
+    for (int flags : new int[] {Frames.SYN, Frames.ACK}) {
+      packets.prepare(core.sender, flags);
+      core.sender.clients(clients, false);
+      double _ = core.sender.send(packets.program(), 4 * clients);
+    }
+    rounds.establish(List.of(packets), clients);
   }
 
-  private static double net(List<Core> cores) {
-    double own = Core.together(cores, core -> core.sender.reference("r0_nothing"));
-    return Core.together(cores, core -> core.plane.xdp()) - own;
+  /** Gives the core clients of its own. */
+  private void aim(Core core, int number, Row row) {
+    byte[] frame = Frames.request(row.method(), false);
+    if (row.syns) {
+      core.sender.requests(Frames.syn(frame));
+      core.sender.clients(1 << 30, true, (4 + number) << 22);
+    } else {
+      core.sender.requests(frame);
+      core.sender.clients(ESTABLISHED, false, number % processors * ESTABLISHED);
+    }
   }
 }

@@ -139,13 +139,14 @@ final class Rounds {
     return block(c, Frames.SYN, program -> {});
   }
 
-  /** Sends each candidate so many SYNs. */
+  /** Sends each candidate so many SYNs. Then the plane sweeps, as the daemon does. */
   void fill(List<Candidate> candidates, int room) {
     sender.clients(1 << 30, true, 1 << 24);
     for (Candidate c : candidates) {
       c.prepare(sender, Frames.SYN);
       double _ = sender.send(c.program, room);
     }
+    plane.settle();
   }
 
   /**

@@ -189,6 +189,14 @@ public final class PacketSender implements AutoCloseable {
     SharedMemory.putInt(plan, STOPPED, stopped ? 1 : 0);
   }
 
+  /**
+   * Sends the rest of a run to another program. Another thread may call it once the run has begun.
+   */
+  public void switchTo(BpfProgram to) {
+    slot.set(JAVA_INT, 0, to.fd());
+    candidate.update(0, slot);
+  }
+
   /** The packets of all runs so far. Any thread may ask. */
   public long sent() {
     return SharedMemory.getLong(plan, SENT);
@@ -279,8 +287,7 @@ public final class PacketSender implements AutoCloseable {
    *     and after a run at XDP it waits for all processors, which can take longer than the run
    */
   public double send(BpfProgram to, int packets) {
-    slot.set(JAVA_INT, 0, to.fd());
-    candidate.update(0, slot);
+    switchTo(to);
     BpfProgram.TestRun run = sender.testRun(frame, MemorySegment.NULL, MemorySegment.NULL, packets);
     returned = run.returned();
     return run.nanos();
