@@ -269,6 +269,12 @@ static __always_inline int hook_stages(struct __sk_buff *skb, __u32 family)
 	return TC_ACT_UNSPEC;
 }
 
+static __always_inline int hook_source(struct __sk_buff *skb, __u32 family)
+{
+	bpf_tail_call(skb, &families_tc, PROGRAM_SOURCE + (family == FAMILY_IPV6));
+	return TC_ACT_SHOT;
+}
+
 #include "hooks/fast_path.h"
 
 /* The first program: the fast path. */

@@ -250,6 +250,12 @@ static __always_inline int hook_stages(struct xdp_md *ctx, __u32 family)
 	return XDP_PASS;
 }
 
+static __always_inline int hook_source(struct xdp_md *ctx, __u32 family)
+{
+	bpf_tail_call(ctx, &families_xdp, PROGRAM_SOURCE + (family == FAMILY_IPV6));
+	return XDP_DROP;
+}
+
 #include "hooks/fast_path.h"
 
 /* The first program: the fast path. */

@@ -144,7 +144,7 @@ static __always_inline __u32 lru_schedule(__u32 number)
 	if (!service)
 		return 0;
 	ring = READ(service->active) & 1 ? &service->ring[1] : &service->ring[0];
-	return ring->period ? choose_next(ring) : 0;
+	return ring->period ? pick_of_turn(ring, __sync_fetch_and_add(&ring->next, 1)) : 0;
 }
 
 static __always_inline __u32 lru_open(void *table, void *key, struct facts *f, __u32 service, __u32 now)

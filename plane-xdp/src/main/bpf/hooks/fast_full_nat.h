@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * The fast path of full NAT, for both hooks: packets of established connections whose two ends count alike. Others
+ * The fast path of full NAT, for both hooks: data of established connections. Other packets
  * take the stages and hooks/…_full_nat.h.
  */
 #ifndef SLUICE_FAST_FULL_NAT_H
 #define SLUICE_FAST_FULL_NAT_H
 
 #include "../stages/fast_reply.h"
-#include "../stages/full_nat.h"
+#include "../stages/fast_shift.h"
 
 /* A constant: in a plane without these tables the verifier takes out what depends on it. */
 static __always_inline int has_local_ports(void)
@@ -48,10 +48,10 @@ static __always_inline struct given_port *given_beside(struct conn *c)
 	return given_at(MAIN, offset / sizeof(struct conn_set), offset / sizeof(struct conn));
 }
 
-/* New addresses and ports on both ends; hops, MACs and the rest are done. */
+/* New addresses and ports on both ends; hops, MACs and the rest are done. shifted: by shift_numbers(). */
 static __always_inline void change_ends(struct packet *p, const struct address *source,
 					const struct address *destination, __u16 source_port,
-					__u16 destination_port, int complete)
+					__u16 destination_port, __u32 shifted, int complete)
 {
 	__u16 *ports = p->l4;
 	__u64 addresses, of_ports = (__u64)(__u16)~ports[0] + (__u16)~ports[1] + source_port + destination_port;
@@ -73,7 +73,20 @@ static __always_inline void change_ends(struct packet *p, const struct address *
 	}
 	ports[0] = source_port;
 	ports[1] = destination_port;
-	hook_correct_ends(p, addresses, of_ports, complete);
+	hook_correct_ends(p, addresses, of_ports + shifted, complete);
+}
+
+/* The port of a request with GIVEN_SLOW, if its numbers only have to be shifted; else 0. */
+static __always_inline struct local_port *port_to_shift(struct packet *p, struct real *real, struct address *local,
+							__u16 port, __u64 key)
+{
+	__u64 server = endpoint_key(short_address(&real->address, p->family), real->port, IPPROTO_TCP);
+	struct local_port *at = AT(local_ports, ports_of(server, short_address(local, p->family)) + bpf_ntohs(port));
+
+	if (!at || (READ(at->key) ^ key) & (CLIENT_MASK | KEY_LOCK))
+		return 0;
+	at = BEHIND(at, READ(at->key));
+	return at->port == port && needs_only_shift(p, at) && is_plain_request(p, at) ? at : 0;
 }
 
 /* A client's packet to its server, or TO_STAGES. c and meta: the entry that was found for this flow. */
@@ -84,8 +97,10 @@ static __always_inline int hook_fast_source(HOOK_CTX *ctx, void *data, __u32 fam
 	__u64 number = CUT_TO_reals(meta);
 	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
 	struct real *real = AT(reals, number);
+	struct local_port *at = 0;
 	struct address *local;
 	struct hop *hop;
+	__u32 shifted;
 	int complete;
 
 	if (!beside || !real)
@@ -95,7 +110,7 @@ static __always_inline int hook_fast_source(HOOK_CTX *ctx, void *data, __u32 fam
 		return TO_STAGES;
 	locate_headers(&p, family, data);
 	hop = hop_of(real);
-	if (given.owner != owner_of(f->hash, meta) || !given.owner || given.local & GIVEN_SLOW || !real->port ||
+	if (given.owner != owner_of(f->hash, meta) || !given.owner || !real->port ||
 	    real->family != family || has_no_checksum(&p) ||
 	    (READ(c->key) ^ f->key) & (CLIENT_MASK | KEY_LOCK))
 		return TO_STAGES;
@@ -103,15 +118,23 @@ static __always_inline int hook_fast_source(HOOK_CTX *ctx, void *data, __u32 fam
 	if (given.local & TOLD_ALL && !has_usual_options(p.l4, (void *)(long)ctx->data_end))
 		return TO_STAGES;
 	local = AT(local_addresses, given.local);
-	if (!local || (hop->flags & HOOK_HOP_FLAGS) != HOP_RESOLVED ||
+	if (!local)
+		return TO_STAGES;
+	if (unlikely(given.local & GIVEN_SLOW)) {
+		at = port_to_shift(&p, real, local, given.port, f->key);
+		if (!at || at->real != number)
+			return TO_STAGES;
+	}
+	if ((hop->flags & HOOK_HOP_FLAGS) != HOP_RESOLVED ||
 	    !fits_mtu(&p, hop->flags >> HOP_MTU_SHIFT) || !keep_alive(c, meta, clock_now()) ||
 	    !count_fast_packet(number, p.ip_bytes))
 		return TO_STAGES;
 	complete = hook_is_checksum_complete(&p);
+	shifted = at ? shift_numbers(&p, at, 1) : 0;
 	decrement_hops(&p);
 	hook_sum_hops(ctx, family);
 	write_macs(data, hop);
-	change_ends(&p, local, &real->address, given.port, real->port, complete);
+	change_ends(&p, local, &real->address, given.port, real->port, shifted, complete);
 	return hook_send(ctx, hop->ifindex);
 }
 
@@ -152,7 +175,7 @@ static __always_inline struct service *find_fast_client(struct packet *p, struct
 	real = AT(reals, at->real);
 	/* Another port than the service's is one of FTP's data. */
 	if (!service || !service->port || service->mark || service->family != p->family || !real ||
-	    at->local & GIVEN_SLOW || at->server_port != real->port)
+	    at->server_port != real->port || (unlikely(at->local & GIVEN_SLOW) && !needs_only_shift(p, at)))
 		return 0;
 	f.key = key & CLIENT_MASK;
 	set_endpoint(&f, number, service->key);
@@ -199,6 +222,7 @@ static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 	struct local_port *at;
 	struct service *service;
 	struct route *route;
+	__u32 shifted;
 	int complete;
 
 	if (data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
@@ -215,10 +239,11 @@ static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 		return TO_STAGES;
 	count(rewrite_reply(&p));
 	complete = hook_is_checksum_complete(&p);
+	shifted = unlikely(at->local & GIVEN_SLOW) && p.protocol == IPPROTO_TCP ? shift_numbers(&p, at, 0) : 0;
 	decrement_hops(&p);
 	hook_sum_hops(ctx, family);
 	write_macs(data, route->dmac);
-	change_ends(&p, &service->address, &at->client, service->port, p.destination_port, complete);
+	change_ends(&p, &service->address, &at->client, service->port, p.destination_port, shifted, complete);
 	return bpf_redirect(route->ifindex, 0);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
  * The fast path of both hooks. The hook defines what differs: HOOK, HOOK_CTX, HOOK_PASS, HOOK_DROP,
- * HOOK_HOP_FLAGS, hook_stages, and how a frame is measured, rewritten and sent (xdp_write.h, tc_write.h).
+ * HOOK_HOP_FLAGS, hook_stages, hook_source, and how a frame is measured, rewritten and sent (xdp_write.h, tc_write.h).
  */
 #ifndef SLUICE_FAST_PATH_H
 #define SLUICE_FAST_PATH_H
@@ -114,7 +114,55 @@ static __always_inline int is_foreign(__u32 found)
 	return !found && !config.features;
 }
 
-/* A SYN, or TO_STAGES. */
+/*
+ * Makes the SYN of a new connection ready for PROGRAM_SOURCE, as the stages do with full NAT: TO_SOURCE, or
+ * TO_STAGES.
+ */
+static __always_inline int hook_full_syn(HOOK_CTX *ctx, void *data, __u32 family, __u32 number)
+{
+	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
+	struct traffic *total = traffic_of(number);
+	struct outgoing *g = outgoing_space();
+	struct opening *o = opening_space();
+	struct hop *hop;
+
+	p.real = AT(reals, number);
+	if (!total || !g || !o || !p.real || number & HASHED || !p.real->port || p.real->family != family ||
+	    p.real->flags & (REAL_REMOVED | REAL_BY_ROUTE | REAL_LOST) || !is_full_server(number))
+		return TO_STAGES;
+	locate_headers(&p, family, data);
+	hop = hop_of(p.real);
+	if ((hop->flags & HOOK_HOP_FLAGS) != HOP_RESOLVED || p.segment || p.headers > p.ip_bytes ||
+	    !fits_mtu(&p, hop->flags >> HOP_MTU_SHIFT))
+		return TO_STAGES;
+	g->flow = o->flow;
+	g->real = number;
+	g->l3 = sizeof(struct ethhdr);
+	g->l4 = sizeof(struct ethhdr) + plain_ip_bytes(&p);
+	g->headers = p.headers;
+	g->ip_bytes = p.ip_bytes;
+	g->ifindex = hop->ifindex;
+	g->next = 0;
+	g->fragment = 0;
+	g->protocol = IPPROTO_TCP;
+	g->event = EV_SYN;
+	g->pieces = 0;
+	total->packets += 1;
+	total->bytes += p.ip_bytes;
+	decrement_hops(&p);
+	hook_sum_hops(ctx, family);
+	hook_fast_rewrite(&p, number, hop, METHOD_NAT);
+	return TO_SOURCE;
+}
+
+static __always_inline int has_full_nat(__u32 number)
+{
+	struct real *real = AT(reals, number);
+
+	return has_local_ports() && real && real->flags & REAL_FULL;
+}
+
+/* A SYN; TO_STAGES or TO_SOURCE. */
 static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family)
 {
 	__u32 found, service, real;
@@ -131,7 +179,9 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 		count(VERDICT_NO_SERVICE);
 		return HOOK_PASS;
 	}
-	real = open_fast(&p, service, endpoint);
+	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
+	if (real && has_full_nat(real))
+		return hook_full_syn(ctx, data, family, real);
 	return real ? hook_fast_request(ctx, data, family, 0, real) : TO_STAGES;
 }
 
@@ -246,11 +296,14 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 	p.frame_bytes = hook_bytes(ctx);
 	kind = classify(&p);
 	if (unlikely(kind != FAST_DATA)) {
+		int action;
+
 		if (kind == NOT_FAST)
 			return hook_stages(ctx, family);
-		return hook_or_stages(ctx, family,
-				      family == FAMILY_IPV6 ? hook_fast_syn6(ctx, data)
-							    : hook_fast_syn4(ctx, data));
+		action = family == FAMILY_IPV6 ? hook_fast_syn6(ctx, data) : hook_fast_syn4(ctx, data);
+		if (has_local_ports() && action == TO_SOURCE)
+			return hook_source(ctx, family);
+		return hook_or_stages(ctx, family, action);
 	}
 	endpoint = destination_key(&p);
 	found = service_near(endpoint);

@@ -87,6 +87,8 @@ static __always_inline void *value_at(void *map, __u32 number)
 #define GIVEN_MASK 0x5eed000d
 #define LOCAL_MASK 0x5eed000e
 #define GIVEN_EMBRYO_MASK 0x5eed000f
+#define LOCK_MASK 0x5eed0010
+#define OWN_MASK 0x5eed0011
 
 const __u32 service_mask = SERVICE_MASK;
 const __u32 nat_mask = NAT_MASK;
@@ -103,6 +105,8 @@ const __u32 source_mask = SOURCE_MASK;
 const __u32 given_mask = GIVEN_MASK;
 const __u32 local_mask = LOCAL_MASK;
 const __u32 given_embryo_mask = GIVEN_EMBRYO_MASK;
+const __u32 lock_mask = LOCK_MASK;
+const __u32 own_mask = OWN_MASK;
 
 #define BAKED(constant)                                                                            \
 	({                                                                                         \
@@ -138,12 +142,15 @@ const __u32 given_embryo_mask = GIVEN_EMBRYO_MASK;
 #define CUT_TO_presence(n) CUT(n, PRESENCE_MASK)
 #define CUT_TO_embryos(n) CUT(n, EMBRYO_MASK)
 #define CUT_TO_embryos6(n) CUT(n, EMBRYO_MASK)
+#define CUT_TO_owns(n) CUT(n, OWN_MASK)
+#define CUT_TO_locks(n) CUT(n, LOCK_MASK)
 #define CUT_TO_sources(n) CUT(n, SOURCE_MASK)
 #define CUT_TO_given_ports(n) CUT(n, GIVEN_MASK)
 #define CUT_TO_given_embryos(n) CUT(n, GIVEN_EMBRYO_MASK)
 #define CUT_TO_local_ports(n) CUT(n, LOCAL_MASK)
 #define CUT_TO_proxied_ports(n) CUT(n, LOCAL_MASK)
 #define CUT_TO_local_addresses(n) ((__u64)(n) & (LOCALS - 1))
+#define CUT_TO_busy_marks(n) CUT(n, OWN_SLOTS - 1)
 #define CUT_TO_devices(n) ((__u64)(n) & (DEVICES - 1))
 
 #define PERCPU_MAP(name, value_type, entries)                                                     \
@@ -242,8 +249,13 @@ TABLE(clients6, struct client_set);
 TABLE(embryos6, struct client_set);
 
 /* hash of a connection's key -> 1 while somebody opens it; programs. */
-#define LOCKS 4096
-ARRAY_MAP(locks, __u64, LOCKS, 0);
+TABLE(locks, struct lock);
+
+/* processor * OWN_SLOTS + slot -> include/busy.h; programs, each on its own processor, and Java. */
+TABLE(owns, struct own);
+
+/* slot -> the same; programs. */
+TABLE_OF(busy_marks, struct busy_mark, OWN_SLOTS);
 
 /* Full NAT; these are small until a server needs it. Real number -> what it sees of its clients; Java, but next. */
 TABLE(sources, struct source);
@@ -337,13 +349,11 @@ static __always_inline void count_event(enum event event)
 #define WRITE(x, v) (*(volatile __typeof__(x) *)&(x) = (v))
 #endif
 
-/* Counts a dropped packet for its service. */
-static __always_inline void count_drop(__u32 verdict, __u32 service)
-{
-	struct drops *of = AT(drops, service);
-
-	if (of && service && verdict < VERDICT_COUNT && !ASKS)
-		__sync_fetch_and_add(&of->packets[verdict], 1);
-}
+/* A write takes the cache line from all other processors, even if it changes nothing. */
+#define WRITE_IF_OTHER(x, v)                                                                       \
+	({                                                                                         \
+		if (READ(x) != (v))                                                                \
+			WRITE(x, v);                                                               \
+	})
 
 #endif

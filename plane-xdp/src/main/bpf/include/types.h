@@ -286,7 +286,8 @@ static __always_inline struct hop *hop_of(struct real *real)
 }
 
 /*
- * Connections of a real server by activity; atomics from both sides. Overloaded is set when their
+ * Connections of a real server by activity, but for what busy processors hold back (struct own), so a count may be
+ * below zero for a moment; atomics from both sides. Overloaded is set when their
  * sum reaches upper and cleared when it falls below lower; upper 0: never.
  */
 struct load {
@@ -296,6 +297,51 @@ struct load {
 	__u32 lower;
 	__u32 overloaded;
 	__u32 same; /* the next real with the same address and port: replies look there, too; 0: none */
+};
+
+/*
+ * What one processor knows of a counter or cursor that all of them share: include/busy.h. Only that processor
+ * writes it, but Java collects the amount, by compare-and-swap.
+ */
+struct own {
+	__u64 held;  /* the number of what it is for | what has yet to be added to that << OWN_SHIFT */
+	__u64 value; /* its own cursor */
+	__u32 tick;  /* jiffies */
+	__u32 uses;  /* in that tick */
+	__u16 met;   /* how often it has found another processor's mark */
+	__u16 left;  /* of what was taken in advance */
+	__u16 enough;	/* in this tick a search for a local port ends with one of this use: PORT_… */
+	__u16 shortage; /* so many searches in a row found no port but that of a handshake */
+};
+
+/* Who has last used the value of a slot a lot, and when. Only a hint. */
+struct busy_mark {
+	__u32 processor;
+	__u32 tick;
+};
+
+#define OWN_SHIFT 24
+/* Of a server the amount is: active + (inactive << OWN_INACTIVE_SHIFT). */
+#define OWN_INACTIVE_SHIFT 20
+/* Of a service's counter the number is: service << OWN_COUNTER_BITS | a verdict, or OWN_HALF_OPEN. */
+#define OWN_COUNTER_BITS 6
+#define OWN_HALF_OPEN 63
+
+/* A processor's slots: where those of each kind begin. */
+#define OWN_LOADS 0	  /* 1,024, by server */
+#define OWN_COUNTERS 1024 /* 256, four for a service */
+#define OWN_TURNS 1280	  /* 256, by service */
+#define OWN_PORTS 1536	  /* 256, by server */
+#define OWN_SCANS 1792	  /* 128, by service */
+#define OWN_GUARDS 1920	  /* 64, by service */
+#define OWN_DEFENCE 1984
+#define OWN_SPILLS 1985
+#define OWN_HOLDING 1986 /* tick: when it last held a change of a server's connections */
+#define OWN_SLOTS 2048
+
+/* Of the keys with one hash. */
+struct lock {
+	__u64 held;
 };
 
 /* Per CPU. */

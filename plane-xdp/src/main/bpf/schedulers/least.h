@@ -10,6 +10,10 @@
  * nq     0 when idle, else as sed
  * fo     1                weight
  * ovf    1                weight; only servers with active <= weight
+ *
+ * A long list is too dear for each of very many connections. When a processor has looked at SCAN_BUDGET servers
+ * of a service in one tick, it compares only its last choice with the next servers in turn. A server with too few
+ * connections is soon met, and stays the choice until it has caught up.
  */
 #ifndef SLUICE_LEAST_H
 #define SLUICE_LEAST_H
@@ -23,7 +27,38 @@ struct least {
 	__u32 best; /* a real's number; 0: none yet */
 	__u64 cost;
 	__u64 weight;
+	__u32 best_at;
+	__u32 holder; /* this processor + 1, if it holds back changes of servers' connections */
 };
+
+#define SCAN_BUDGET 16384
+#define SAMPLE 3
+
+/*
+ * What this processor holds back. In this tick it counts as if each processor had done the same: they all see
+ * the same gap, and would else all fill it.
+ */
+static __always_inline void add_held(struct candidate *c, struct least *l)
+{
+	struct own *own = own_at(l->holder - 1, OWN_LOADS + (c->number & 1023));
+	__s64 times, active, inactive;
+	__u64 held;
+
+	if (!own)
+		return;
+	held = READ(own->held);
+	if ((held & OWN_NUMBER) != c->number)
+		return;
+	times = own->tick == own_tick() ? processors() : 1;
+	active = active_of(held) * times;
+	inactive = inactive_of(held) * times;
+	if (l->policy & POLICY_ALL_LOAD) {
+		active += inactive;
+		inactive = 0;
+	}
+	c->active = at_least_zero(c->active + active);
+	c->inactive = at_least_zero(c->inactive + inactive);
+}
 
 static __always_inline __u64 cost_of(struct candidate *c, __u32 policy)
 {
@@ -56,6 +91,8 @@ __noinline int least_in_line(struct least *l)
 		l->at++;
 		if (!c.weight)
 			continue;
+		if (l->holder)
+			add_held(&c, l);
 		if ((l->policy & POLICY_MASK) == POLICY_OVF && c.active > c.weight)
 			continue;
 		cost = cost_of(&c, l->policy);
@@ -63,24 +100,62 @@ __noinline int least_in_line(struct least *l)
 		if (l->best && l->cost * weight <= cost * l->weight)
 			continue;
 		l->best = c.number;
+		l->best_at = l->at - 1;
 		l->cost = cost;
 		l->weight = weight;
 	}
 	return 1;
 }
 
+/* This processor's slot for a service whose list may be sampled. value: its last choice << 32 | the next place. */
+static __always_inline struct own *own_scan(struct pick *p)
+{
+	__u32 policy = p->policy & POLICY_MASK;
+
+	if (p->count <= POOL_LINE || policy < POLICY_LC || policy > POLICY_NQ)
+		return 0;
+	return take_cursor(OWN_SCANS + (p->service & 127), p->service & OWN_NUMBER);
+}
+
+static __always_inline void sample(struct least *l, struct pick *p, struct own *own)
+{
+	__u32 last = own->value >> 32, next = own->value;
+
+	l->at = p->base + (last < p->count ? last : 0);
+	l->end = l->at + 1;
+	least_in_line(l);
+	if (next >= p->count)
+		next = 0;
+	l->at = p->base + next;
+	l->end = p->base + (next + SAMPLE < p->count ? next + SAMPLE : p->count);
+	own->value = next + SAMPLE;
+	least_in_line(l);
+}
+
 __noinline int choose_least(struct pick *p)
 {
 	struct least l = {};
+	struct own *own;
 
 	if (!p)
 		return -VERDICT_BROKEN;
-	l.at = p->base;
-	l.end = p->base + p->count;
 	l.policy = p->policy;
-	for (int i = 0; i < LINES_AT_MOST; i++)
-		if (!least_in_line(&l))
-			break;
+	l.holder = bpf_get_smp_processor_id() + 1;
+	own = own_at(l.holder - 1, OWN_HOLDING);
+	if (!own || own_tick() - own->tick > 1)
+		l.holder = 0;
+	own = own_scan(p);
+	if (own && (own->uses - 1) * p->count >= SCAN_BUDGET)
+		sample(&l, p, own);
+	if (!l.best) {
+		l.at = p->base;
+		l.end = p->base + p->count;
+		for (int i = 0; i < LINES_AT_MOST; i++)
+			if (!least_in_line(&l))
+				break;
+	}
+	if (own)
+		own->value = (__u64)(l.best_at - p->base) << 32 | (__u32)own->value;
 	return l.best ? (int)l.best : -VERDICT_NO_SERVER;
 }
 

@@ -27,8 +27,8 @@ static __always_inline int former_at(struct candidate *c, __u32 number, __u32 se
 		return 0;
 	c->number = number;
 	c->weight = READ(real->weight);
-	c->active = READ(load->active);
-	c->inactive = READ(load->inactive);
+	c->active = at_least_zero(READ(load->active));
+	c->inactive = at_least_zero(READ(load->inactive));
 	return 1;
 }
 
@@ -63,7 +63,7 @@ __noinline int idle_in_line(struct idle *l)
 		l->at++;
 		real = AT(reals, number);
 		load = AT(loads, number);
-		if (real && load && READ(load->active) * 2 < READ(real->weight)) {
+		if (real && load && at_least_zero(READ(load->active)) * 2 < READ(real->weight)) {
 			l->found = 1;
 			return 0;
 		}
@@ -267,7 +267,7 @@ __noinline int choose_local(struct pick *p)
 	key_of(&key, p);
 	place = place_of_key(&key);
 	if (place && !is_forgotten(place, p, life)) {
-		place->used = p->now;
+		WRITE_IF_OTHER(place->used, p->now);
 		if (sets)
 			return choose_one_of(p, place);
 		if (member_at(&c, place->member[0], p->service) && c.weight && !is_busy(&c, p))

@@ -10,7 +10,7 @@
 #define SLUICE_PICK_H
 
 #include "../include/cursor.h"
-#include "../include/maps.h"
+#include "../include/load.h"
 #include "../include/verdict.h"
 
 /* Longest list: this many lines of 16 servers; Java refuses more. */
@@ -34,6 +34,12 @@ struct pick {
 
 /* 0 -> the choice being made, as the stack is too small; a processor makes one at a time. */
 PERCPU_MAP(picks, struct pick, 1);
+
+/* This processor's slot for the ring's cursor. While that is busy, each processor goes round by itself. */
+static __always_inline struct own *own_turn(struct pick *p)
+{
+	return take_cursor(OWN_TURNS + (p->service & 255), (p->service << 1 | p->which) & OWN_NUMBER);
+}
 
 /* A server as a scheduler sees it. */
 struct candidate {
@@ -64,8 +70,8 @@ static __always_inline void look_at(struct candidate *c, __u32 number, __u32 pol
 	if (!real || !load || READ(load->overloaded))
 		return;
 	c->weight = READ(real->weight);
-	c->active = READ(load->active);
-	c->inactive = READ(load->inactive);
+	c->active = at_least_zero(READ(load->active));
+	c->inactive = at_least_zero(READ(load->inactive));
 	LEAVE_OUT_ENDED(number, c->active, c->inactive);
 	if (policy & POLICY_ALL_LOAD) {
 		c->active += c->inactive;

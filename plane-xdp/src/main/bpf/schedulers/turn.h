@@ -85,6 +85,7 @@ __noinline int choose_turn(struct pick *p)
 {
 	struct service *service;
 	struct ring *ring;
+	struct own *own;
 	struct turn t;
 	__u64 before, after;
 	__u32 step, top;
@@ -98,8 +99,9 @@ __noinline int choose_turn(struct pick *p)
 	step = (p->policy & POLICY_MASK) == POLICY_WRR ? ring->preamble : 0;
 	service = BEHIND(service, READ(service->active));
 	top = p->which ? service->top[1] : service->top[0];
+	own = own_turn(p);
 	for (int attempt = 0; attempt < 4; attempt++) {
-		before = READ(ring->next);
+		before = is_busy_slot(own) ? own->value : READ(ring->next);
 		t.at = before >> 32;
 		t.count = p->count;
 		t.base = p->base;
@@ -110,9 +112,11 @@ __noinline int choose_turn(struct pick *p)
 		if (!t.found)
 			return -VERDICT_NO_SERVER;
 		after = (__u64)t.at << 32 | (step ? t.level : 0);
+		if (own)
+			own->value = after;
 		/* Another processor may have taken this turn meanwhile. */
-		if (__sync_val_compare_and_swap(&ring->next, before, after) == before)
-			return t.found;
+		if (is_busy_slot(own) || __sync_val_compare_and_swap(&ring->next, before, after) == before)
+			break;
 	}
 	return t.found;
 }

@@ -249,6 +249,17 @@ static __always_inline int free_way(__u32 number)
 	return 0;
 }
 
+/* Java asks only whether the count has changed since its last sweep, so a busy processor counts once in a tick. */
+static __always_inline void count_spill(__u32 place)
+{
+	struct own *own = take_cursor(OWN_SPILLS, 0);
+
+	if (is_busy_slot(own) && own->uses > 1 && READ(config.spilled) & SPILLED_TO(place))
+		return;
+	if (!(__sync_fetch_and_add(&config.spilled, 1) & SPILLED_TO(place)))
+		__sync_fetch_and_or(&config.spilled, SPILLED_TO(place));
+}
+
 /*
  * The first free way among the places for overflow: set * WAYS + way + 1; 0: there is none. Where somebody
  * found none, nobody searches in that tick: a flood that fills the table would pay for 16 cache misses a packet.
@@ -266,8 +277,7 @@ __noinline int find_room(struct flow *f)
 			continue;
 		/* Before the entry can be looked for; counted first, as Java resets what nobody has changed. */
 		mark(f->hash, overflow_pattern(f->hash));
-		if (!(__sync_fetch_and_add(&config.spilled, 1) & SPILLED_TO(i)))
-			__sync_fetch_and_or(&config.spilled, SPILLED_TO(i));
+		count_spill(i);
 		return number * WAYS + way;
 	}
 	WRITE(config.full_at, f->now);
@@ -354,34 +364,33 @@ __noinline int claim_embryo(struct flow *f, __u32 real, __u32 state)
 
 static __always_inline __u32 lock_number(struct flow *f)
 {
-	return f->hash >> 52 & (LOCKS - 1);
+	return CUT_TO_locks(f->hash >> 44);
 }
 
 /*
  * Locks this key, so that no other processor opens the same connection; 0: another one held it too
  * long.
  */
-static __always_inline __u64 *lock_key(struct flow *f)
+static __always_inline struct lock *lock_key(struct flow *f)
 {
-	__u32 number = lock_number(f);
-	__u64 *lock = bpf_map_lookup_elem(&locks, &number);
+	struct lock *lock = AT(locks, lock_number(f));
 
 	if (!lock)
 		return 0;
-	if (__sync_val_compare_and_swap(lock, 0, 1) == 0)
+	if (__sync_val_compare_and_swap(&lock->held, 0, 1) == 0)
 		return lock;
 	count_event(EVENT_WAITED);
 	for (int i = 0; i < SPINS; i++) {
-		if (READ(*lock) == 0 && __sync_val_compare_and_swap(lock, 0, 1) == 0)
+		if (READ(lock->held) == 0 && __sync_val_compare_and_swap(&lock->held, 0, 1) == 0)
 			return lock;
 		bpf_ktime_get_ns();
 	}
 	return 0;
 }
 
-static __always_inline void unlock_key(__u64 *lock)
+static __always_inline void unlock_key(struct lock *lock)
 {
-	PUBLISH(*lock, 0);
+	PUBLISH(lock->held, 0);
 }
 
 #endif

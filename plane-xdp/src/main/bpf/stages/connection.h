@@ -95,7 +95,7 @@ static __always_inline int is_spared(struct opening *o)
 __noinline int without_server(struct opening *o)
 {
 	struct service *service;
-	__u64 *lock;
+	struct lock *lock;
 	struct conn *c;
 	__u32 meta;
 

@@ -10,7 +10,7 @@
 #ifndef SLUICE_ENTRY_H
 #define SLUICE_ENTRY_H
 
-#include "../include/maps.h"
+#include "../include/load.h"
 
 /* States that count as active (docs/development/ipvs.md#states-and-times), as bits. */
 #define ACTIVE_STATES                                                                             \
@@ -59,11 +59,6 @@ static __always_inline int is_expired(__u32 meta, __u32 age)
 	return age > config.timeout[state_of(meta)];
 }
 
-static __always_inline __u64 connections_of(struct load *load)
-{
-	return READ(load->active) + READ(load->inactive);
-}
-
 static __always_inline int is_template(__u32 state)
 {
 	return (state & STATE_MASK & ~1U) == ST_TEMPLATE;
@@ -72,46 +67,27 @@ static __always_inline int is_template(__u32 state)
 /* One connection more. Templates are none. */
 static __always_inline void enter_load(__u32 real, __u32 state)
 {
-	struct load *load = AT(loads, real);
-	__u32 upper;
-
-	if (!load || is_template(state))
-		return;
-	if (is_active(state))
-		__sync_fetch_and_add(&load->active, 1);
-	else
-		__sync_fetch_and_add(&load->inactive, 1);
-	upper = READ(load->upper);
-	if (upper && connections_of(load) >= upper)
-		WRITE(load->overloaded, 1);
+	if (!ASKS && !is_template(state))
+		change_load(real, is_active(state), 1 - is_active(state));
 }
 
 /* One connection less. */
 static __always_inline void leave_load(__u32 real, __u32 state)
 {
-	struct load *load = AT(loads, real);
-
-	if (!load || is_template(state))
+	if (is_template(state))
 		return;
 	set_ended(real, is_active(state));
-	if (is_active(state))
-		__sync_fetch_and_add(&load->active, -1ULL);
-	else
-		__sync_fetch_and_add(&load->inactive, -1ULL);
-	if (READ(load->overloaded) && connections_of(load) < READ(load->lower))
-		WRITE(load->overloaded, 0);
+	if (!ASKS)
+		change_load(real, -is_active(state), is_active(state) - 1);
 }
 
 /* A connection that is active now, or no longer. */
 static __always_inline void move_load(__u32 real, __u32 state)
 {
-	struct load *load = AT(loads, real);
-	__u64 sign = is_active(state) ? 1 : -1ULL;
+	int sign = 2 * is_active(state) - 1;
 
-	if (!load)
-		return;
-	__sync_fetch_and_add(&load->active, sign);
-	__sync_fetch_and_add(&load->inactive, -sign);
+	if (!ASKS)
+		change_load(real, sign, -sign);
 }
 
 #endif

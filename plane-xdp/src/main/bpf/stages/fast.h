@@ -27,6 +27,8 @@
 
 /* Returned in place of a hook's action: not a fast-path packet, process it in the full program. */
 #define TO_STAGES -2
+/* Likewise: it is ready for PROGRAM_SOURCE, which gives it a local port. */
+#define TO_SOURCE -3
 
 /* The kind of packet, by its headers. */
 enum fast_kind {
@@ -130,20 +132,22 @@ static __always_inline enum fast_kind classify(struct packet *p)
 
 /*
  * Refreshes an entry whose state this packet does not change; 0: leave it to the full program. The _NEW
- * states are established only after half a second (config.settle).
+ * states are established only after half a second (config.settle). The time is written eight times a second at
+ * most: other processors read the entries beside it.
  */
 static __always_inline int keep_alive(struct conn *c, __u32 meta, __u32 now)
 {
 	__u32 seen = READ(c->seen), state;
 
 	if (likely((meta & STATE_MASK << STATE_SHIFT) == ST_ESTABLISHED << STATE_SHIFT &&
-		   seen == now))
+		   now - seen <= config.settle / 4))
 		return 1;
 	state = state_of(meta);
 	if (state == ST_ESTABLISHED || state == ST_UDP) {
 		if (now - seen > config.common)
 			return 0;
-		WRITE(c->seen, now);
+		if (now - seen > config.settle / 4)
+			WRITE(c->seen, now);
 		return 1;
 	}
 	return (state == ST_ESTABLISHED_NEW || state == ST_UDP_NEW) && now - seen < config.settle;

@@ -60,7 +60,7 @@ static __always_inline __u32 hash_syn(struct service *service, struct flow *f, _
  * nothing is called here that counts its calls. In a flood each SYN comes here, so only the fields that are
  * read are written: describe_opening() would take a tenth longer.
  */
-static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 endpoint)
+static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 endpoint, int full_nat)
 {
 	struct service *service = AT(services, number);
 	struct opening *o = opening_space();
@@ -81,6 +81,10 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	hashed = hash_syn(service, &o->flow, o->destination);
 	if (hashed)
 		return hashed;
+	if (full_nat) {
+		fetch_embryo(o->flow.hash);
+		fetch_embryo_port(o->flow.hash);
+	}
 	o->event = EV_SYN;
 	o->protocol = IPPROTO_TCP;
 	o->moved = 0;

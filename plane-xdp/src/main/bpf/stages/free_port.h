@@ -30,7 +30,7 @@ struct holder {
 /* The flow's entry in either table; 0: it has none. */
 static __always_inline int find_holder(struct flow *f, struct holder *h)
 {
-	__u32 place = place_of_conn(f, MAIN), number;
+	__u32 place = may_be_present(f->hash) ? place_of_conn(f, MAIN) : 0, number;
 	enum table table = MAIN;
 	struct conn_set *set;
 
@@ -97,7 +97,8 @@ struct port_search {
 	__u32 own;     /* a persistent client's local address: its place in the range + 1; 0: any */
 	__u32 use;     /* of the best port so far: PORT_… */
 	__u32 step;    /* and how far that is from the turn */
-	__u32 foreign; /* ports that were free, but another server or address had their slot */
+	__u16 foreign; /* ports that were free, but another server or address had their slot */
+	__u16 enough;  /* a port of this use ends the search at once */
 };
 
 /* What goes to a server by full NAT; the programs of full_nat.h go on with it. */
@@ -232,17 +233,28 @@ static __always_inline int use_by(struct outgoing *o, const struct local_port *a
 	return state == ST_UDP_NEW ? use_by_datagram(at, silent) : use_by_closing(at, state, h->table, silent);
 }
 
-/* A first look, without a lock: while an entry moves, its port may seem free. take_port() decides. */
-__noinline int use_of_port(struct outgoing *o, __u32 place)
+/*
+ * A first look, without a lock: while an entry moves, its port may seem free. take_port() decides. next: the place of
+ * the following port, which is read ahead while this one's holder comes from memory.
+ */
+__noinline int use_of_port(struct outgoing *o, __u32 place, __u32 next)
 {
-	struct local_port *at = AT(local_ports, place);
+	struct local_port *at = AT(local_ports, place), *ahead = AT(local_ports, next);
 	struct holder h;
 	__u64 key;
 
-	if (!o || !at)
+	if (!o || !at || !ahead)
 		return PORT_TAKEN;
 	key = READ(at->key);
-	return key & KEY_LOCK ? PORT_TAKEN : use_by(o, at, key, &h);
+	if (key & KEY_LOCK)
+		return PORT_TAKEN;
+	if (key) {
+		recall_flow(&o->other, at, key);
+		(void)READ(ahead->key);
+		fetch_embryo(o->other.hash);
+		fetch_embryo_port(o->other.hash);
+	}
+	return use_by(o, at, key, &h);
 }
 
 /* Replies to this port would look like requests to a service: the local address may be a virtual one, too. */
@@ -295,7 +307,10 @@ __noinline int try_port(struct outgoing *o, __u32 i)
 	address = (o->search.range & 0xffff) + (own ? own - 1 : number % count);
 	port = local_port(number / count, unseen);
 	place = place_of_port(o->real, address, o->server_port, o->protocol, port);
-	use = use_of_port(o, place);
+	number++;
+	use = use_of_port(o, place,
+			  place_of_port(o->real, (o->search.range & 0xffff) + (own ? own - 1 : number % count),
+					o->server_port, o->protocol, local_port(number / count, unseen)));
 	local = AT(local_addresses, address);
 	at = AT(local_ports, place);
 	if (use == PORT_TAKEN && at && at->port != port)
@@ -309,7 +324,7 @@ __noinline int try_port(struct outgoing *o, __u32 i)
 		o->search.step = step;
 	}
 	use = o->search.use;
-	return use == PORT_FREE || (use == PORT_IDLE && i >= PORTS_BEFORE_IDLE) ||
+	return use <= o->search.enough || (use == PORT_IDLE && i >= PORTS_BEFORE_IDLE) ||
 	       (use == PORT_HALF_OPEN && i >= PORTS_BEFORE_HALF_OPEN);
 }
 
@@ -326,29 +341,76 @@ static __always_inline __u32 own_address(struct outgoing *o, __u32 count)
 	return (__u32)mix(folded_client(&o->flow)) % count + 1;
 }
 
-/* Chooses an address and port for the flow; 0: there is none. */
-static __always_inline int choose_port(struct outgoing *o)
+/* So many turns a processor takes at once while a server's cursor is busy. */
+#define PORTS_IN_ADVANCE 256
+
+static __always_inline __u32 next_turn(struct source *source, struct own *own)
 {
-	struct source *source = AT(sources, o->real);
+	if (!is_busy_slot(own)) {
+		if (own)
+			own->left = 0;
+		return __sync_fetch_and_add(&source->next, 1);
+	}
+	if (!own->left) {
+		own->value = __sync_fetch_and_add(&source->next, PORTS_IN_ADVANCE);
+		own->left = PORTS_IN_ADVANCE;
+	}
+	own->left--;
+	return own->value++;
+}
+
+/* The next search need not look at these ports again. */
+static __always_inline void skip_turns(struct source *source, struct own *own, __u32 turns)
+{
+	if (!is_busy_slot(own)) {
+		__sync_fetch_and_add(&source->next, turns);
+		return;
+	}
+	own->value += turns;
+	if (turns < PORTS_IN_A_ROW)
+		own->left -= lesser(turns, own->left);
+}
+
+/* One such search may be bad luck in a crowded table, and must not cost other clients their handshakes. */
+#define SEARCHES_OF_SHORTAGE 4
+
+/* In a flood the next searches would find nothing better either, and each look waits for memory. */
+static __always_inline void note_search(struct own *own, __u32 use)
+{
+	if (!own || own->uses < BUSY)
+		return;
+	own->shortage = use == PORT_HALF_OPEN ? own->shortage + 1 : 0;
+	if (use > own->enough && (use == PORT_IDLE || own->shortage >= SEARCHES_OF_SHORTAGE))
+		own->enough = use;
+}
+
+/* Chooses an address and port for the flow; 0: there is none. */
+__noinline int choose_port(struct outgoing *o)
+{
+	struct source *source = o ? AT(sources, o->real) : 0;
+	struct own *own;
 
 	if (!source)
 		return 0;
-	o->search.turn = __sync_fetch_and_add(&source->next, 1);
+	own = take_cursor(OWN_PORTS + (o->real & 255), o->real & REAL_MASK);
+	o->search.turn = next_turn(source, own);
 	o->search.range = READ(source->range);
 	o->search.own = own_address(o, o->search.range >> 16);
 	o->search.use = PORT_TAKEN;
 	o->search.foreign = 0;
+	o->search.enough = own ? own->enough : PORT_FREE;
 #pragma nounroll
 	for (__u32 i = 0; i < PORTS_AT_MOST; i++)
 		if (try_port(o, i))
 			break;
 	if (o->search.use == PORT_TAKEN) {
 		if (o->search.foreign >= PORTS_AT_MOST / 4)
-			WRITE(config.ports_crowded, 1);
+			WRITE_IF_OTHER(config.ports_crowded, 1);
 		return 0;
 	}
-	if (o->search.step) /* the next search need not look at these again */
-		__sync_fetch_and_add(&source->next, o->search.step);
+	note_search(own, o->search.use);
+	if (o->search.step)
+		skip_turns(source, own, o->search.step);
 	return 1;
 }
 
@@ -367,7 +429,7 @@ __noinline int take_port(struct outgoing *o)
 {
 	struct local_port *at = o ? AT(local_ports, o->place) : 0;
 	struct holder h;
-	__u64 *lock = 0;
+	struct lock *lock = 0;
 	int taken;
 
 	if (!at)

@@ -201,6 +201,20 @@ static __always_inline int resume(struct packet *p, struct outgoing *g)
 	return point_to(p, g->l3, g->l4);
 }
 
+/* Linux begins the options of a SYN with MSS, SACK and timestamps. Reading these is faster than walking them. */
+static __always_inline int read_usual_syn(HOOK_CTX *ctx, struct outgoing *g)
+{
+	struct tcphdr *tcp = tcp_at(ctx, g->l4);
+	__u8 *option = (__u8 *)(tcp + 1);
+
+	if (!tcp || tcp->doff != 10 || (void *)(option + 20) > (void *)(long)ctx->data_end ||
+	    *(__u16 *)option != bpf_htons(TCP_OPTION_MSS << 8 | 4) || word32(option + 4) != bpf_htonl(0x0402080a))
+		return 0;
+	g->first = bpf_ntohl(tcp->seq);
+	g->stamped = bpf_ntohl(word32(option + 8));
+	return 1;
+}
+
 /* Reads the numbers of a SYN, by which its port may go on, and of a reset. */
 static __always_inline void read_numbers(HOOK_CTX *ctx, struct outgoing *g)
 {
@@ -217,7 +231,7 @@ static __always_inline void read_numbers(HOOK_CTX *ctx, struct outgoing *g)
 		g->event = EV_SYN; /* to its server */
 	if (g->event != EV_SYN && g->event != EV_RST)
 		return;
-	s = read_segment(ctx, g->l4);
+	s = !proven && read_usual_syn(ctx, g) ? 0 : read_segment(ctx, g->l4);
 	if (!s)
 		return;
 	g->first = proven && proof ? proof->first - 1 : s->first;

@@ -44,6 +44,15 @@ static __always_inline struct given_port *given_at(enum table table, __u32 numbe
 	return set ? &set->way[way & (WAYS - 1)] : 0;
 }
 
+/* Reads where a half-open connection's port mostly is, so that the memory sends it together with the entry. */
+static __always_inline void fetch_embryo_port(__u64 hash)
+{
+	struct given_port *given = given_at(EMBRYONIC, set_of(EMBRYONIC, hash, 0), 0);
+
+	if (given)
+		(void)READ(given->owner);
+}
+
 /* All of it at once, so that nobody sees half of a change. */
 static __always_inline struct given_port read_given(const struct given_port *at)
 {
@@ -70,12 +79,18 @@ __noinline int place_of_conn(struct flow *f, int table)
 	places = places_of(table, f->hash);
 #pragma nounroll
 	for (int i = 0; i < PLACES; i++) {
+		struct conn_set *set;
 		__u32 number;
 		int way;
 
+		if (!(places >> i))
+			break;
 		if (!(places >> i & 1))
 			continue;
 		number = place_of(table, f->hash, i);
+		set = conn_set_at(table, number);
+		if (!set || way_in_set(set, f->key) >= WAYS)
+			continue; /* spares the call */
 		way = way_of(f, table, number);
 		if (way)
 			return number * WAYS + way;

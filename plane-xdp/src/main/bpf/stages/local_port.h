@@ -179,7 +179,7 @@ __noinline int find_port(struct outgoing *o)
 {
 	struct given_port given;
 	struct holder h;
-	__u64 *lock;
+	struct lock *lock;
 	int found = 0;
 
 	if (!o)

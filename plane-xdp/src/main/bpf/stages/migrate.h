@@ -110,7 +110,7 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 __noinline int migrate_conn(struct migrated_conn *h)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
-	__u64 *lock;
+	struct lock *lock;
 	int there;
 
 	if (!h || !make_migrated_flow(&f, h))

@@ -62,7 +62,8 @@ __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 s
 	struct local_port *at = AT(local_ports, place);
 	struct flow other = {};
 	struct holder h;
-	__u64 key, *lock = 0;
+	struct lock *lock = 0;
+	__u64 key;
 	int held, outcome = OUTCOME_NO_ROOM;
 
 	if (!f || !at)
@@ -171,7 +172,7 @@ __noinline int forget_flow(struct flow *f)
 __noinline int migrate_with_port(struct migrated_port *m)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
-	__u64 *lock;
+	struct lock *lock;
 	int outcome = OUTCOME_NO_ROOM;
 
 	if (!m || !make_migrated_flow(&f, &m->conn))

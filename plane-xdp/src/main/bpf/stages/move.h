@@ -72,7 +72,8 @@ __noinline int move_entry(__u32 set, __u32 way)
 	struct conn_set *entries = AT(conns, set);
 	struct flow f = {}; /* on the stack: a packet may come in between and use a processor's own space */
 	struct conn *c;
-	__u64 key, *lock;
+	struct lock *lock;
+	__u64 key;
 	__u32 meta, state;
 	int lay;
 

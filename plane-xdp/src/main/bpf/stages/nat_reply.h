@@ -107,7 +107,7 @@ __noinline int open_by_server(struct opening *o, __u32 number)
 	struct real *real = AT(reals, number);
 	struct service *service;
 	__u32 service_number, meta;
-	__u64 *lock;
+	struct lock *lock;
 
 	/* With full NAT the packet's destination is no client. */
 	if (!o || !real || o->protocol != IPPROTO_UDP || real->flags & (REAL_REMOVED | REAL_FULL))

@@ -140,18 +140,57 @@ static __always_inline __u32 first_state(__u32 number, struct opening *o)
 
 #define FTP_DATA bpf_htons(20)
 
-/* The service's limit of new connections in a second. Two processors may both begin a new one. */
-__noinline int is_within_guard(struct service *service, __u32 now)
+/* This processor's slot for a service's limit. What it took in advance in an earlier tick goes back. */
+static __always_inline struct own *own_guard(__u32 number)
 {
+	__u64 due;
+	struct own *own = take_own(OWN_GUARDS + (number & 63), number & OWN_NUMBER, &due);
+	struct service *former = AT(services, due & OWN_NUMBER);
+
+	if (own && own->uses == 1 && own->left) {
+		if (former && own->value == READ(former->guard_begin))
+			__sync_fetch_and_add(&former->guard_count, -own->left);
+		own->left = 0;
+	}
+	return own;
+}
+
+/*
+ * The service's limit of new connections in a second. Two processors may both begin a new one. Busy processors take
+ * connections in advance, together less than a hundredth of the limit.
+ */
+__noinline int is_within_guard(struct service *service, __u32 number, __u32 now)
+{
+	struct own *own = own_guard(number);
+	__s64 guard, count, batch = 1;
+
 	if (!service)
 		return 0;
-	if (now - READ(service->guard_begin) >= 2 * config.settle) {
+	/* Another processor may have begun the second with a newer clock. */
+	if (now - READ(service->guard_begin) + SKEW >= 2 * config.settle + SKEW) {
 		if (ASKS)
 			return 1; /* the first one of a new second */
 		WRITE(service->guard_begin, now);
 		WRITE(service->guard_count, 0);
 	}
-	return __sync_fetch_and_add(&service->guard_count, 1) < service->guard;
+	guard = service->guard;
+	if (is_busy_slot(own)) {
+		if (own->left && own->value == READ(service->guard_begin)) {
+			own->left--;
+			return 1;
+		}
+		batch += lesser((__u32)guard / THRESHOLD_PARTS / processors(), 0xffff);
+	}
+	if ((__s32)READ(service->guard_count) >= guard)
+		return 0;
+	count = (__s32)__sync_fetch_and_add(&service->guard_count, batch);
+	if (count >= guard)
+		return 0;
+	if (is_busy_slot(own)) {
+		own->left = lesser(guard - count, batch) - 1;
+		own->value = READ(service->guard_begin);
+	}
+	return 1;
 }
 
 /* Is the packet an answer, or still to be asked about? conntrack knows TCP and UDP. */
@@ -162,21 +201,23 @@ static __always_inline int is_for_kernel(struct opening *o)
 }
 
 /* A handshake begins (1) or is completed (-1): Java switches the SYN proxy by how many are not. */
-static __always_inline void count_half_open(struct service *service, int by)
+static __always_inline void count_half_open(__u32 number, int by)
 {
+	struct service *service = AT(services, number);
+
 	if (!ASKS && service && service->flags & SERVICE_PROXIED)
-		__sync_fetch_and_add(&service->half_open, by);
+		count_for_service(number, OWN_HALF_OPEN, by);
 }
 
 /* Is the packet for the SYN proxy, before it may open a connection? */
 static __always_inline int needs_proof(struct opening *o, struct service *service)
 {
 	if (is_proven(&o->flow)) {
-		count_half_open(service, -1);
+		count_half_open(o->flow.service, -1);
 		return 0;
 	}
 	if (o->event == EV_SYN)
-		count_half_open(service, 1);
+		count_half_open(o->flow.service, 1);
 	return !(service->flags & SERVICE_CALM && (o->moved || opens(o->event)));
 }
 
@@ -205,7 +246,7 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 	}
 	if (rate && is_defended(rate))
 		return -VERDICT_DEFENDED;
-	if (service->guard && !is_within_guard(service, o->flow.now))
+	if (service->guard && !is_within_guard(service, o->flow.service, o->flow.now))
 		return -VERDICT_GUARDED;
 	if (service->flags & SERVICE_SIP && !o->call && !ASKS)
 		return -VERDICT_NO_CALL;
@@ -218,7 +259,7 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 /* A new connection: the real's number, or -verdict. */
 __noinline int open_conn(struct opening *o)
 {
-	__u64 *lock;
+	struct lock *lock;
 	struct traffic *total;
 	struct service *service;
 	__u32 number, state;
@@ -285,7 +326,7 @@ out:
  */
 __noinline int promote(struct opening *o)
 {
-	__u64 *lock;
+	struct lock *lock;
 	struct conn *c;
 	__u32 meta, number, state;
 
@@ -303,7 +344,7 @@ __noinline int promote(struct opening *o)
 			if (claim_conn(&o->flow, number, state | COUNTED)) {
 				if (config.features & FEATURE_FULL) {
 					take_port_along(&o->flow, 0);
-					count_half_open(AT(services, o->flow.service), -1);
+					count_half_open(o->flow.service, -1);
 				}
 				meta = take_out(c, o->flow.key);
 				if (!meta)

@@ -133,11 +133,11 @@ static __always_inline int locks_apart(struct flow *t, struct opening *o)
 static __always_inline void let_go(struct opening *o)
 {
 	__u32 number = o->held - 1;
-	__u64 *lock;
+	struct lock *lock;
 
 	if (!o->held)
 		return;
-	lock = bpf_map_lookup_elem(&locks, &number);
+	lock = AT(locks, number);
 	if (lock)
 		unlock_key(lock);
 	o->held = 0;
@@ -149,7 +149,7 @@ __noinline int find_template(struct opening *o)
 	struct service *service;
 	struct flow *t;
 	struct conn *c;
-	__u64 *lock = 0;
+	struct lock *lock = 0;
 	__u32 meta;
 
 	if (!o)
@@ -167,7 +167,7 @@ __noinline int find_template(struct opening *o)
 	}
 	c = find_conn(MAIN, t, &meta);
 	if (c && template_holds(meta & REAL_MASK, service, t->now - READ(c->seen))) {
-		WRITE(c->seen, t->now);
+		WRITE_IF_OTHER(c->seen, t->now);
 		let_go(o);
 		return meta & REAL_MASK;
 	}

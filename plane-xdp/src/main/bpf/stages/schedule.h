@@ -43,8 +43,12 @@ __noinline int is_welcome(struct service *service, struct flow *flow)
 /* The defence drop_packet: every drop_rate-th new connection, beginning with the first. */
 __noinline int is_defended(__u32 rate)
 {
-	__s32 left = __sync_fetch_and_add(&config.drop_counter, -1) - 1;
+	struct own *own = take_cursor(OWN_DEFENCE, 0);
+	__s32 left;
 
+	if (is_busy_slot(own))
+		return own->value++ % rate == 0;
+	left = __sync_fetch_and_add(&config.drop_counter, -1) - 1;
 	if (left > 0)
 		return 0;
 	WRITE(config.drop_counter, rate);
@@ -73,7 +77,7 @@ static __always_inline int choose(struct ring *ring, struct pick *p)
 {
 	switch (p->policy & POLICY_MASK) {
 	case POLICY_SEQUENCE:
-		return choose_next(ring);
+		return choose_next(ring, p);
 	case POLICY_RR:
 	case POLICY_WRR:
 		return choose_turn(p);

@@ -42,6 +42,19 @@ static __always_inline struct client_set *client_set_at(enum table table, __u32 
 }
 
 /*
+ * Reads the first two sets of a half-open connection. BPF has no prefetch, but reads in a row wait for memory
+ * together.
+ */
+static __always_inline void fetch_embryo(__u64 hash)
+{
+	__u64 number = set_of(EMBRYONIC, hash, 0);
+	struct conn_set *first = AT_CUT(embryos, number), *second = AT(embryos, number ^ 1);
+
+	if (first && second)
+		(void)(READ(first->way[0].key) + READ(second->way[0].key));
+}
+
+/*
  * Ways are taken in their order, so that the first comparison is nearly always the right one. WAYS:
  * none.
  */

@@ -114,7 +114,8 @@ public final class DetachedPlane implements AutoCloseable {
    */
   public void renew() {
     PlaneMaps maps = plane.maps();
-    for (MemorySegment table : List.of(maps.connections, maps.embryos, maps.presence, maps.loads)) {
+    for (MemorySegment table :
+        List.of(maps.connections, maps.embryos, maps.presence, maps.loads, maps.owns)) {
       table.fill((byte) 0);
     }
     maps.config.set(JAVA_LONG, Layout.CONFIG_SPILLED, 0);

@@ -214,6 +214,7 @@ final class Migration {
     from.notes(maps).enter(reals, services);
     MigratedTotals counted = totals;
     if (counted != null) {
+      from.collectDrops();
       counted.enter(reals, services);
     }
   }

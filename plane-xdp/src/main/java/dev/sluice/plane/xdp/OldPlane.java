@@ -122,6 +122,9 @@ final class OldPlane implements AutoCloseable {
       if (description.has("drops.bytes")) {
         tables.put("drops", map(fs, directory, "drops", maps));
       }
+      if (description.has("owns.form") && description.number("owns.form") == 1) {
+        tables.put("owns", map(fs, directory, "owns", maps));
+      }
       if (description.has("local.port.bytes")) {
         for (String name : FULL_NAT) {
           tables.put(name, map(fs, directory, name, maps));
@@ -227,6 +230,14 @@ final class OldPlane implements AutoCloseable {
 
   private long at(String name) {
     return description.number(name);
+  }
+
+  /** Adds the dropped packets that the old plane's processors still hold to its counters. */
+  void collectDrops() {
+    MemorySegment owns = tables.get("owns");
+    if (owns != null) {
+      HeldCounts.collectDrops(owns, table("drops"), description.number("drops.bytes"));
+    }
   }
 
   /** The old plane's totals; empty: its description has none. */

@@ -37,6 +37,9 @@ final class PlaneMaps implements AutoCloseable {
   /** Entries of the tables of full NAT where no server needs it. */
   private static final int NO_FULL_NAT = 16;
 
+  /** So a lock is as seldom taken with many processors as with few. */
+  private static final int LOCKS_PER_PROCESSOR = 2048;
+
   /** By the names of {@link Layout#MAPS}. */
   private final Map<String, BpfMap> maps;
 
@@ -52,6 +55,7 @@ final class PlaneMaps implements AutoCloseable {
   final MemorySegment reals;
   final MemorySegment tunnels;
   final MemorySegment loads;
+  final MemorySegment owns;
   final MemorySegment traffic;
   final MemorySegment connections;
   final MemorySegment embryos;
@@ -78,6 +82,7 @@ final class PlaneMaps implements AutoCloseable {
     reals = map("reals").mmap();
     tunnels = map("tunnels").mmap();
     loads = map("loads").mmap();
+    owns = map("owns").mmap();
     traffic = map("traffic").mmap();
     connections = map("conns").mmap();
     embryos = map("embryos").mmap();
@@ -287,6 +292,8 @@ final class PlaneMaps implements AutoCloseable {
     constants.put("real_mask", reals - 1L);
     constants.put("traffic_row", (long) reals * Layout.TRAFFIC_BYTES);
     constants.put("processor_mask", sizes.getOrDefault("traffic", reals) / reals - 1L);
+    constants.put("own_mask", sizes.getOrDefault("owns", 16) - 1L);
+    constants.put("lock_mask", sizes.getOrDefault("locks", 16) - 1L);
     constants.put("conn_mask", sizes.getOrDefault("conns", 16) - 1L);
     constants.put("presence_mask", sizes.getOrDefault("presence", 16) - 1L);
     constants.put("embryo_mask", sizes.getOrDefault("embryos", 16) - 1L);
@@ -310,8 +317,11 @@ final class PlaneMaps implements AutoCloseable {
     sizes.put("tunnels", reals);
     sizes.put("loads", reals);
     // A row for each processor that there may ever be.
-    sizes.put(
-        "traffic", Math.multiplyExact(reals, Integer.highestOneBit(2 * BpfMap.possibleCpus() - 1)));
+    int processors = Integer.highestOneBit(2 * BpfMap.possibleCpus() - 1);
+    sizes.put("traffic", Math.multiplyExact(reals, processors));
+    sizes.put("owns", Layout.OWN_SLOTS * processors);
+    sizes.put("busy_marks", Layout.OWN_SLOTS);
+    sizes.put("locks", LOCKS_PER_PROCESSOR * processors);
     // Two places for each connection: then hardly any finds both of its sets full.
     sizes.put("conns", 2 * o.connections() / Layout.WAYS);
     sizes.put("embryos", o.embryonic() / Layout.WAYS);

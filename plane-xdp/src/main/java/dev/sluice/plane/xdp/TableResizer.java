@@ -27,6 +27,13 @@ final class TableResizer {
   /** 16,384 entries, which fit into a processor's second-level cache. */
   private static final int LEAST_SETS = 1 << 12;
 
+  /**
+   * Up to so many sets, most entries have a set to themselves. Such a table lies in the processors'
+   * own caches, and a cache line that another processor has is slower to get than one that nobody
+   * has.
+   */
+  private static final int SPARSE_SETS = 1 << 15;
+
   /** Entries moved by one sweep, so that it takes some 50 ms at most. */
   private static final int MOVES_AT_ONCE = 100_000;
 
@@ -44,6 +51,9 @@ final class TableResizer {
   private final BpfProgram mover;
   private final int most;
 
+  /** Not with full NAT, whose ports beside the entries would no longer fit into the caches. */
+  private final boolean sparse;
+
   /** The programs' setting at the last sweep. */
   private long setsInUseBefore;
 
@@ -57,6 +67,7 @@ final class TableResizer {
   private int former;
 
   TableResizer(PlaneMaps maps) {
+    sparse = !maps.hasFullNat();
     config = maps.config;
     mover = maps.program("sluice_move");
     most = (int) (maps.connections.byteSize() / Layout.SET_BYTES);
@@ -70,7 +81,7 @@ final class TableResizer {
   /** Sets up a new plane that so many entries are migrated to. */
   static void begin(PlaneMaps maps, long entries) {
     int most = (int) (maps.connections.byteSize() / Layout.SET_BYTES);
-    int last = fitting((int) first(most) + 1, entries, most) - 1;
+    int last = fitting((int) first(most) + 1, entries, most, !maps.hasFullNat()) - 1;
     maps.config.set(JAVA_LONG, Layout.CONFIG_SETS_IN_USE, last);
     // A byte of each filter for a set: ConnectionFilter makes them larger.
     maps.config.set(JAVA_INT, Layout.CONFIG_FILTER_BYTES, last);
@@ -87,12 +98,13 @@ final class TableResizer {
   }
 
   /** How many sets should be in use for so many entries. */
-  static int fitting(int sets, long entries, int most) {
+  static int fitting(int sets, long entries, int most, boolean sparse) {
+    int sparseSets = sparse ? SPARSE_SETS : 0;
     int fitting = sets;
-    while (fitting < most && 2 * entries > (long) fitting * Layout.WAYS) {
+    while (fitting < most && entries > (fitting < sparseSets ? fitting / 4 : 2L * fitting)) {
       fitting *= 2;
     }
-    while (fitting > LEAST_SETS && 8 * entries < (long) fitting * Layout.WAYS) {
+    while (fitting > LEAST_SETS && entries < (fitting <= sparseSets ? fitting / 16 : fitting / 2)) {
       fitting /= 2;
     }
     return fitting;
@@ -102,7 +114,7 @@ final class TableResizer {
   void tick(long entries) {
     long setsInUse = config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE);
     long spills = SharedMemory.getLong(config, Layout.CONFIG_SPILLED);
-    int fitting = fitting(setsOf(setsInUse), entries, most);
+    int fitting = fitting(setsOf(setsInUse), entries, most, sparse);
     if (setsInUse >>> 32 == 0 && fitting != setsOf(setsInUse)) {
       setsInUse = setsInUse << 32 | (fitting - 1);
       SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse);

@@ -31,6 +31,7 @@ final class TrafficCounters {
   private final MemorySegment loads;
   private final MemorySegment services;
   private final MemorySegment drops;
+  private final HeldCounts held;
 
   /** Bytes of {@link #traffic} that a processor has. */
   private final long row;
@@ -43,6 +44,12 @@ final class TrafficCounters {
     loads = maps.loads;
     services = maps.services;
     drops = maps.drops;
+    held = new HeldCounts(maps);
+  }
+
+  /** Once a second. */
+  void tick() {
+    held.collectAll();
   }
 
   /** Connections, packets and bytes of a real server. */
@@ -95,6 +102,7 @@ final class TrafficCounters {
 
   /** A service's packets that were dropped, by the verdict's label; most have none. */
   Map<String, Long> drops(int service) {
+    held.collectService(service);
     Map<String, Long> result = Map.of();
     long at = (long) service * Layout.DROPS_BYTES;
     for (Verdict v : DROPPED) {
@@ -109,6 +117,7 @@ final class TrafficCounters {
 
   /** All of these together. */
   long dropped(int service) {
+    held.collectService(service);
     long sum = 0;
     long at = (long) service * Layout.DROPS_BYTES;
     for (Verdict v : DROPPED) {
@@ -119,6 +128,7 @@ final class TrafficCounters {
 
   /** A service's packets that full NAT dropped for lack of a local port. */
   long droppedWithoutPort(int service) {
+    held.collectService(service);
     long at = (long) service * Layout.DROPS_BYTES;
     return SharedMemory.getLong(drops, at + (long) Verdict.NO_PORT.number() * Long.BYTES);
   }
@@ -140,6 +150,7 @@ final class TrafficCounters {
 
   /** Starts a returning service at 0, whatever its removed servers have counted. */
   void restart(Service service) {
+    held.collectService(service.number);
     long at = (long) service.number * Layout.SERVICE_BYTES;
     services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_CONNECTIONS, 0);
     services.set(JAVA_LONG, at + Layout.SERVICE_RETIRED_PACKETS, 0);
@@ -188,6 +199,7 @@ final class TrafficCounters {
   }
 
   private long load(int real, int field) {
+    held.collectServer(real);
     return Math.max(0, SharedMemory.getLong(loads, (long) real * Layout.LOAD_BYTES + field));
   }
 

@@ -454,6 +454,7 @@ public final class XdpPlane implements Plane {
   @Override
   public void tick() {
     int now = clock.now();
+    counting.tick();
     Arrays.fill(entriesOfReal, 0);
     int minute = 60 * clock.perSecond();
     int[] timeouts = settings.timeoutsByState();

@@ -299,6 +299,16 @@ class LayoutTest {
             Map.entry("hop", Layout.REAL_HOPS),
             Map.entry("address", Layout.REAL_ADDRESS),
             Map.entry("gateway", Layout.REAL_GATEWAYS)));
+    struct(e, "own", Layout.OWN_BYTES, Map.of("held", Layout.OWN_HELD));
+    struct(e, "busy_mark", Layout.BUSY_MARK_BYTES, Map.of());
+    struct(e, "lock", Layout.LOCK_BYTES, Map.of());
+    put(e, "OWN_SHIFT", Layout.OWN_SHIFT);
+    put(e, "OWN_INACTIVE_SHIFT", Layout.OWN_INACTIVE_SHIFT);
+    put(e, "OWN_COUNTER_BITS", Layout.OWN_COUNTER_BITS);
+    put(e, "OWN_HALF_OPEN", Layout.OWN_HALF_OPEN);
+    put(e, "OWN_COUNTERS", Layout.OWN_COUNTERS);
+    put(e, "OWN_TURNS", Layout.OWN_TURNS);
+    put(e, "OWN_SLOTS", Layout.OWN_SLOTS);
     put(e, "REAL_USED", Layout.REAL_USED);
     put(e, "REAL_REMOVED", Layout.REAL_REMOVED);
     put(e, "REAL_HOP", Layout.REAL_HOP);

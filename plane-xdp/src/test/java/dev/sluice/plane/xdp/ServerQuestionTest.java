@@ -46,6 +46,7 @@ class ServerQuestionTest {
                     maps.pool,
                     maps.reals,
                     maps.loads,
+                    maps.owns,
                     maps.traffic,
                     maps.connections,
                     maps.clients6,

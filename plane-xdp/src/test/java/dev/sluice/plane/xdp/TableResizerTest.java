@@ -48,14 +48,30 @@ class TableResizerTest {
     "1048576, 1000000, 1048576"
   })
   void thePartInUseIsFromAnEighthToHalfFull(int sets, long entries, int fitting) {
-    assertThat(TableResizer.fitting(sets, entries, 1 << 20)).isEqualTo(fitting);
+    assertThat(TableResizer.fitting(sets, entries, 1 << 20, false)).isEqualTo(fitting);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "4096, 1024, 4096",
+    "4096, 1025, 8192",
+    "4096, 16384, 32768",
+    "32768, 65536, 32768",
+    "32768, 65537, 65536",
+    "65536, 32767, 32768",
+    "32768, 2048, 32768",
+    "32768, 2047, 16384",
+    "65536, 0, 4096"
+  })
+  void aSmallPartInUseIsSparse(int sets, long entries, int fitting) {
+    assertThat(TableResizer.fitting(sets, entries, 1 << 20, true)).isEqualTo(fitting);
   }
 
   @Test
   void aSmallTableIsInUseWhole() {
     assertThat(TableResizer.first(64)).isEqualTo(63);
-    assertThat(TableResizer.fitting(64, 1000, 64)).isEqualTo(64);
-    assertThat(TableResizer.fitting(64, 0, 64)).isEqualTo(64);
+    assertThat(TableResizer.fitting(64, 1000, 64, true)).isEqualTo(64);
+    assertThat(TableResizer.fitting(64, 0, 64, true)).isEqualTo(64);
   }
 
   private static VirtualServer.Key service(boolean ipv6, Protocol protocol) {
@@ -110,7 +126,8 @@ class TableResizerTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void connectionsStayWithTheirServersWhileItGrowsAndShrinks(boolean ipv6) {
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 12))) {
+    // With the tables of full NAT the part in use is dense, and smaller than the table.
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 12).withFullNat(true))) {
       rig.apply(
           new ServiceTable(
               List.of(service(ipv6, Protocol.TCP, 80), service(ipv6, Protocol.UDP, 53))));

@@ -282,7 +282,18 @@ public final class Layout {
   public static final int NAT_CLIENT_REAL = 16;
   public static final int VIRTUAL_ENDPOINT_BYTES = 20;
 
-  public static final int LOCKS = 4096;
+  public static final int LOCK_BYTES = 8;
+
+  public static final int BUSY_MARK_BYTES = 8;
+  public static final int OWN_BYTES = 32;
+  public static final int OWN_HELD = 0;
+  public static final int OWN_SHIFT = 24;
+  public static final int OWN_INACTIVE_SHIFT = 20;
+  public static final int OWN_COUNTER_BITS = 6;
+  public static final int OWN_HALF_OPEN = 63;
+  public static final int OWN_COUNTERS = 1024;
+  public static final int OWN_TURNS = 1280;
+  public static final int OWN_SLOTS = 2048;
 
   public static final int CONFIG_BYTES = 280;
   public static final int CONFIG_MAGIC = 0;
@@ -415,7 +426,9 @@ public final class Layout {
               "askers", "askers", MapType.LRU_HASH, NAT_CLIENT_BYTES, VIRTUAL_ENDPOINT_BYTES, 0),
           table("clients6", SET_BYTES),
           table("embryos6", SET_BYTES),
-          new MapShape("locks", "locks", MapType.ARRAY, 4, 8, 0),
+          table("locks", LOCK_BYTES),
+          table("owns", OWN_BYTES),
+          table("busy_marks", BUSY_MARK_BYTES),
           table("hints", HINT_SET_BYTES),
           table("devices", DEVICE_BYTES),
           table("sources", SOURCE_BYTES),

@@ -80,6 +80,7 @@ public final class TableDescription {
     n.put("service.retired.in.bytes", (long) Layout.SERVICE_RETIRED_BYTES);
     n.put("service.retired.out.packets", (long) Layout.SERVICE_RETIRED_OUT_PACKETS);
     n.put("service.retired.out.bytes", (long) Layout.SERVICE_RETIRED_OUT_BYTES);
+    n.put("owns.form", 1L); // another number when HeldCounts reads them otherwise
     n.put("drops.bytes", (long) Layout.DROPS_BYTES);
     n.put("traffic.bytes", (long) Layout.TRAFFIC_BYTES);
     n.put("traffic.connections", (long) Layout.TRAFFIC_CONNECTIONS);

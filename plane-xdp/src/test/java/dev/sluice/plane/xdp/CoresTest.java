@@ -1,0 +1,203 @@
+package dev.sluice.plane.xdp;
+
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.withinPercentage;
+
+import dev.sluice.linux.process.RealTime;
+import dev.sluice.lvs.Plane.RealCounters;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Access;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Force;
+import dev.sluice.lvs.ServiceTable.LostServer;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.plane.xdp.layout.Event;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.Verdict;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What schedulers, limits and counters promise when two processors open connections. */
+@Tag("xdp")
+class CoresTest {
+  /** SYNs of each processor; none evicts another. */
+  private static final int SYNS = 120_000;
+
+  /** Floods that may pass before the processors send at the same time. */
+  private static final int ATTEMPTS = 10;
+
+  /** Of {@code struct own}, and its value in a busy slot. */
+  private static final int OWN_MET = 24;
+
+  private static final int MEETINGS = 4;
+
+  @BeforeEach
+  void twoProcessors() {
+    Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
+  }
+
+  private static Rig rig() {
+    return Rig.open(Rig.options().withTables(1 << 12, 1 << 20));
+  }
+
+  private static List<ServiceTable.Real> servers(int count, long upper) {
+    return IntStream.range(0, count)
+        .mapToObj(i ->
+            new ServiceTable.Real(
+                Rig.real(11 + i, 1).key(), 1 + i % 4, Rig.real(11, 1).method(), upper, 0))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rr", "wrr", "lc", "wlc"})
+  void fewConnectionsAlternateWhicheverProcessorGetsThem(String scheduler) {
+    try (Rig rig = Rig.open()) {
+      rig.apply(Rig.table(Rig.WEB, scheduler, Rig.reals(1, 1, 1)));
+      List<Integer> chosen = new ArrayList<>();
+      for (int i = 0; i < 24; i++) {
+        Frame syn = Frame.tcp().from(0x0a000000 + i, 1024);
+        chosen.add(on(i % 2, () -> rig.send(Rig.Hook.XDP, syn).server()).join());
+      }
+      assertThat(chosen.subList(0, 3)).doesNotHaveDuplicates();
+      assertThat(chosen.subList(3, 24)).isEqualTo(chosen.subList(0, 21));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "wrr, 4, 0",
+    "wrr, 100, 0",
+    "wrr, 4, 9000000",
+    "wlc, 4, 0",
+    "wlc, 40, 0",
+    "sed, 40, 0"
+  })
+  void underLoadSharesFollowTheWeightsAndCountersAreExact(
+      String scheduler, int servers, long upper) {
+    flood(
+        Rig.table(Rig.WEB, scheduler, servers(servers, upper)),
+        rig -> {
+          List<RealCounters> all = rig.plane.counters().getFirst().reals();
+          long opened = all.stream().mapToLong(r -> r.counters().connections()).sum();
+          assertThat(opened).isEqualTo(rig.verdict(Verdict.FORWARDED));
+          assertThat(all.stream().mapToLong(RealCounters::active).sum())
+              .isEqualTo(opened - rig.plane.events().getOrDefault(Event.EVICTED, 0L));
+          for (RealCounters server : all) {
+            int weight = 1 + ((server.key().address().getAddress()[3] & 0xff) - 11) % 4;
+            assertThat((double) server.active())
+                .isCloseTo(opened * weight / (2.5 * servers), withinPercentage(1));
+          }
+        });
+  }
+
+  @Test
+  void aSampledListStillFavorsANewServer() {
+    try (Rig rig = rig();
+        PacketSender sender = sender(rig, 0)) {
+      rig.apply(Rig.table(Rig.WEB, "wlc", servers(99, 0)));
+      double _ = sender.send(rig.xdp, SYNS);
+      rig.apply(Rig.table(Rig.WEB, "wlc", servers(100, 0)));
+      double _ = sender.send(rig.xdp, 5000);
+      for (RealCounters server : rig.plane.counters().getFirst().reals()) {
+        int weight = 1 + ((server.key().address().getAddress()[3] & 0xff) - 11) % 4;
+        assertThat((double) server.active())
+            .isCloseTo((SYNS + 5000.0) * weight / 250, withinPercentage(1));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rr", "wlc"})
+  void aThresholdIsPassedByLessThanAHundredthAndEachDropIsCounted(String scheduler) {
+    int upper = 80_000;
+    flood(
+        Rig.table(Rig.WEB, scheduler, servers(2, upper)),
+        rig -> {
+          var service = rig.plane.counters().getFirst();
+          assertThat(service.reals())
+              .allSatisfy(
+                  server -> assertThat(server.active()).isBetween(upper, upper + upper / 100));
+          assertThat(service.drops().get(Verdict.NO_SERVER.label()))
+              .isEqualTo(rig.verdict(Verdict.NO_SERVER));
+        });
+  }
+
+  @Test
+  void aLimitOfNewConnectionsIsNeverPassedAndNearlyReached() {
+    int limit = 150_000;
+    var features =
+        new Features(
+            false, null, Timeouts.PLANE, LostServer.PLANE, Access.EVERYBODY, limit, Force.ALWAYS);
+    var service =
+        new ServiceTable.Service(
+            Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, servers(2, 0));
+    flood(
+        new ServiceTable(List.of(service)),
+        rig -> {
+          assertThat(rig.verdict(Verdict.FORWARDED)).isBetween(limit - limit / 100L, (long) limit);
+          assertThat(rig.plane.counters().getFirst().drops().get(Verdict.GUARDED.label()))
+              .isEqualTo(rig.verdict(Verdict.GUARDED));
+        });
+  }
+
+  /** Floods new planes and checks each, until one had busy slots. The clock stands still. */
+  private static void flood(ServiceTable table, Consumer<Rig> check) {
+    for (int i = 0; i < ATTEMPTS; i++) {
+      try (Rig rig = rig();
+          PacketSender first = sender(rig, 0);
+          PacketSender second = sender(rig, 1)) {
+        rig.apply(table);
+        double _ = first.send(rig.xdp, 1); // begins the second of a limit
+        var both =
+            List.of(
+                on(0, () -> first.send(rig.xdp, SYNS)), on(1, () -> second.send(rig.xdp, SYNS)));
+        both.forEach(CompletableFuture::join);
+        check.accept(rig);
+        if (hadBusySlots(rig.plane.maps().owns)) {
+          return;
+        }
+      }
+    }
+    Assumptions.abort("the two processors never sent at the same time");
+  }
+
+  private static boolean hadBusySlots(MemorySegment owns) {
+    for (long at = 0; at < owns.byteSize(); at += Layout.OWN_BYTES) {
+      if (owns.get(JAVA_SHORT, at + OWN_MET) >= MEETINGS) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static PacketSender sender(Rig rig, int number) {
+    PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 1, 1);
+    sender.requests(Frame.tcp().from("11.0.0.0", 1024).payload(10).bytes());
+    sender.clients(1 << 24, true, number << 20);
+    return sender;
+  }
+
+  private static <T> CompletableFuture<T> on(int processor, Supplier<T> work) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          RealTime.affinity(List.of(processor));
+          return work.get();
+        },
+        task -> Thread.ofPlatform().start(task));
+  }
+}
