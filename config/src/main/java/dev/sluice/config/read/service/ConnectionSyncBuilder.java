@@ -162,7 +162,7 @@ public final class ConnectionSyncBuilder {
             "Longest wait for the peers' connections and for a recheck of dead servers,"
                 + " before preempting a MASTER or announcing an address, and after a split brain.");
     TABLE
-        .flag("share_changes", b -> b.shareChanges = true)
+        .row("share_changes", Types.optionalBool(), (b, v) -> b.shareChanges = v)
         .absentIsError()
         .since("sluice")
         .meaning(

@@ -16,7 +16,7 @@ final class DrainKeywords {
         .meaning(
             "Seconds without any packet after which a drained server counts as empty. Its remaining connections are idle, or have ended unseen; they are not reset.");
     table
-        .flag("drain_udp", b -> b.drainUdp = true)
+        .row("drain_udp", Types.optionalBool(), (b, v) -> b.drainUdp = v)
         .since("sluice")
         .fromOutside()
         .meaning(
