@@ -34,6 +34,7 @@ public final class ClusterServices {
   private @Nullable AddressOwners owners;
   private @Nullable Kubernetes settings;
   private int servers;
+  private int slots;
 
   /** Creates it, without a cluster. */
   public ClusterServices() {}
@@ -67,12 +68,18 @@ public final class ClusterServices {
             .collect(Collectors.toCollection(LinkedHashSet::new));
     int fewer = servers;
     servers = next.services().stream().mapToInt(s -> s.realServers().size()).sum();
+    int fewerSlots = slots;
+    slots =
+        next.services().stream()
+            .mapToInt(s -> PlaneSpec.slots(s.scheduling().scheduler(), s.realServers().size()))
+            .sum();
     if (!addresses.equals(before)) {
       carry();
       return true;
     }
-    // A plane may grow to twice the servers of its spec.
-    return Integer.highestOneBit(servers) > Integer.highestOneBit(fewer);
+    // A plane may grow to twice the servers and slots of its spec.
+    return Integer.highestOneBit(servers) > Integer.highestOneBit(fewer)
+        || Integer.highestOneBit(slots) > Integer.highestOneBit(fewerSlots);
   }
 
   /** Whether a cluster is served. */
@@ -112,10 +119,6 @@ public final class ClusterServices {
     if (settings == null) {
       return ofFile;
     }
-    int slots =
-        known.services().stream()
-            .mapToInt(s -> PlaneSpec.slots(s.scheduling().scheduler(), s.realServers().size()))
-            .sum();
     return new PlaneSpec(
         ofFile.settings(),
         ofFile.services() + known.services().size(),

@@ -33,7 +33,11 @@ class ClusterServicesTest {
   }
 
   private static Input.Kubernetes services(Origin origin) {
-    String text = Blocks.service(ALLOCATED, "", Blocks.ONE);
+    return services(origin, "");
+  }
+
+  private static Input.Kubernetes services(Origin origin, String lines) {
+    String text = Blocks.service(ALLOCATED, lines, Blocks.ONE);
     return new Input.Kubernetes(
         ConfigLoader.parse("x", text, new EveryInterface()).configuration().virtualServers(),
         origin);
@@ -72,6 +76,15 @@ class ClusterServicesTest {
     director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
     assertThat(excluded(director)).isEmpty();
     assertThat(director.view().inForce().services()).isEmpty();
+  }
+
+  @Test
+  void thePlaneGetsRoomForAnotherScheduler() {
+    var director = TestDirector.of(Blocks.instance(100) + cluster("web"));
+    director.give(services(Origin.API_SERVER));
+    director.give(services(Origin.API_SERVER, "lb_algo maglev\n"));
+    assertThat(director.last(Effect.ConfigurePlane.class).spec().slots())
+        .isEqualTo(PlaneSpec.slots("maglev", 1));
   }
 
   @Test

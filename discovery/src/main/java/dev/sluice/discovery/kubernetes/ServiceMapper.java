@@ -67,9 +67,8 @@ final class ServiceMapper {
   List<VirtualServer> map(Allocation allocation, Cluster cluster) {
     List<VirtualServer> all = new ArrayList<>();
     for (InetAddress address : allocation.served()) {
-      allocation
-          .service()
-          .ports()
+      allocation.service().ports().stream()
+          .limit(ServiceOptions.MOST_PORTS)
           .forEach(port -> all.add(map(allocation, address, port, cluster)));
     }
     return List.copyOf(all);
@@ -88,7 +87,10 @@ final class ServiceMapper {
         0,
         new VirtualServer.Scheduling(
             options.scheduler(),
-            List.of(),
+            // Else the kernel's IPVS refuses the clients of a node with weight 0.
+            List.of("sh", "mh").contains(options.scheduler())
+                ? List.of(options.scheduler() + "-fallback")
+                : List.of(),
             false,
             false,
             Duration.ofSeconds(service.affinitySeconds()),

@@ -65,8 +65,15 @@ public record ServiceOptions(
   private static final Map<String, String> SCHEDULERS =
       VirtualServer.Scheduling.SCHEDULERS.stream().collect(Collectors.toMap(s -> s, s -> s));
 
-  /** The access lists of the plane are shared by all services. */
+  // Whoever may create one Service must not exhaust the directors of all. Each port is a virtual
+  // server, with its own real servers, access list and schedule.
+  static final int MOST_PORTS = 1000;
   private static final int MOST_RANGES = 1000;
+  private static final int MOST_RANGES_OF_ALL_PORTS = 10_000;
+  private static final int MOST_MAGLEV_PORTS = 32;
+
+  /** Each is an Event, and other Services wait for their addresses while those are written. */
+  private static final int MOST_PROBLEMS = 10;
 
   /** Whether an annotation matters; one of ours that is misspelt is reported. */
   public static boolean isRead(String annotation) {
@@ -90,9 +97,14 @@ public record ServiceOptions(
 
   static ServiceOptions of(ClusterService service, Kubernetes settings) {
     var reader = new Reader(service, new ArrayList<>());
+    if (service.ports().size() > MOST_PORTS) {
+      reader.invalid(
+          "only the first " + MOST_PORTS + " ports are served; move the others to another Service");
+    }
     service.annotations().keySet().stream()
         .filter(name -> !KNOWN.contains(name))
         .sorted()
+        .limit(MOST_PROBLEMS / 2)
         .forEach(name ->
             reader.invalid(
                 "the annotation " + Problem.quote(name) + " is unknown, and is ignored"));
@@ -103,11 +115,11 @@ public record ServiceOptions(
         reader.first(POOL),
         // kube-vip lets Services share an address by asking for the same one.
         sharingKey.isEmpty() && service.annotations().containsKey(KUBE_VIP) ? KUBE_VIP : sharingKey,
-        reader.choice(SCHEDULER, SCHEDULERS, settings.scheduler()),
+        reader.scheduler(settings),
         method,
         reader.proxyProtocol(method),
         reader.sourceRanges(),
-        List.copyOf(reader.problems));
+        reader.problems.stream().limit(MOST_PROBLEMS).toList());
   }
 
   private record Reader(ClusterService service, List<Problem> problems) {
@@ -135,6 +147,18 @@ public record ServiceOptions(
                     String.join(", ", new TreeSet<>(values.keySet()))));
       }
       return value == null ? otherwise : value;
+    }
+
+    String scheduler(Kubernetes settings) {
+      String scheduler = choice(SCHEDULER, SCHEDULERS, settings.scheduler());
+      if (service.ports().size() <= MOST_MAGLEV_PORTS
+          || !List.of("maglev", "mh").contains(scheduler)) {
+        return scheduler;
+      }
+      invalid(
+          "the scheduler %s takes too much memory for more than %d ports, so sh is used; set %s to another one"
+              .formatted(scheduler, MOST_MAGLEV_PORTS, SCHEDULER));
+      return "sh";
     }
 
     Method method(Kubernetes settings) {
@@ -200,14 +224,14 @@ public record ServiceOptions(
           service.sourceRanges().isEmpty() && !annotated.isEmpty()
               ? List.of(annotated.split(",", -1))
               : service.sourceRanges();
-      if (texts.size() > MOST_RANGES) {
+      int ports = Math.clamp(service.ports().size(), 1, MOST_PORTS);
+      int most = Math.min(MOST_RANGES, MOST_RANGES_OF_ALL_PORTS / ports);
+      if (texts.size() > most) {
         invalid(
-            "only the first "
-                + MOST_RANGES
-                + " source ranges admit clients; join them into larger ones");
+            "only the first " + most + " source ranges admit clients; join them into larger ones");
       }
       List<Net> nets = new ArrayList<>();
-      for (String text : texts.subList(0, Math.min(texts.size(), MOST_RANGES))) {
+      for (String text : texts.subList(0, Math.min(texts.size(), most))) {
         Net net = net(text.strip());
         if (net == null) {
           invalid(

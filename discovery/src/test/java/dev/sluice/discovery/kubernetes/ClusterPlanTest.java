@@ -8,6 +8,7 @@ import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The virtual servers that follow from a cluster. */
@@ -103,6 +104,34 @@ class ClusterPlanTest {
       web.ranges(range);
       assertThat(service().limits().allow()).isEmpty();
       assertThat(service().limits().deny()).hasToString("[0.0.0.0/0]");
+    }
+  }
+
+  @Test
+  void oneServiceCannotExhaustTheDirector() {
+    web.annotate("sluice.dev/scheduler", "maglev")
+        .ranges(IntStream.range(0, 200).mapToObj(i -> "10.0." + i + ".0/24").toArray(String[]::new))
+        .ports(32);
+    assertThat(service().scheduling().scheduler()).isEqualTo("maglev");
+    assertThat(cluster.plan().allocations().getFirst().problems()).isEmpty();
+
+    IntStream.range(0, 100).forEach(i -> web.annotate("sluice.dev/x" + i, ""));
+    web.ports(10_000);
+    ClusterPlan plan = cluster.plan();
+    assertThat(plan.services()).hasSize(1000);
+    assertThat(service().scheduling().scheduler()).isEqualTo("sh");
+    assertThat(service().limits().allow()).hasSize(10);
+    assertThat(plan.allocations().getFirst().problems())
+        .hasSizeLessThanOrEqualTo(10)
+        .asString()
+        .contains("first 1000 ports", "so sh is used", "first 10 source ranges", "is unknown");
+  }
+
+  @Test
+  void hashesPassOverNodesThatGetNoClients() {
+    for (String scheduler : List.of("sh", "mh")) {
+      web.annotate("sluice.dev/scheduler", scheduler);
+      assertThat(service().scheduling().flags()).containsExactly(scheduler + "-fallback");
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -94,6 +95,7 @@ final class TestCluster {
     private List<String> ranges = List.of();
     private List<Ingress> status = List.of();
     private int port = 80;
+    private int ports = 1;
     private int healthCheckPort;
     private int version;
 
@@ -127,6 +129,11 @@ final class TestCluster {
       return put();
     }
 
+    Draft ports(int count) {
+      ports = count;
+      return put();
+    }
+
     Draft local() {
       healthCheckPort = 31000;
       return put();
@@ -149,7 +156,9 @@ final class TestCluster {
               loadBalancerClass,
               families,
               false,
-              List.of(new Port("", Protocol.TCP, port, 30000)),
+              IntStream.range(port, port + ports)
+                  .mapToObj(p -> new Port("", Protocol.TCP, p, 30000))
+                  .toList(),
               healthCheckPort,
               0,
               ranges,
