@@ -95,9 +95,12 @@ public final class KubernetesBench {
       replaceNodes();
       String probe = createProbe();
       table.row("from an endpoint's change to the plane, 1 Service", endpointChanges(probe));
+      // The Services have their addresses already: allocating them one by one would take minutes.
+      Duration _ = director.process().terminate(PATIENCE);
       IntStream.range(0, SERVICES - 1).forEach(this::createService);
-      awaitAll(() ->
-          director.verb("why", "service", "default/s" + (SERVICES - 2)).out().contains("is up"));
+      director.start();
+      awaitAll(() -> director.holds(address(SERVICES - 1)));
+      Run.pass(run.seconds(CHECK_SECONDS, 10));
       table.row(
           "the same with %,d Services and %d nodes".formatted(SERVICES, NODES),
           endpointChanges(probe));
@@ -124,7 +127,7 @@ public final class KubernetesBench {
   }
 
   private double settledMegabytes() {
-    Run.pass(run.seconds(120, 30));
+    Run.pass(run.seconds(120, 15));
     return Usage.megabytes(director.process());
   }
 
@@ -197,6 +200,11 @@ public final class KubernetesBench {
         "",
         ",'allocateLoadBalancerNodePorts':false" + (number % 2 == 0 ? LOCAL : ""));
     createSlice("s" + number, number, PODS);
+    cluster
+        .api()
+        .patch(
+            KubernetesCluster.SERVICES + "/s" + number + "/status",
+            "{'status':{'loadBalancer':{'ingress':[{'ip':'%s'}]}}}".formatted(address(number + 1)));
   }
 
   private void createSlice(String service, int number, int pods) {
