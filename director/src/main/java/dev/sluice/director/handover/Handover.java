@@ -364,7 +364,9 @@ public final class Handover {
 
   /** Why this director moves VRRP instances; null: it moves none. */
   public @Nullable HandoverNotice notice() {
-    return reasons.notice();
+    return lingers && ordered != null && stage instanceof Judging
+        ? MoveReasons.ahead(ordered.order(), now.instances().all())
+        : reasons.notice();
   }
 
   /** Whether an order is being carried out. */

@@ -35,16 +35,44 @@ final class MoveReasons {
             .map(VrrpStatus.Instance::virtualRouterId)
             .collect(Collectors.toSet());
 
-    String drain = plan.comesBack() ? "undrain" : "drain";
-    String reason =
-        switch (order) {
-          case null -> "automatic handover";
-          case Order.Switchover s -> by(s.order().by());
-          case Order.DrainDirector d -> by(d.order().by()) + " (" + drain + " director)";
-          case Order.DrainSite s -> by(s.order().by()) + " (" + drain + " site " + s.site() + ")";
-        };
-    own = ids.isEmpty() ? null : new HandoverNotice(reason, plan.comesBack(), ids);
+    boolean back = plan.comesBack();
+    own = ids.isEmpty() ? null : new HandoverNotice(reason(order, back), back, ids);
     endedAt = Moment.NEVER;
+  }
+
+  /**
+   * What to tell peers while an order is still judged. Peers that are prepared from the last
+   * handover are not waited for again, so a later notice could arrive after the advert. This one
+   * travels with the question that they must answer first.
+   *
+   * @param instances all that might move
+   * @return null: the order moves nothing
+   */
+  static @Nullable HandoverNotice ahead(Order order, List<VrrpStatus.Instance> instances) {
+    return switch (order) {
+      case Order.Switchover s -> s.dryRun() ? null : ahead(order, s.order().back(), instances);
+      case Order.DrainDirector d ->
+          d.order().dryRun() ? null : ahead(order, d.order().back(), instances);
+      case Order.DrainSite s ->
+          s.order().dryRun() ? null : ahead(order, s.order().back(), instances);
+    };
+  }
+
+  private static @Nullable HandoverNotice ahead(
+      Order order, boolean back, List<VrrpStatus.Instance> instances) {
+    Set<Integer> ids =
+        instances.stream().map(VrrpStatus.Instance::virtualRouterId).collect(Collectors.toSet());
+    return ids.isEmpty() ? null : new HandoverNotice(reason(order, back), back, ids);
+  }
+
+  private static String reason(@Nullable Order order, boolean back) {
+    String drain = back ? "undrain" : "drain";
+    return switch (order) {
+      case null -> "automatic handover";
+      case Order.Switchover s -> by(s.order().by());
+      case Order.DrainDirector d -> by(d.order().by()) + " (" + drain + " director)";
+      case Order.DrainSite s -> by(s.order().by()) + " (" + drain + " site " + s.site() + ")";
+    };
   }
 
   /** Forgets our handover once it is over; the director's tick of each second is soon enough. */

@@ -76,6 +76,22 @@ class FailoverCausesTest {
             "a web BACKUP: switchover by bob (drain director): 10.98.0.2 took over");
   }
 
+  /** The peer is still prepared from the last one, so nothing waits for it to prepare. */
+  @RepeatedTest(5)
+  void bothNameItWhenSwitchoversFollowEachOtherClosely(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed.getCurrentRepetition(), SYNC);
+    pair.changes.clear();
+
+    for (int i = 0; i < 6; i++) {
+      switchOver(pair, i % 2 == 1, false);
+      pair.pass(3);
+    }
+
+    assertThat(pair.changes)
+        .hasSize(12)
+        .allMatch(change -> change.contains(": switchover by alice"));
+  }
+
   @Test
   void withoutConnectionSyncOnlyOneDirectorKnowsOfASwitchover() {
     ScriptedPair pair = pair(1, "");
