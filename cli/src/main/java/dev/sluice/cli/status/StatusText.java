@@ -409,7 +409,8 @@ public final class StatusText {
     if (o.admin() != null) {
       ServiceChange.Then then = o.then();
       words.add(
-          o.admin() + (then == null ? "" : " until " + o.deadline() + ", then " + then.word()));
+          o.admin()
+              + (then == null ? "" : " (deadline " + o.deadline() + ", then " + then.word() + ")"));
     }
     return String.join(", ", words);
   }

@@ -168,7 +168,7 @@ public final class OverrideText {
             "connections to "
                 + name(o)
                 + switch (then) {
-                  case KEEP -> " may continue after ";
+                  case KEEP -> " are left open at the deadline, ";
                   case RESET -> " are reset at ";
                   case DROP -> " are dropped at ";
                 }
