@@ -212,7 +212,9 @@ public final class Handover {
     Plan plan = flushing.plan();
     boolean sent =
         tables.areShared(plan.comesBack() ? Peer::taking : Peer::giving, flushing.since());
-    return sent || time.nanos() >= flushing.deadline() ? moveInstances(plan, time) : flushing;
+    // VRRP is told by name, and a reload that it has not answered yet may have changed the names.
+    boolean ready = sent && now.instances().isCurrent();
+    return ready || time.nanos() >= flushing.deadline() ? moveInstances(plan, time) : flushing;
   }
 
   private Stage moveInstances(Plan plan, Moment time) {
