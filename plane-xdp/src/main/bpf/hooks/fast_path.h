@@ -155,6 +155,17 @@ static __always_inline int hook_full_syn(HOOK_CTX *ctx, void *data, __u32 family
 	return TO_SOURCE;
 }
 
+/* Functions of their own: opening a connection needs the rest of the stack. */
+static __noinline int hook_full_syn4(HOOK_CTX *ctx, void *data, __u32 number)
+{
+	return hook_full_syn(ctx, data, FAMILY_IPV4, number);
+}
+
+static __noinline int hook_full_syn6(HOOK_CTX *ctx, void *data, __u32 number)
+{
+	return hook_full_syn(ctx, data, FAMILY_IPV6, number);
+}
+
 static __always_inline int has_full_nat(__u32 number)
 {
 	struct real *real = AT(reals, number);
@@ -181,7 +192,7 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 	}
 	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
 	if (real && has_full_nat(real))
-		return hook_full_syn(ctx, data, family, real);
+		return family == FAMILY_IPV6 ? hook_full_syn6(ctx, data, real) : hook_full_syn4(ctx, data, real);
 	return real ? hook_fast_request(ctx, data, family, 0, real) : TO_STAGES;
 }
 

@@ -31,6 +31,9 @@ struct least {
 	__u32 holder; /* this processor + 1, if it holds back changes of servers' connections */
 };
 
+/* 0 -> the search, as the stack is too small. */
+PERCPU_MAP(searches, struct least, 1);
+
 #define SCAN_BUDGET 16384
 #define SAMPLE 3
 
@@ -134,29 +137,31 @@ static __always_inline void sample(struct least *l, struct pick *p, struct own *
 
 __noinline int choose_least(struct pick *p)
 {
-	struct least l = {};
+	__u32 first = 0;
+	struct least *l = bpf_map_lookup_elem(&searches, &first);
 	struct own *own;
 
-	if (!p)
+	if (!p || !l)
 		return -VERDICT_BROKEN;
-	l.policy = p->policy;
-	l.holder = bpf_get_smp_processor_id() + 1;
-	own = own_at(l.holder - 1, OWN_HOLDING);
+	__builtin_memset(l, 0, sizeof(*l));
+	l->policy = p->policy;
+	l->holder = bpf_get_smp_processor_id() + 1;
+	own = own_at(l->holder - 1, OWN_HOLDING);
 	if (!own || own_tick() - own->tick > 1)
-		l.holder = 0;
+		l->holder = 0;
 	own = own_scan(p);
 	if (own && (own->uses - 1) * p->count >= SCAN_BUDGET)
-		sample(&l, p, own);
-	if (!l.best) {
-		l.at = p->base;
-		l.end = p->base + p->count;
+		sample(l, p, own);
+	if (!l->best) {
+		l->at = p->base;
+		l->end = p->base + p->count;
 		for (int i = 0; i < LINES_AT_MOST; i++)
-			if (!least_in_line(&l))
+			if (!least_in_line(l))
 				break;
 	}
 	if (own)
-		own->value = (__u64)(l.best_at - p->base) << 32 | (__u32)own->value;
-	return l.best ? (int)l.best : -VERDICT_NO_SERVER;
+		own->value = (__u64)(l->best_at - p->base) << 32 | (__u32)own->value;
+	return l->best ? (int)l->best : -VERDICT_NO_SERVER;
 }
 
 #endif
