@@ -47,6 +47,11 @@ final class Allocator {
       Map<Integer, InetAddress> status,
       Map<Integer, Problem> problems) {
 
+    boolean hasAsRequested(InetAddress address) {
+      return address.equals(requested(Addresses.width(address)))
+          && service.ingress().stream().anyMatch(i -> i.address().equals(address));
+    }
+
     @Nullable InetAddress requested(int family) {
       List<InetAddress> all = options.addresses();
       return all == null
@@ -245,7 +250,9 @@ final class Allocator {
   private @Nullable String conflict(Claim claim, InetAddress address) {
     String key = claim.options.sharingKey();
     for (Claim other : users.getOrDefault(address, List.of())) {
-      if (key.isEmpty() || !key.equals(other.options.sharingKey())) {
+      boolean sameKey = !key.isEmpty() && key.equals(other.options.sharingKey());
+      // kube-vip shares an address without a key; moving from it must not take the address away.
+      if (!sameKey && !(claim.hasAsRequested(address) && other.hasAsRequested(address))) {
         return "is used by " + other.service.id();
       }
       for (ClusterService.Port port : claim.service.ports()) {

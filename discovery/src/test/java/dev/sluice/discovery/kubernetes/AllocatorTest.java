@@ -105,6 +105,29 @@ class AllocatorTest {
             "e [192.0.2.101]");
   }
 
+  /** kube-vip needs no key for that (kube-vip/kube-vip#1286). */
+  @Test
+  void servicesThatAskForAnAddressAndHaveItGoOnSharingIt() {
+    String shared = "192.0.2.100";
+    cluster.service("a").has(shared).loadBalancerIp(shared);
+    cluster.service("b").has(shared).loadBalancerIp(shared).port(81);
+    cluster.service("c").has(shared).annotate("kube-vip.io/loadbalancerIPs", shared).port(82);
+    cluster.service("clash").has(shared).loadBalancerIp(shared).port(81);
+    cluster.service("unasked").has(shared).port(83);
+    cluster.service("new").loadBalancerIp(shared).port(84);
+    assertThat(allocate(SCOPE))
+        .containsExactly(
+            "a [192.0.2.100]",
+            "b [192.0.2.100]",
+            "c [192.0.2.100]",
+            "clash [] [AddressUnavailable]",
+            "unasked [192.0.2.101] [AddressConflict]",
+            "new [] [AddressUnavailable]");
+    assertThat(cluster.plan().services())
+        .map(VirtualServer::name)
+        .containsExactly("ns/a", "ns/b", "ns/c");
+  }
+
   @Test
   void servicesShareAnAddressByKeyUnlessTheirPortsClash() {
     cluster.service("a").has("192.0.2.100").annotate("sluice.dev/shared-address", "k");

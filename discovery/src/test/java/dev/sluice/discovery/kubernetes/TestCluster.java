@@ -94,6 +94,7 @@ final class TestCluster {
     private List<Integer> families = List.of(32);
     private List<String> ranges = List.of();
     private List<Ingress> status = List.of();
+    private String loadBalancerIp = "";
     private int port = 80;
     private int ports = 1;
     private int healthCheckPort;
@@ -111,6 +112,11 @@ final class TestCluster {
 
     Draft has(String... addresses) {
       status = Stream.of(addresses).map(a -> new Ingress(ip(a), false)).toList();
+      return put();
+    }
+
+    Draft loadBalancerIp(String address) {
+      loadBalancerIp = address;
       return put();
     }
 
@@ -162,7 +168,7 @@ final class TestCluster {
               healthCheckPort,
               0,
               ranges,
-              "",
+              loadBalancerIp,
               annotations,
               status));
       return this;
