@@ -54,6 +54,26 @@ static __always_inline int may_hold(struct load *load, __s64 connections)
 	return !upper || (connections < 0 ? -connections : connections) * THRESHOLD_PARTS * processors() <= upper;
 }
 
+/*
+ * Notes that this processor holds a change in this tick, and in `uses` how many do: each of them counts once in a
+ * tick. processors() may be far more, with few receive queues or in a virtual machine.
+ */
+static __always_inline void note_holding(void)
+{
+	struct own *own;
+	struct busy_mark *mark;
+	__u32 now = own_tick(), count;
+
+	own = own_at(bpf_get_smp_processor_id(), OWN_HOLDING);
+	mark = AT(busy_marks, OWN_HOLDING);
+	if (!own || !mark || own->tick == now)
+		return;
+	count = __sync_fetch_and_add(&mark->tick, 1);
+	own->uses = (count - (__u32)own->value) / (now - own->tick);
+	own->value = count;
+	own->tick = now;
+}
+
 /* Changes a server's active and inactive connections, each by one at most. */
 __noinline int change_load(__u32 real, int active, int inactive)
 {
@@ -73,9 +93,7 @@ __noinline int change_load(__u32 real, int active, int inactive)
 		held = READ(own->held);
 		if (may_hold(load, active_of(held) + inactive_of(held) + active + inactive) &&
 		    hold(own, held, real & REAL_MASK, active + inactive * (1L << OWN_INACTIVE_SHIFT))) {
-			own = own_at(bpf_get_smp_processor_id(), OWN_HOLDING);
-			if (own)
-				own->tick = own_tick();
+			note_holding();
 			return 0;
 		}
 	}

@@ -336,7 +336,7 @@ struct busy_mark {
 #define OWN_GUARDS 1920	  /* 64, by service */
 #define OWN_DEFENCE 1984
 #define OWN_SPILLS 1985
-#define OWN_HOLDING 1986 /* tick: when it last held a change of a server's connections */
+#define OWN_HOLDING 1986 /* note_holding() of include/load.h */
 #define OWN_SLOTS 2048
 
 /* Of the keys with one hash. */

@@ -28,7 +28,8 @@ struct least {
 	__u64 cost;
 	__u64 weight;
 	__u32 best_at;
-	__u32 holder; /* this processor + 1, if it holds back changes of servers' connections */
+	__u16 holder; /* this processor + 1, if it holds back changes of servers' connections */
+	__u16 times;  /* so often its changes count in this tick */
 };
 
 /* 0 -> the search, as the stack is too small. */
@@ -38,7 +39,7 @@ PERCPU_MAP(searches, struct least, 1);
 #define SAMPLE 3
 
 /*
- * What this processor holds back. In this tick it counts as if each processor had done the same: they all see
+ * What this processor holds back. In this tick it counts as if each busy one had done the same: they all see
  * the same gap, and would else all fill it.
  */
 static __always_inline void add_held(struct candidate *c, struct least *l)
@@ -52,7 +53,7 @@ static __always_inline void add_held(struct candidate *c, struct least *l)
 	held = READ(own->held);
 	if ((held & OWN_NUMBER) != c->number)
 		return;
-	times = own->tick == own_tick() ? processors() : 1;
+	times = own->tick == own_tick() ? l->times : 1;
 	active = active_of(held) * times;
 	inactive = inactive_of(held) * times;
 	if (l->policy & POLICY_ALL_LOAD) {
@@ -135,6 +136,15 @@ static __always_inline void sample(struct least *l, struct pick *p, struct own *
 	least_in_line(l);
 }
 
+/* To ovf the weight is a limit, so processors may hold back no more of it than of a threshold. */
+static __always_inline void keep_limit(struct least *l)
+{
+	struct own *own = ASKS ? 0 : own_at(l->holder - 1, OWN_LOADS + (l->best & 1023));
+
+	if (own && at_least_zero(active_of(READ(own->held)) + 1) * THRESHOLD_PARTS * processors() > l->weight)
+		own->met = 0;
+}
+
 __noinline int choose_least(struct pick *p)
 {
 	__u32 first = 0;
@@ -149,6 +159,10 @@ __noinline int choose_least(struct pick *p)
 	own = own_at(l->holder - 1, OWN_HOLDING);
 	if (!own || own_tick() - own->tick > 1)
 		l->holder = 0;
+	else if ((l->policy & POLICY_MASK) == POLICY_OVF)
+		l->times = 1;
+	else
+		l->times = own->uses < 2 ? 2 : own->uses > processors() ? processors() : own->uses;
 	own = own_scan(p);
 	if (own && (own->uses - 1) * p->count >= SCAN_BUDGET)
 		sample(l, p, own);
@@ -161,6 +175,8 @@ __noinline int choose_least(struct pick *p)
 	}
 	if (own)
 		own->value = (__u64)(l->best_at - p->base) << 32 | (__u32)own->value;
+	if (l->holder && (l->policy & POLICY_MASK) == POLICY_OVF)
+		keep_limit(l);
 	return l->best ? (int)l->best : -VERDICT_NO_SERVER;
 }
 

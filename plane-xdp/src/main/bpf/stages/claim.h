@@ -362,9 +362,11 @@ __noinline int claim_embryo(struct flow *f, __u32 real, __u32 state)
 /* Opening a connection takes some 200 ns; reading the clock is the pause, 35 ns. */
 #define SPINS 64
 
+#define LOCK_BITS 20
+
 static __always_inline __u32 lock_number(struct flow *f)
 {
-	return CUT_TO_locks(f->hash >> 44);
+	return CUT_TO_locks(f->hash >> (64 - LOCK_BITS));
 }
 
 /*

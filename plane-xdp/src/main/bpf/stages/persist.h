@@ -28,7 +28,7 @@ struct opening {
 	__u8 protocol;
 	__u8 side;
 	__u8 moved; /* its server was removed, and another one shall have it */
-	__u16 held; /* the template's lock: its number + 1; 0: none */
+	__u32 held; /* the template's lock: its number + 1; 0: none */
 	__u8 quoted; /* by an ICMP error; the packet itself went by another director */
 	__u8 unseen; /* nobody looked yet whether it has an entry */
 	__u8 answers; /* of a SYN: it has an ACK, too */
@@ -36,6 +36,8 @@ struct opening {
 	__u64 call;  /* a hash of its Call-ID; 0: it has none, or is not asked for one */
 	__u64 ripe;  /* established now: for promote(), which the stack has no room for everywhere */
 };
+
+_Static_assert(sizeof(((struct opening *)0)->held) * 8 > LOCK_BITS, "many processors have many locks");
 
 /* 0 -> working memory, as the stack is too small; a processor has one packet at a time. */
 PERCPU_MAP(openings, struct opening, 1);

@@ -138,6 +138,39 @@ class CoresTest {
   }
 
   @Test
+  void ovfFillsAServerUpToItsWeight() {
+    int weight = 50_000;
+    var servers = Rig.reals(weight, weight);
+    flood(
+        Rig.table(Rig.WEB, "ovf", servers),
+        rig ->
+            assertThat(rig.plane.counters().getFirst().reals())
+                .allSatisfy(server ->
+                    assertThat(server.active()).isBetween(weight, weight + weight / 100)));
+  }
+
+  @Test
+  void ovfRefusesNobodyWhileThereIsRoom() {
+    boolean _ =
+        floodOnce(
+            Rig.table(Rig.WEB, "ovf", Rig.reals(61_000, 61_000, 61_000, 61_000)),
+            rig -> assertThat(rig.verdict(Verdict.NO_SERVER)).isZero());
+  }
+
+  @Test
+  void newPersistentClientsLeaveNoLockBehind() {
+    var service =
+        new ServiceTable.Service(
+            Rig.WEB, Scheduling.of("rr"), new Persistence(60, 32), Features.NONE, servers(2, 0));
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 16));
+        PacketSender sender = sender(rig, 0)) {
+      rig.apply(new ServiceTable(List.of(service)));
+      double _ = sender.send(rig.xdp, 10_000);
+      assertThat(rig.verdict(Verdict.FORWARDED)).isEqualTo(10_000);
+    }
+  }
+
+  @Test
   void aLimitOfNewConnectionsIsNeverPassedAndNearlyReached() {
     int limit = 150_000;
     var features =
@@ -158,22 +191,26 @@ class CoresTest {
   /** Floods new planes and checks each, until one had busy slots. The clock stands still. */
   private static void flood(ServiceTable table, Consumer<Rig> check) {
     for (int i = 0; i < ATTEMPTS; i++) {
-      try (Rig rig = rig();
-          PacketSender first = sender(rig, 0);
-          PacketSender second = sender(rig, 1)) {
-        rig.apply(table);
-        double _ = first.send(rig.xdp, 1); // begins the second of a limit
-        var both =
-            List.of(
-                on(0, () -> first.send(rig.xdp, SYNS)), on(1, () -> second.send(rig.xdp, SYNS)));
-        both.forEach(CompletableFuture::join);
-        check.accept(rig);
-        if (hadBusySlots(rig.plane.maps().owns)) {
-          return;
-        }
+      if (floodOnce(table, check)) {
+        return;
       }
     }
     Assumptions.abort("the two processors never sent at the same time");
+  }
+
+  /** Returns whether the plane had busy slots at the end. */
+  private static boolean floodOnce(ServiceTable table, Consumer<Rig> check) {
+    try (Rig rig = rig();
+        PacketSender first = sender(rig, 0);
+        PacketSender second = sender(rig, 1)) {
+      rig.apply(table);
+      double _ = first.send(rig.xdp, 1); // begins the second of a limit
+      var both =
+          List.of(on(0, () -> first.send(rig.xdp, SYNS)), on(1, () -> second.send(rig.xdp, SYNS)));
+      both.forEach(CompletableFuture::join);
+      check.accept(rig);
+      return hadBusySlots(rig.plane.maps().owns);
+    }
   }
 
   private static boolean hadBusySlots(MemorySegment owns) {
