@@ -25,11 +25,12 @@ final class WhyServiceText {
           .append(
               notForwarded != null
                   ? ", but " + TroubleText.onTwoLines(notForwarded) + "\n"
-                  : p.signs().isEmpty() ? withoutSign(s) : fallback(s) + "\n")
+                  : p.signs().isEmpty() ? withoutSign(s, why) : fallback(s) + "\n")
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
           .append(whoGoesTogether(s))
           .append(whatServersSee(s))
           .append(portDrops(s))
+          .append(serverDrops(s))
           .append(
               s.synProxy()
                   ? "  its SYN proxy is on: servers only see clients that have completed the"
@@ -56,12 +57,27 @@ final class WhyServiceText {
 
   /** Also shows a shortage that lets some clients through, or that is over. */
   private static String portDrops(Service s) {
-    long dropped = s.drops() == null ? 0 : s.drops().getOrDefault("no_port", 0L);
+    long dropped = dropped(s, "no_port");
     return dropped == 0
         ? ""
         : "  packets dropped so far for lack of a free local port (no_port): "
             + dropped
             + "; if that grows, add a local_address or narrow net.ipv4.ip_local_port_range\n";
+  }
+
+  /** Servers at their limit pass their checks, so nothing else tells of these clients. */
+  private static String serverDrops(Service s) {
+    long dropped = dropped(s, "no_server");
+    return dropped == 0
+        ? ""
+        : "  packets dropped so far for lack of a server (no_server): "
+            + dropped
+            + "; if that grows, each server is down, has weight 0, or is at its uthreshold,"
+            + " which counts closed connections too\n";
+  }
+
+  private static long dropped(Service s, String verdict) {
+    return s.drops() == null ? 0 : s.drops().getOrDefault(verdict, 0L);
   }
 
   /** Why one server may have them all; empty: each connection is scheduled. */
@@ -110,14 +126,16 @@ final class WhyServiceText {
   }
 
   /** Checks speak for a service that is down; its clients are not looked at. */
-  private static String withoutSign(Service s) {
+  private static String withoutSign(Service s, WhyService why) {
+    // What follows may contradict "no sign of trouble", as a Service without pods does.
+    boolean moreFollows = why.kubernetes() != null || dropped(s, "no_server") > 0;
     return switch (s.state()) {
       case "down", "below_quorum", "degraded" -> whichServers(s);
       case "never_reached" -> ": it receives no packets\n";
       default ->
           s.protocol().equals("udp")
               ? ": with UDP, sluice cannot tell whether clients get replies\n"
-              : ": no sign of trouble for its clients\n";
+              : moreFollows ? "\n" : ": no sign of trouble for its clients\n";
     };
   }
 }

@@ -126,6 +126,34 @@ class WhyServiceTextTest {
             "192.0.2.1:80/tcp is up, but the forwarding plane is not attached to eth1: busy\n");
   }
 
+  private static WhyService upWithDrops(String drops) {
+    Service service =
+        Api.from(
+            Service.class,
+            """
+            {"vip":"192.0.2.1","port":80,"protocol":"tcp","state":"up","serving":"master",
+             "reals":[],"drops":{%s}}
+            """
+                .formatted(drops));
+    return WhyService.of(List.of(service), List.of(), null);
+  }
+
+  /** All servers are up and at their limit, and every new client is refused. */
+  @Test
+  void dropsForLackOfAServerAreNamed() {
+    assertThat(WhyServiceText.of(upWithDrops("\"no_server\":6")))
+        .contains("(no_server): 6", "uthreshold")
+        .doesNotContain("no sign");
+    assertThat(WhyServiceText.of(upWithDrops(""))).contains("no sign").doesNotContain("no_server");
+  }
+
+  /** Its nodes pass their checks. */
+  @Test
+  void aKubernetesServiceWithoutPodsIsNotCalledFreeOfTrouble() {
+    assertThat(WhyServiceText.of(upWithDrops("").with(List.of("default/web has no pods"))))
+        .isEqualTo("192.0.2.1:80/tcp is up\n");
+  }
+
   @Test
   void dropsForLackOfAPortAreNamed() {
     var service =
