@@ -47,7 +47,8 @@ final class RealServerTable {
             (b, v) -> b.details().upperThreshold = v)
         .standard("0")
         .fromOutside()
-        .meaning("Connections above which it gets no new ones; 0: no limit.");
+        .meaning(
+            "It gets no new connections once it has this many. Closed ones count until they expire, by default for up to 120 s. 0: no limit.");
     TABLE
         .row(
             "lthreshold",
@@ -55,7 +56,8 @@ final class RealServerTable {
             (b, v) -> b.details().lowerThreshold = v)
         .standard("0")
         .fromOutside()
-        .meaning("Connections below which it gets new ones again.");
+        .meaning(
+            "Connections below which it gets new ones again; 0: three quarters of uthreshold.");
     TABLE
         .row("notify_up", Types.command(), (b, v) -> b.details().notifyUp = v)
         .meaning("Run when it comes up.");
