@@ -93,6 +93,8 @@ public final class Fabric8Api implements ClusterApi {
     config.setOnlyHttpWatches(true);
     config.setWatchReconnectLimit(2);
     config.setUserAgent("sluice");
+    // The URL is shown to people, and a password in it is never sent.
+    config.setMasterUrl(config.getMasterUrl().replaceFirst("//[^/]*@", "//"));
     server = config.getMasterUrl().replaceFirst("/$", "");
     try {
       client =
@@ -199,8 +201,13 @@ public final class Fabric8Api implements ClusterApi {
   private long readVersion() throws IOException {
     HttpResponse<String> answer = send("GET", "api/v1/namespaces/default/services?limit=1", "", "");
     demandSuccess(answer);
-    String text =
-        json.unmarshal(answer.body(), ServiceList.class).getMetadata().getResourceVersion();
+    String text;
+    try {
+      text = json.unmarshal(answer.body(), ServiceList.class).getMetadata().getResourceVersion();
+    } catch (RuntimeException e) {
+      throw new IOException(
+          server + " does not answer like an API server; correct the server in the kubeconfig", e);
+    }
     return text != null && text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
   }
 
@@ -289,7 +296,12 @@ public final class Fabric8Api implements ClusterApi {
     if (!body.isEmpty()) {
       request.method(method, type, body);
     }
-    return await(http.sendAsync(request.build(), String.class), REQUEST_SECONDS + CONNECT_SECONDS);
+    try {
+      return await(
+          http.sendAsync(request.build(), String.class), REQUEST_SECONDS + CONNECT_SECONDS);
+    } catch (IllegalArgumentException e) {
+      throw failure(e);
+    }
   }
 
   private void demandSuccess(HttpResponse<String> answer) throws IOException {
@@ -329,6 +341,11 @@ public final class Fabric8Api implements ClusterApi {
 
   private IOException failure(Throwable fault) {
     for (Throwable cause = fault; cause != null; cause = cause.getCause()) {
+      // The JDK quotes the header, so neither the message nor the cause may reach the log.
+      if (String.valueOf(cause.getMessage()).contains("invalid header value")) {
+        return new IOException(
+            "the token of the kubeconfig has a line break or another character that cannot be sent; copy it again, as one line");
+      }
       if (cause instanceof KubernetesClientException e && e.getCode() > 0) {
         return new IOException(
             refusal(e.getCode(), e.getStatus() == null ? null : e.getStatus().getMessage()), fault);
