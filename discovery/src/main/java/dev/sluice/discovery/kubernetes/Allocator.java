@@ -33,7 +33,7 @@ final class Allocator {
 
   private final Map<String, Set<InetAddress>> bySharingKey = new HashMap<>();
 
-  /** The addresses of other load balancers' Services. */
+  /** The addresses of nodes and of other load balancers' Services, with who has them. */
   private final Map<InetAddress, String> foreign = new HashMap<>();
 
   /** For each range, the index below which nothing is free. */
@@ -71,8 +71,14 @@ final class Allocator {
    *     backup, gets them again
    */
   static List<Allocation> allocate(
-      Scope scope, Collection<ClusterService> services, Map<String, List<InetAddress>> earlier) {
+      Scope scope,
+      Collection<ClusterService> services,
+      Collection<ClusterNode> nodes,
+      Map<String, List<InetAddress>> earlier) {
     var allocator = new Allocator(scope);
+    for (ClusterNode node : nodes) {
+      node.addresses().forEach(a -> allocator.foreign.put(a, "node " + node.name()));
+    }
     List<Claim> claims = new ArrayList<>();
     for (ClusterService service : services.stream().sorted(ClusterService.BY_AGE).toList()) {
       if (service.belongsTo(scope.settings())) {
@@ -84,7 +90,10 @@ final class Allocator {
                 new TreeMap<>(),
                 new TreeMap<>()));
       } else {
-        service.ingress().forEach(i -> allocator.foreign.put(i.address(), service.id()));
+        service
+            .ingress()
+            .forEach(i ->
+                allocator.foreign.put(i.address(), service.id() + ", of another load balancer"));
       }
     }
     claims.forEach(allocator::keep);
@@ -242,9 +251,7 @@ final class Allocator {
       return refusal;
     }
     String other = foreign.get(address);
-    return other != null
-        ? "is used by " + other + ", of another load balancer"
-        : conflict(claim, address);
+    return other != null ? "is used by " + other : conflict(claim, address);
   }
 
   private @Nullable String conflict(Claim claim, InetAddress address) {

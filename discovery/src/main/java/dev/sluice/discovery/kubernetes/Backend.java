@@ -68,8 +68,14 @@ record Backend(
             .findFirst()
             .orElse(null);
     if (address == null) {
+      boolean pooled =
+          node.addresses().stream()
+              .anyMatch(a -> Addresses.width(a) == family && scope.settings().poolOf(a) != null);
       return Candidate.absent(
-          name, family == 32 ? "it has no usable IPv4 address" : "it has no usable IPv6 address");
+          name,
+          pooled
+              ? "its address lies in a pool; take it out of the pool"
+              : "it has no usable " + (family == 32 ? "IPv4" : "IPv6") + " address");
     }
     int ready = pods == null ? 1 : Collections.frequency(pods, State.READY);
     int terminating = pods == null ? 0 : Collections.frequency(pods, State.TERMINATING);

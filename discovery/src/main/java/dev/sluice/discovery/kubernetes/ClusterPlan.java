@@ -29,11 +29,13 @@ public final class ClusterPlan {
     this.scope = scope;
     this.cluster = cluster;
     ClusterPlan base = before != null && before.scope.equals(scope) ? before : null;
-    allocations =
-        base != null && base.cluster.services().equals(cluster.services())
-            ? base.allocations
-            : Allocator.allocate(scope, cluster.services().values(), Map.of());
     boolean sameNodes = base != null && base.cluster.nodes().equals(cluster.nodes());
+    allocations =
+        base != null && sameNodes && base.cluster.services().equals(cluster.services())
+            ? base.allocations
+            : Allocator.allocate(
+                scope, cluster.services().values(), cluster.nodes().values(), Map.of());
+
     mapper = base != null && sameNodes ? base.mapper : new ServiceMapper(scope);
     for (Allocation allocation : allocations) {
       String id = allocation.service().id();

@@ -53,7 +53,8 @@ final class StatusWriter {
    */
   void write(ClusterApi api, Scope scope, Cluster cluster, BooleanSupplier allocates, long now)
       throws IOException {
-    List<Allocation> all = Allocator.allocate(scope, withWritten(cluster), earlier);
+    List<Allocation> all =
+        Allocator.allocate(scope, withWritten(cluster), cluster.nodes().values(), earlier);
     Set<Reported> present = new HashSet<>();
     IOException failure = null;
     for (Allocation allocation : all) {

@@ -25,7 +25,8 @@ class AllocatorTest {
 
   /** Each Service as "NAME [STATUS] [REASONS]". */
   private List<String> allocate(Scope scope) {
-    return Allocator.allocate(scope, cluster.mirror.snapshot().services().values(), Map.of())
+    Cluster now = cluster.mirror.snapshot();
+    return Allocator.allocate(scope, now.services().values(), now.nodes().values(), Map.of())
         .stream()
         .map(a ->
             a.service().name()
@@ -56,6 +57,21 @@ class AllocatorTest {
             "d [] [PoolExhausted]",
             "e [192.0.2.200]");
     assertThat(cluster.plan().services()).as("nothing is served before it is recorded").isEmpty();
+  }
+
+  @Test
+  void theAddressOfANodeIsNeverGiven() {
+    cluster.node("n00", "", false); // 192.0.2.100, the first of the pool
+    cluster.service("a");
+    cluster.service("b").annotate("sluice.dev/addresses", "192.0.2.100");
+    cluster.service("c").has("192.0.2.102");
+    cluster.pods("c", "p 10.244.0.1 n1 READY");
+    assertThat(allocate(SCOPE))
+        .containsExactly("a [192.0.2.101]", "b [] [AddressUnavailable]", "c [192.0.2.102]");
+    assertThat(new Explanations(cluster.plan()).ofServer("n00"))
+        .singleElement()
+        .asString()
+        .contains("lies in a pool");
   }
 
   @Test
