@@ -68,4 +68,14 @@ class KubernetesBlockTest {
     assertThat(ConfigurationChanges.lost(before, after, true, true))
         .containsExactly("kubernetes pool b", "kubernetes also_without_class");
   }
+
+  @Test
+  void soDoesOneThatWouldFailEveryNodeOrChangeTheSourceOfFullNat() {
+    Configuration before =
+        load(WHOLE + "node_check_port 0\nlocal_address 192.0.2.5\n").configuration();
+    Configuration after =
+        load(WHOLE + "node_chek_port 0\nlocal_adress 192.0.2.5\n").configuration();
+    assertThat(ConfigurationChanges.lost(before, after, true, true))
+        .containsExactly("kubernetes node_check_port 0", "kubernetes local_address 192.0.2.5");
+  }
 }

@@ -224,6 +224,10 @@ public final class ConfigurationChanges {
     cluster.podNetworks().forEach(net -> blocks.put("kubernetes pod_network " + net, net));
     blocks.put("kubernetes load_balancer_class " + cluster.loadBalancerClass(), true);
     blocks.put("kubernetes method " + cluster.method().word(), true);
+    blocks.put("kubernetes node_check_port " + cluster.nodeCheckPort(), true);
+    cluster
+        .localAddresses()
+        .forEach(a -> blocks.put("kubernetes local_address " + Addresses.text(a), a));
     if (cluster.alsoWithoutClass()) {
       blocks.put("kubernetes also_without_class", true);
     }
