@@ -26,7 +26,6 @@ import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.ServerUse.Row;
 import dev.sluice.sync.ServerUse.ServerId;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -169,11 +168,18 @@ public final class ServerDrains {
       if (pool != written.get(pool.key())) {
         pool.realServers().stream()
             .filter(server -> server.admin() != null)
-            .forEach(server -> drained.add(new ServerId(pool.key(), key(server))));
+            .map(server -> new ServerId(pool.key(), key(server)))
+            .filter(id -> since(id) != null)
+            .forEach(drained::add);
       }
     }
     peerUse = new PeerUse(peerUse.heard(), catalog::isConfigured);
     membersChanged = true;
+  }
+
+  /** When an operator took a server out; null: none has, though Kubernetes may drain it. */
+  private @Nullable String since(ServerId id) {
+    return since.getOrDefault(id.toString(), since.get(id.service().toString()));
   }
 
   private static RealKey key(RealServer server) {
@@ -348,18 +354,15 @@ public final class ServerDrains {
   /** How far the drain of a server is; null: no operator has taken it out. */
   public @Nullable ServerDrain drain(VirtualServer.Key pool, RealKey key) {
     WatchedServer server = drained.isEmpty() ? null : watched.get(new ServerId(pool, key));
-    if (server == null || server.admin() == null) {
+    String began = server == null ? null : since(server.id);
+    if (server == null || server.admin() == null || began == null) {
       return null;
     }
     String state =
         server.admin() == AdminState.MAINTENANCE
             ? "maintenance"
             : server.count.empty() ? "drained" : "draining";
-    return new ServerDrain(
-        state,
-        since.getOrDefault(
-            server.id.toString(), since.getOrDefault(pool.toString(), Instant.EPOCH.toString())),
-        server.count.connections());
+    return new ServerDrain(state, began, server.count.connections());
   }
 
   /** How far servers are that were named in {@link Input.Watched}. */

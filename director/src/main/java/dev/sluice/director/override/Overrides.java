@@ -9,9 +9,11 @@ import dev.sluice.config.model.VirtualServer;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +70,7 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
       VirtualServer service, List<ServiceOverride> overrides, Instant now) {
     var reals = new ArrayList<>(service.realServers());
     AdminState ofAll = null;
+    Set<String> ownState = new HashSet<>();
     for (ServiceOverride o : overrides) {
       if (o.real() == null) {
         ofAll = admin(o, now);
@@ -94,11 +97,18 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
         real = real.with(weight);
       }
       AdminState admin = admin(o, now);
-      reals.set(at, admin == null ? real : real.in(admin));
+      if (admin != null) {
+        reals.set(at, real.in(admin));
+        ownState.add(name);
+      } else {
+        reals.set(at, real);
+      }
     }
     if (ofAll != null) {
       AdminState each = ofAll;
-      reals.replaceAll(r -> r.admin() == null ? r.in(each) : r);
+      // Also those that Kubernetes drains: they would outlast a deadline.
+      reals.replaceAll(
+          r -> r.admin() != null && ownState.contains(ServiceNames.of(r)) ? r : r.in(each));
     }
     return service.with(reals);
   }

@@ -4,8 +4,15 @@ import static dev.sluice.director.testing.Blocks.VIP;
 import static dev.sluice.director.testing.Blocks.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.ServiceChange;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.AdminState;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.override.OverrideEditor;
+import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
@@ -121,5 +128,53 @@ class ClusterServicesTest {
         .containsOnlyKeys(ip(ALLOCATED));
     director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
     assertThat(director.last(Effect.AnnounceRoutes.class).classes()).isEmpty();
+  }
+
+  /** A director whose cluster has a ready pod and a terminating one, {@link Blocks#TWO}. */
+  private static TestDirector withTerminatingPod(ServiceChange change) {
+    var director = TestDirector.of(Blocks.instance(100) + cluster("web"));
+    String text = Blocks.service(ALLOCATED, "", Blocks.ONE, Blocks.TWO);
+    VirtualServer service =
+        ConfigLoader.parse("x", text, new EveryInterface())
+            .configuration()
+            .virtualServers()
+            .getFirst();
+    List<RealServer> pods = service.realServers();
+    director.give(
+        new Input.Kubernetes(
+            List.of(service.with(List.of(pods.getFirst(), pods.getLast().in(AdminState.DRAIN)))),
+            Origin.API_SERVER));
+    director.give(
+        new Input.Overridden(
+            OverrideEditor.change(
+                Overrides.NONE,
+                List.of(change),
+                director.view().planWithoutOverrides().pools(),
+                _ -> {
+                  throw new AssertionError();
+                },
+                TestDirector.START)));
+    director.pass(1_000);
+    return director;
+  }
+
+  @Test
+  void aTerminatingPodIsNotDrainedByAnOperator() {
+    var key = new VirtualServer.Key(ip(ALLOCATED), 80, Protocol.TCP);
+    var director =
+        withTerminatingPod(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.21"));
+    assertThat(director.view().drain(key, Blocks.ONE)).isNotNull();
+    assertThat(director.view().drain(key, Blocks.TWO)).isNull();
+  }
+
+  @Test
+  void theMaintenanceOfAServiceIncludesItsTerminatingPods() {
+    var key = new VirtualServer.Key(ip(ALLOCATED), 80, Protocol.TCP);
+    var director =
+        withTerminatingPod(
+            ServiceChange.of(ServiceChange.Operation.MAINTENANCE, ALLOCATED + ":80", null));
+    assertThat(director.view().drain(key, Blocks.TWO))
+        .extracting("state", "since")
+        .containsExactly("maintenance", TestDirector.START.toString());
   }
 }
