@@ -112,10 +112,13 @@ __noinline int choose_turn(struct pick *p)
 		if (!t.found)
 			return -VERDICT_NO_SERVER;
 		after = (__u64)t.at << 32 | (step ? t.level : 0);
-		if (own)
+		/* Kept between bursts: those shorter than a round would else all repeat the same part of it. */
+		if (is_busy_slot(own)) {
 			own->value = after;
+			break;
+		}
 		/* Another processor may have taken this turn meanwhile. */
-		if (is_busy_slot(own) || __sync_val_compare_and_swap(&ring->next, before, after) == before)
+		if (__sync_val_compare_and_swap(&ring->next, before, after) == before)
 			break;
 	}
 	return t.found;

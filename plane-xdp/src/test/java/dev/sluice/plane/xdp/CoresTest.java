@@ -21,9 +21,12 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +121,41 @@ class CoresTest {
     rig.plane.maps().owns.fill((byte) 0); // collected already; now no slot is busy
     try (PacketSender sender = sender(rig, 2)) {
       double _ = sender.send(rig.xdp, SYNS / 2);
+    }
+  }
+
+  /** At tc, as the kernel begins test-runs of XDP one after the other. */
+  @Test
+  void burstsThatAreShorterThanARoundGoOnWhereTheLastOneEnded() {
+    List<ServiceTable.Real> servers =
+        Stream.of(Rig.real(11, 20_001), Rig.real(12, 10_000))
+            .map(r -> new ServiceTable.Real(r.key(), r.weight(), r.method(), 9_000_000, 0))
+            .toList();
+    var together = new Phaser(2);
+    try (Rig rig = rig()) {
+      rig.apply(Rig.table(Rig.WEB, "wrr", servers));
+      List.of(on(0, () -> bursts(rig, 0, together)), on(1, () -> bursts(rig, 1, together)))
+          .forEach(CompletableFuture::join);
+      // A third, but for the unfinished rounds of two processors and of the shared cursor.
+      assertThat(rig.plane.counters().getFirst().reals())
+          .filteredOn(server -> server.key().equals(servers.getLast().key()))
+          .singleElement()
+          .satisfies(
+              server -> assertThat(server.counters().connections()).isBetween(40_000L, 60_000L));
+    }
+  }
+
+  /** 80,000 SYNs, with pauses after which no slot is busy. */
+  private static boolean bursts(Rig rig, int number, Phaser together) {
+    try (PacketSender sender = sender(rig, PacketSender.Hook.TC, number)) {
+      for (int i = 0; i < 40; i++) {
+        together.arriveAndAwaitAdvance();
+        double _ = sender.send(rig.tc, 2000);
+        LockSupport.parkNanos(25_000_000);
+      }
+      return true;
+    } finally {
+      together.arriveAndDeregister();
     }
   }
 
@@ -240,7 +278,11 @@ class CoresTest {
   }
 
   private static PacketSender sender(Rig rig, int number) {
-    PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 1, 1);
+    return sender(rig, PacketSender.Hook.XDP, number);
+  }
+
+  private static PacketSender sender(Rig rig, PacketSender.Hook hook, int number) {
+    PacketSender sender = PacketSender.open(rig.plane, hook, 1, 1);
     sender.requests(Frame.tcp().from("11.0.0.0", 1024).payload(10).bytes());
     sender.clients(1 << 24, true, number << 20);
     return sender;
