@@ -40,6 +40,12 @@ class KubernetesBlockTest {
   }
 
   @Test
+  void falseAfterAlsoWithoutClassTakesNobodysServices() {
+    Configuration loaded = load(WHOLE + "also_without_class false\n").configuration();
+    assertThat(Objects.requireNonNull(loaded.kubernetes()).alsoWithoutClass()).isFalse();
+  }
+
+  @Test
   void aBlockThatCannotWorkIsLeftOutWithAnError() {
     Map.of(
             WHOLE.replace("kubeconfig /k\n", ""),

@@ -282,7 +282,7 @@ public final class KubernetesBuilder {
         .standard("sluice.dev/lb")
         .meaning("Services with this loadBalancerClass are served.");
     TABLE
-        .flag("also_without_class", b -> b.alsoWithoutClass = true)
+        .row("also_without_class", Types.optionalBool(), (b, v) -> b.alsoWithoutClass = v)
         .since("sluice")
         .meaning("Services without a loadBalancerClass are served, too.");
     TABLE
