@@ -37,6 +37,9 @@ PERCPU_MAP(searches, struct least, 1);
 
 #define SCAN_BUDGET 16384
 #define SAMPLE 3
+/* All busy processors together hold back at most this part of a server's cost, but each may hold HELD_ANYWAY. */
+#define COST_PARTS 128
+#define HELD_ANYWAY 12
 
 /*
  * What this processor holds back. In this tick it counts as if each busy one had done the same: they all see
@@ -111,12 +114,15 @@ __noinline int least_in_line(struct least *l)
 	return 1;
 }
 
+static __always_inline int compares_connections(__u32 policy)
+{
+	return (policy & POLICY_MASK) >= POLICY_LC && (policy & POLICY_MASK) <= POLICY_NQ;
+}
+
 /* This processor's slot for a service whose list may be sampled. value: its last choice << 32 | the next place. */
 static __always_inline struct own *own_scan(struct pick *p)
 {
-	__u32 policy = p->policy & POLICY_MASK;
-
-	if (p->count <= POOL_LINE || policy < POLICY_LC || policy > POLICY_NQ)
+	if (p->count <= POOL_LINE || !compares_connections(p->policy))
 		return 0;
 	return take_cursor(OWN_SCANS + (p->service & 127), p->service & OWN_NUMBER);
 }
@@ -143,6 +149,44 @@ static __always_inline void keep_limit(struct least *l)
 
 	if (own && at_least_zero(active_of(READ(own->held)) + 1) * THRESHOLD_PARTS * processors() > l->weight)
 		own->met = 0;
+}
+
+static __always_inline __u64 size_of(__s64 change)
+{
+	return 2 * at_least_zero(change) - change;
+}
+
+/*
+ * The other processors choose without seeing what this one holds of the chosen server. When a flood begins, the
+ * connections of one tick are a large part of all, so they cannot wait for the next.
+ */
+__noinline int keep_share(struct least *l)
+{
+	struct candidate c;
+	struct load *load;
+	struct own *own;
+	__u64 held;
+
+	if (ASKS || !l || !compares_connections(l->policy))
+		return 0;
+	own = own_at(l->holder - 1, OWN_LOADS + (l->best & 1023));
+	if (!own)
+		return 0;
+	held = READ(own->held);
+	c.active = size_of(active_of(held));
+	c.inactive = size_of(inactive_of(held));
+	if (l->policy & POLICY_ALL_LOAD) {
+		c.active += c.inactive;
+		c.inactive = 0;
+	} else if ((l->policy & POLICY_MASK) > POLICY_WLC) {
+		c.inactive = 0;
+	}
+	if (c.active + c.inactive < HELD_ANYWAY || cost_of(&c, l->policy) * l->times * COST_PARTS <= l->cost)
+		return 0;
+	load = AT(loads, l->best);
+	if (load && hold(own, held, l->best, -amount_of(held)))
+		add_to_load(load, active_of(held), inactive_of(held));
+	return 0;
 }
 
 __noinline int choose_least(struct pick *p)
@@ -177,6 +221,8 @@ __noinline int choose_least(struct pick *p)
 		own->value = (__u64)(l->best_at - p->base) << 32 | (__u32)own->value;
 	if (l->holder && (l->policy & POLICY_MASK) == POLICY_OVF)
 		keep_limit(l);
+	else if (l->holder)
+		keep_share(l);
 	return l->best ? (int)l->best : -VERDICT_NO_SERVER;
 }
 

@@ -100,28 +100,12 @@ class CoresTest {
           assertThat(opened).isEqualTo(rig.verdict(Verdict.FORWARDED));
           assertThat(all.stream().mapToLong(RealCounters::active).sum())
               .isEqualTo(opened - rig.plane.events().getOrDefault(Event.EVICTED, 0L));
-          if (!scheduler.equals("wrr")) {
-            makeUpForLastTick(rig);
-            all = rig.plane.counters().getFirst().reals();
-          }
-          long active = all.stream().mapToLong(RealCounters::active).sum();
           for (RealCounters server : all) {
             int weight = 1 + ((server.key().address().getAddress()[3] & 0xff) - 11) % 4;
             assertThat((double) server.active())
-                .isCloseTo(active * weight / (2.5 * servers), withinPercentage(1));
+                .isCloseTo(opened * weight / (2.5 * servers), withinPercentage(1));
           }
         });
-  }
-
-  /**
-   * A scheduler that counts connections may be off by those of one tick, and the flood lasts only
-   * some ten. One that was off by more than a fifth could not make up for it with these.
-   */
-  private static void makeUpForLastTick(Rig rig) {
-    rig.plane.maps().owns.fill((byte) 0); // collected already; now no slot is busy
-    try (PacketSender sender = sender(rig, 2)) {
-      double _ = sender.send(rig.xdp, SYNS / 2);
-    }
   }
 
   /** At tc, as the kernel begins test-runs of XDP one after the other. */
