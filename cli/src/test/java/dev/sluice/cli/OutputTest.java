@@ -24,7 +24,7 @@ class OutputTest {
           "ipvsadm",
           "genhash",
           "sync-key",
-          "announce-config",
+          "announce-config", "kubernetes-config",
           "realserver",
           "demo",
           "help",

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.journal;
 
+import dev.sluice.director.event.FloatingEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.AnnounceEvent;
@@ -157,9 +158,10 @@ class EventMemoryTest {
     add(types, "sync_", SyncEvent.class);
     add(types, "announce_", AnnounceEvent.class);
     add(types, "discovery_", DiscoveryEvent.class);
-    add(types, "", PoolEvent.class);
+    add(types, "floating_", FloatingEvent.class);
+add(types, "", PoolEvent.class);
     add(types, "passive_", PassiveCheck.Finding.class);
-    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "discovery", "pool", "passive"));
+    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "discovery", "floating", "pool", "passive"));
     types.removeAll(NEVER_TOLD);
     String page = Files.readString(Path.of("..", "docs", "reference", "events.md"));
     var told = new TreeSet<String>();
