@@ -11,7 +11,8 @@ class ServiceLineTest {
     for (ServiceLine line : Answers.reading(1, Answers.services(1)).services()) {
       assertThat(line.line()).endsWith("\n").hasLineCount(1);
       assertThat(ServiceLine.parse(line.line().strip())).isEqualTo(line);
-      assertThat(ServiceLine.parse(line.line().replace("\n", "") + "\tof a newer daemon")).isEqualTo(line);
+      assertThat(ServiceLine.parse(line.line().replace("\n", "") + "\tof a newer daemon"))
+          .isEqualTo(line);
     }
     assertThatThrownBy(() -> ServiceLine.parse("a\tb")).hasMessageContaining("a\tb");
   }

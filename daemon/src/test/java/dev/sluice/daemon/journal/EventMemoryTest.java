@@ -1,12 +1,12 @@
 package dev.sluice.daemon.journal;
 
-import dev.sluice.director.event.FloatingEvent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.api.Event;
 import dev.sluice.api.EventList;
 import dev.sluice.bfd.BfdEvent;
+import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.pool.PassiveCheck;
@@ -159,9 +159,10 @@ class EventMemoryTest {
     add(types, "announce_", AnnounceEvent.class);
     add(types, "discovery_", DiscoveryEvent.class);
     add(types, "floating_", FloatingEvent.class);
-add(types, "", PoolEvent.class);
+    add(types, "", PoolEvent.class);
     add(types, "passive_", PassiveCheck.Finding.class);
-    types.removeAll(Set.of("vrrp", "bfd", "sync", "announce", "discovery", "floating", "pool", "passive"));
+    types.removeAll(
+        Set.of("vrrp", "bfd", "sync", "announce", "discovery", "floating", "pool", "passive"));
     types.removeAll(NEVER_TOLD);
     String page = Files.readString(Path.of("..", "docs", "reference", "events.md"));
     var told = new TreeSet<String>();

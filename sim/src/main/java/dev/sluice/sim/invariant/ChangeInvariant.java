@@ -133,12 +133,16 @@ final class ChangeInvariant implements Watcher {
     Input.Edited edited = memory.edited;
     memory.edited = null;
     Map<Item, Object> made = new HashMap<>();
+    // A peer's concurrent change may arrive in the same turn, and win.
+    Set<Item> arrived = new HashSet<>();
     for (Item item : items(machine)) {
       SharedChange change = memory.known.decisive(item);
-      if (change != null
-          && note(machine, item, change)
-          && change.author().endsWith(" " + machine)) {
-        made.put(item, change);
+      if (change != null && note(machine, item, change)) {
+        if (change.author().endsWith(" " + machine)) {
+          made.put(item, change);
+        } else {
+          arrived.add(item);
+        }
       }
     }
     if (edited != null) {
@@ -148,7 +152,9 @@ final class ChangeInvariant implements Watcher {
           .forEach((item, value) -> {
             SharedChange change = memory.known.decisive(item);
             boolean raced =
-                change != null && !change.author().endsWith(" " + machine) && made.isEmpty();
+                change != null
+                    && !change.author().endsWith(" " + machine)
+                    && (made.isEmpty() || arrived.contains(item));
             require(
                 change != null && (raced || Objects.equals(change.value(), value)),
                 machine + " ignores its own change of " + item);
