@@ -134,14 +134,14 @@ final class ChangeInvariant implements Watcher {
     memory.edited = null;
     Map<Item, Object> made = new HashMap<>();
     // A peer's concurrent change may arrive in the same turn, and win.
-    Set<Item> arrived = new HashSet<>();
+    Set<SharedChange> arrived = new HashSet<>();
     for (Item item : items(machine)) {
       SharedChange change = memory.known.decisive(item);
       if (change != null && note(machine, item, change)) {
         if (change.author().endsWith(" " + machine)) {
           made.put(item, change);
         } else {
-          arrived.add(item);
+          arrived.add(change);
         }
       }
     }
@@ -154,7 +154,7 @@ final class ChangeInvariant implements Watcher {
             boolean raced =
                 change != null
                     && !change.author().endsWith(" " + machine)
-                    && (made.isEmpty() || arrived.contains(item));
+                    && (made.isEmpty() || arrived.contains(change));
             require(
                 change != null && (raced || Objects.equals(change.value(), value)),
                 machine + " ignores its own change of " + item);
