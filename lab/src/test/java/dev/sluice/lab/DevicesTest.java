@@ -114,7 +114,7 @@ class DevicesTest {
 
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "off");
     awaitOutput(director, "plane: attached to eth0 now", "events", "--no-wait");
-    awaitOutput(director, "UP 1/1  quorum", "status");
+    awaitOutput(director, "UP 1/1  connections", "status");
     assertThat(director.verb("metrics").out()).doesNotContain(metric);
   }
 
