@@ -89,7 +89,7 @@ class MissingVipTest {
     vip(net, "del");
     lab.await(
         "clients to be kept from it",
-        () -> net.director.process().log().contains(LOST + ":80 left "));
+        () -> net.director.process().log().contains(LOST + ":80 did not answer "));
     // It stays up for its check, and comes on trial again and again.
     assertThat(net.director.realState(LOST)).isEqualTo("up");
     lab.await(

@@ -78,7 +78,7 @@ class TopTest {
     press("y");
     director.awaitReal("10.97.2.12", "draining");
     assertThat(director.realState("10.97.2.11")).isEqualTo("unchecked");
-    terminal.awaitLog("DRAINING", Lab.PATIENCE);
+    terminal.awaitLog("DRAINED", Lab.PATIENCE);
 
     press("q");
     terminal.awaitLog("left with 0", Lab.PATIENCE);
