@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -138,6 +139,10 @@ class SecretsTest {
         track_bfd {
           peer weight -1
         }
+      }
+      floating_address 10.94.1.100 {
+        provider command
+        <floating_address>
       }
       """
           + SERVICE
@@ -306,7 +311,8 @@ class SecretsTest {
         Files.readAllLines(Requirements.repository().resolve("docs/reference/configuration.md"))) {
       place = line.startsWith("## ") ? line.substring(3) : place;
       Matcher row = ROW.matcher(line);
-      if (row.matches()) {
+      // These two hide only values that are errors, which would take the block out.
+      if (row.matches() && !Set.of("token_file", "endpoint").contains(row.group(1))) {
         rows.add(new Row(place, row.group(1), row.group(2)));
       }
     }
