@@ -107,7 +107,7 @@ class CapacityCheckTest {
       ApplyResult result = rig.plane.apply(new ServiceTable(all));
       rig.resolve();
       assertThat(services(result)).containsExactly(all.get(16).key(), all.get(17).key());
-      assertThat(result.leftOut().getFirst().reason()).contains("schedules");
+      assertThat(result.leftOut().getFirst().reason()).contains("scheduler tables");
       for (int port = 2000; port < 2020; port++) {
         assertThat(syn(rig, port)).isEqualTo(11);
       }
