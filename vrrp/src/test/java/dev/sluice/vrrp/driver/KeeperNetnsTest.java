@@ -112,7 +112,7 @@ class KeeperNetnsTest {
   }
 
   private static boolean limited(VrrpEvent event) {
-    return event instanceof VrrpEvent.Warning warning && warning.text().contains("again");
+    return event instanceof VrrpEvent.Warning warning && warning.text().contains("repeatedly");
   }
 
   @Test
