@@ -78,6 +78,9 @@ class FullNatTest {
     Probe.Summary all = Probe.sequence(far.client, VIP, 80, 100);
     assertThat(all.failures()).as("%s", lab.logs(30)).isEmpty();
     assertThat(all.perServer()).containsEntry("web01", 50).containsEntry("web02", 50);
+    lab.await(
+        "the daemon has counted the local ports",
+        () -> director.verb("metrics").out().contains("sluice_plane_local_ports{"));
     assertThat(director.verb("metrics").out().lines())
         .as("ports that are not for programs: 1024 to 19999")
         .anyMatch(line -> line.matches("sluice_plane_local_ports\\{.*} 18976(\\.0)?"))
