@@ -186,6 +186,20 @@ final class ConnectionInvariant implements Watcher {
             || masters.served(from, address, now - STRAGGLERS, now - STRAGGLERS));
   }
 
+  /**
+   * In a one-way split the winner hears the other master from the start, and its hold ends {@code
+   * sync_wait} after that.
+   */
+  private boolean outlastedHold(Machine winner, Custody last) {
+    return story.any(
+        last.until - Contact.RECONNECT,
+        last.until,
+        fault ->
+            fault.is(Kind.ONE_WAY, winner.index())
+                && fault.detail() == last.keeper.index()
+                && world.now() > fault.from() + Configurations.SYNC_WAIT);
+  }
+
   /** A daemon that stops hands nothing over, even if its next start has been asked for already. */
   private boolean areInContact(Machine sender, Machine receiver, long since) {
     return contact.unbroken(sender.index(), receiver.index(), since, world.now())
@@ -300,7 +314,8 @@ final class ConnectionInvariant implements Watcher {
     if (last.orderly
         && (story.layout().usesVrrp() || isUndisturbed(now))
         && connection.isKnownAt(last.keeper)
-        && areInContact(last.keeper, by, last.until)) {
+        && areInContact(last.keeper, by, last.until)
+        && !outlastedHold(by, last)) {
       return last.keeper + " had it until " + Time.text(last.until) + ", and still has it";
     }
     // Without VRRP there is no takeover, so a director passes on the connections of others only to

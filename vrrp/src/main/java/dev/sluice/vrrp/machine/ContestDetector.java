@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * BACKUP becomes MASTER while its master lives ........ a contest
  * BACKUP follows priority 0 without the connections ... a contest
+ * BACKUP follows one master while it hears another .... a contest
  * MASTER hears another master, and stays .............. a contest, once while that one goes on
  * MASTER hears priority 0 ............................. the same: that router was master, too
  * the same, from the router that it has just relieved . none: an offer is repeated
@@ -25,7 +26,10 @@ final class ContestDetector {
   /** Bounds the memory that adverts with ever new sources can take. */
   private static final int MOST_RIVALS = 16;
 
-  /** Until when the adverts of other masters belong to a contest that was counted. */
+  /**
+   * Until when the adverts of other masters belong to a contest that was counted; on a backup,
+   * until when those routers count as masters.
+   */
   private final Map<InetAddress, Long> rivals = new HashMap<>();
 
   private @Nullable Predecessor predecessor;
@@ -55,12 +59,13 @@ final class ContestDetector {
       if (serves) {
         // Nobody has prepared a daemon that started during a handover.
         boolean unprepared = (backup.released() || releasedElsewhere) && before.awaitsConnections();
-        return onTakeover(settings, backup, now) || unprepared;
+        boolean contested = hearsSecondMaster(backup, now);
+        return onTakeover(settings, backup, now) || unprepared || contested;
       }
       if (event instanceof MachineEvent.ReleasedElsewhere) {
         releasedElsewhere = true;
-      } else if (event instanceof MachineEvent.AdvertSeen advert && advert.priority() > 0) {
-        releasedElsewhere = false;
+      } else if (event instanceof MachineEvent.AdvertSeen advert) {
+        onAdvertAsBackup(advert, now);
       }
       return false;
     }
@@ -87,6 +92,27 @@ final class ContestDetector {
 
   private static boolean listens(InstanceState state) {
     return state.phase() instanceof Phase.Master master && master.listening();
+  }
+
+  private void onAdvertAsBackup(MachineEvent.AdvertSeen advert, long now) {
+    rivals.remove(advert.source());
+    if (advert.priority() > 0) {
+      releasedElsewhere = false;
+      if (rivals.size() == MOST_RIVALS) {
+        rivals.values().removeIf(end -> end <= now);
+      }
+      if (rivals.size() < MOST_RIVALS) {
+        rivals.put(advert.source(), now + gap(advert.intervalNanos()));
+      }
+    }
+  }
+
+  /** Two masters may not hear each other, and only one of them has left. */
+  private boolean hearsSecondMaster(Phase.Backup backup, long now) {
+    Phase.MasterHeard last = backup.heard();
+    return last != null
+        && rivals.entrySet().stream()
+            .anyMatch(rival -> rival.getValue() > now && !rival.getKey().equals(last.address()));
   }
 
   private boolean onTakeover(InstanceSettings settings, Phase.Backup backup, long now) {

@@ -66,6 +66,19 @@ class ContestTest {
     assertThat(second.router.contests()).isOne();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void followingAPriorityZeroIsOneIfAnotherMasterRemains(boolean remains) {
+    Node first = one.master(high(), READY);
+    Node second = one.start(low().fastRelease(), READY);
+    one.run(5 * SECOND);
+    second.give("A", new MachineEvent.AdvertSeen(1, SECOND, SampleInstances.HIGHER));
+    one.run(remains ? 0 : 2 * SECOND);
+    first.stop();
+    one.until(second::isMaster);
+    assertThat(second.router.contests()).isEqualTo(remains ? 1 : 0);
+  }
+
   @Test
   void aGroupThatFollowsAStoppedMasterHasNone() {
     Node first = group.master(high(), READY);
