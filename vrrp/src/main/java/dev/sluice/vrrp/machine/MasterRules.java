@@ -211,8 +211,7 @@ final class MasterRules {
     }
     // Barred backups have the same timer and take over together. The priority has to settle that:
     // if the better one offered while the other yielded, all would begin again.
-    boolean justTookOver = now - master.sinceNanos() < settings.advertIntervalNanos() / 2;
-    if (state.barred() && !justTookOver) {
+    if (state.barred() && !justTookOver(master, now)) {
       // Winning would take the addresses from a living master. It may have heard us and yielded
       // already, so they are offered rather than dropped.
       return offers.giveWay(state, master, now, out);
@@ -231,7 +230,16 @@ final class MasterRules {
           out);
     }
     InstanceState next = state.in(answerLower(master, rival, advert, ours, now, out));
-    return rival.losing() == 1 ? stayed(next, advert, now) : next;
+    // The last adverts of the master that we replace are no claim; they would hide why we took
+    // over.
+    Rival known = master.rival();
+    boolean first =
+        rival.losing() == 1 || (known != null && justTookOver(master, known.lastNanos()));
+    return first && !justTookOver(master, now) ? stayed(next, advert, now) : next;
+  }
+
+  private boolean justTookOver(Phase.Master master, long at) {
+    return at - master.sinceNanos() < settings.advertIntervalNanos() / 2;
   }
 
   /** Records that another router claimed to be master, and why that changes nothing. */

@@ -383,10 +383,19 @@ class BetterThanTheOriginalTest {
     @DisplayName("a master that is contested keeps in mind why it stayed")
     void ofAContest() {
       Bench bench = Bench.started(settings()).runToDeadline().advert(50, LOWER);
-      bench.advert(50, LOWER);
+      bench.pass(SECOND).advert(50, LOWER).advert(50, LOWER).pass(SECOND).advert(50, LOWER);
       assertThat(bench.state.decisions().getLast().text())
           .isEqualTo("10.77.0.1 claims to be master with the lower priority: it has to yield");
       assertThat(bench.state.decisions()).hasSize(3);
+    }
+
+    @Test
+    @DisplayName("the last adverts of the master before do not hide why we took over")
+    void ofATakeover() {
+      Bench bench = Bench.started(settings()).runToDeadline();
+      Decision takeover = bench.state.decisions().getLast();
+      bench.advert(50, LOWER).pass(SECOND / 100).advert(50, LOWER);
+      assertThat(bench.state.decisions().getLast()).isEqualTo(takeover);
     }
   }
 }
