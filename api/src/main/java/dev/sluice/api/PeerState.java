@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name its host name; null: it was never heard
  * @param version of its sluice; null: it is down, or of a release that does not tell
- * @param site its site; null: it has none, or is down
+ * @param site its site, also while it is down; null: it has none, or was never heard
  * @param sync {@code in_sync}, {@code syncing}, {@code connecting}; {@code one_way}: it lives, but
  *     connections are not shared in both directions; {@code down}
  * @param text the same for people: "in sync", "lb2 is down: there is no backup"

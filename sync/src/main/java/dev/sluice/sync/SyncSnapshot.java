@@ -91,6 +91,11 @@ public record SyncSnapshot(int port, String fault, List<Peer> peers) {
       return summary != null ? summary.name() : absence == null ? null : absence.name();
     }
 
+    /** The site that it is in, or was in last; null: none is known. */
+    public @Nullable String site() {
+      return summary != null ? summary.site() : absence == null ? null : absence.site();
+    }
+
     /** For messages: {@code lb2 (192.0.2.2)}, or the address alone. */
     public String label() {
       return name() == null
@@ -103,13 +108,15 @@ public record SyncSnapshot(int port, String fault, List<Peer> peers) {
    * A director that cannot be reached.
    *
    * @param name by which it called itself last; null: it never did
+   * @param site that it was in last; null: none is known
    * @param since as far as this daemon knows
    * @param refused the cause is a key or a version, so it may well be alive
    */
-  public record Absence(@Nullable String name, Instant since, boolean refused) {
+  public record Absence(
+      @Nullable String name, @Nullable String site, Instant since, boolean refused) {
     /** Of one that does not answer. */
     public Absence(@Nullable String name, Instant since) {
-      this(name, since, false);
+      this(name, null, since, false);
     }
   }
 }

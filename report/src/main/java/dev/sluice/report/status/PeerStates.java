@@ -34,7 +34,7 @@ final class PeerStates {
     return new PeerState(
         peer.name(),
         report == null || report.version().isEmpty() ? null : report.version(),
-        summary == null ? null : summary.site(),
+        peer.site(),
         sync,
         text(peer, sync),
         drifted == null ? "unknown" : drifted.isEmpty() ? "same" : "different",

@@ -45,6 +45,8 @@ final class ReceiverDriver implements Runnable {
   /** By which the peer called itself last. */
   private @Nullable String name;
 
+  private @Nullable String site;
+
   private final LongAdder unknown = new LongAdder();
   private final LongAdder homeless = new LongAdder();
   private final LongAdder clashed = new LongAdder();
@@ -147,7 +149,7 @@ final class ReceiverDriver implements Runnable {
     status.apart(reason);
     SyncSnapshot.Absence known = contact.absence();
     Instant since = known == null ? Instant.now() : known.since();
-    publish(new Contact(true, null, new SyncSnapshot.Absence(name, since, incompatible)));
+    publish(new Contact(true, null, new SyncSnapshot.Absence(name, site, since, incompatible)));
     if (!closed && before != Stage.APART) {
       shared.events.accept(new SyncEvent.PeerLost(peer, reason));
     }
@@ -228,6 +230,7 @@ final class ReceiverDriver implements Runnable {
       if (message instanceof Message.Summary(var director)) {
         publish(new Contact(true, director, null));
         name = director.name();
+        site = director.site();
         continue; // nothing about connections
       }
       if (message instanceof Message.Connections(var connections)) {

@@ -116,13 +116,14 @@ class SyncDriverTest {
       var health = new ServiceHealth(Set.of(), question, Set.of(), List.of());
       var summary =
           new DirectorSummary(
-              "two", false, false, List.of(), Set.of(), null, null, SiteOrders.NONE, health);
+              "two", false, false, List.of(), Set.of(), null, "north", SiteOrders.NONE, health);
       two.driver.tell(summary);
       until("the summary", () -> summary.equals(one.peer().summary()));
     }
     two.close();
     assertThat(two.shown.peers()).isEmpty();
     until("it is absent", () -> one.peer().absence() != null);
+    assertThat(one.peer().site()).isEqualTo("north");
     assertThat(one.peer().summary()).isNull();
     assertThat(one.peer().taking().stage()).isEqualTo(Stage.APART);
   }
