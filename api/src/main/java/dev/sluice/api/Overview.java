@@ -94,7 +94,7 @@ public record Overview(
    * @param serversUp that get new connections
    * @param servers configured ones
    * @param draining those that an operator has taken out
-   * @param active present connections, of TCP the established ones
+   * @param active present connections, of TCP the opening and established ones
    * @param connections so far, as all counters
    * @param since the last change of a server's state; null: none is known
    * @param dropped packets that reached no server, so far

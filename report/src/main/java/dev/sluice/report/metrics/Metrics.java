@@ -321,7 +321,7 @@ public final class Metrics {
   private void reals(SampleTable rows) throws IOException {
     gauge("real_up", "1 if the real server is up.").add(rows, 0);
     gauge("real_weight", "The weight in effect.").add(rows, 1);
-    gauge("real_active_connections", "Established connections.").add(rows, 2);
+    gauge("real_active_connections", "Opening and established connections.").add(rows, 2);
     gauge(
             "real_inactive_connections",
             "Other entries in the connection table, such as closing connections.")
