@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -258,6 +259,15 @@ public final class Director {
                 .anyMatch(each ->
                     each.get("name").text().equals(device) && each.get("hook").text().equals(hook)),
         () -> ask("status").get("plane") + "\n" + host.lab().logs(20));
+  }
+
+  /** Waits until one output of a verb contains all these texts. */
+  public void awaitOutput(String verb, String... texts) {
+    Await.until(
+        List.of(texts) + " from " + verb,
+        Lab.PATIENCE,
+        () -> Stream.of(texts).allMatch(verb(verb).out()::contains),
+        () -> verb(verb).out());
   }
 
   /** Waits until it {@link #isInStep}. */

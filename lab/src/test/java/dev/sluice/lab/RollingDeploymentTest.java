@@ -52,7 +52,10 @@ class RollingDeploymentTest {
     Director a = director(lan, "a", 1);
     Director b = director(lan, "b", 2);
     a.awaitMaster("web", VIP);
-    List.of(a, b).forEach(Director::awaitInStep);
+    for (Director director : List.of(a, b)) {
+      director.awaitInStep();
+      SERVERS.forEach(server -> director.awaitReal(address(server), "up"));
+    }
 
     long began = System.nanoTime();
     long killed;
@@ -78,7 +81,8 @@ class RollingDeploymentTest {
       lab.await("the loop to end", () -> !loop.alive());
       assertThat(loop.exitStatus()).as(loop.log()).isZero();
       lab.await(
-          "the last server to get clients again", () -> load.answers().containsKey("/ web3-new"));
+          "all servers to get clients again",
+          () -> SERVERS.stream().allMatch(s -> load.answers().containsKey("/ " + s + "-new")));
     }
 
     assertThat(load.failures())
@@ -88,7 +92,7 @@ class RollingDeploymentTest {
     assertThat(load.completed())
         .as("connections that outlived the master")
         .anyMatch(one -> one.openedNanos() < killed - SECOND && one.closedNanos() > takenOver);
-    assertThat(load.answers()).containsKeys("/ web1-new", "/ web2-new");
+
     long requests = load.answers().values().stream().mapToLong(Long::longValue).sum();
     long seconds = (System.nanoTime() - began) / SECOND;
     assertThat(requests / seconds)

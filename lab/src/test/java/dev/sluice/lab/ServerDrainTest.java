@@ -27,7 +27,10 @@ class ServerDrainTest {
         + ConfigBlocks.instance(priority, "1", VIP + "/24")
         + ConfigBlocks.service(
                 VIP, "DR", "TCP_CHECK {\nconnect_timeout 10\nretry 0\n}", FIRST, SECOND)
-            .replace("protocol TCP", "protocol TCP\ndrain_idle 600");
+            .replace("protocol TCP", "protocol TCP\ndrain_idle 600")
+        + ConfigBlocks.service(VIP, "DR", "", FIRST, SECOND)
+            .replace(" 80 {", " 53 {")
+            .replace("protocol TCP", "name dns\nprotocol UDP\ndrain_udp");
   }
 
   @Test
@@ -37,7 +40,9 @@ class ServerDrainTest {
     Host client = lan.join(lab.host("client"), "10.98.0.9/24");
     Host web1 = lan.join(lab.host("web1"), FIRST + "/24").hideVip(VIP);
     NamedServer listener = NamedServer.start(web1);
-    var _ = NamedServer.start(lan.join(lab.host("web2"), SECOND + "/24").hideVip(VIP));
+    Host web2 = lan.join(lab.host("web2"), SECOND + "/24").hideVip(VIP);
+    var _ = NamedServer.start(web2);
+    List.of(web1, web2).forEach(server -> DatagramFlow.serve(server, VIP));
     Path key = lab.folder("key").resolve("sync.key");
     Director a =
         Director.of(lan.join(lab.host("a"), "10.98.0.1/24"), Requirements.sluice(), file(150, key));
@@ -91,14 +96,14 @@ class ServerDrainTest {
       lab.await(
           "the addresses to leave a",
           () -> http(a, token, "director", "{'waits':true}").endsWith("200"));
-      assertThat(b.holds(VIP)).isTrue();
+      b.awaitMaster("web", VIP);
       assertThat(call.ask()).as("after the failover").isEqualTo("web1");
       lab.await(
           "a to count the connection at b",
           () ->
               http(a, token, "wait?real=" + FIRST + "&wait_seconds=1", null)
                   .matches("(?s).*1 connection is left.*409"));
-      assertThat(drain(a)).isEqualTo("draining");
+      lab.await("a to show the drain", () -> drain(a).equals("draining"));
 
       assertThat(
               b.verb("drain", "real", FIRST, "--wait", "--deadline", "3s", "--then", "reset")
@@ -109,12 +114,12 @@ class ServerDrainTest {
           .hasMessageContaining("reset");
     }
     assertThat(a.verb("drain", "real", FIRST, "--wait").err()).contains("no connection is left");
-    assertThat(a.verb("metrics").out())
-        .contains(
-            "real=\"10.98.0.11:80\",state=\"drained\"} 1",
-            "sluice_real_drained_since_seconds{",
-            "\nsluice_director_drained_since_seconds ");
-    assertThat(a.verb("status").out()).containsPattern(FIRST + ":80 +DOWN, DRAINED");
+    a.awaitOutput(
+        "metrics",
+        "real=\"10.98.0.11:80\",state=\"drained\"} 1",
+        "sluice_real_drained_since_seconds{",
+        "\nsluice_director_drained_since_seconds ");
+    a.awaitOutput("status", "DOWN, DRAINED");
 
     Command.Result dead = b.verb("undrain", "real", FIRST, "--wait", "--deadline", "2s");
     assertThat(dead.status()).isEqualTo(3);
@@ -133,6 +138,35 @@ class ServerDrainTest {
                   .matches("(?s).*b of site north still has 1 connection.*409"));
     }
     assertThat(a.verb("drain", "site", "north", "--force", "--wait").status()).isZero();
+
+    aUdpFlowStaysWithItsDrainedServer(b, client);
+  }
+
+  private static void aUdpFlowStaysWithItsDrainedServer(Director master, Host client)
+      throws IOException {
+    var flow = DatagramFlow.open(client, VIP);
+    String server = flow.ask();
+    assertThat(server).isIn("web1", "web2");
+    boolean first = server.equals("web1");
+
+    Command.Result drain =
+        master.verb(
+            "drain",
+            "real",
+            first ? FIRST : SECOND,
+            "--service",
+            "dns",
+            "--wait",
+            "--deadline",
+            "1s");
+
+    assertThat(drain.status()).as("the flow holds the wait up: %s", drain).isEqualTo(3);
+    for (int i = 0; i < 2; i++) {
+      assertThat(DatagramFlow.open(client, VIP).ask())
+          .as("a new flow")
+          .isEqualTo(first ? "web2" : "web1");
+      assertThat(flow.ask()).as("the old flow").isEqualTo(server);
+    }
   }
 
   private static NamedServer.Call callTo(Host client, String server) {

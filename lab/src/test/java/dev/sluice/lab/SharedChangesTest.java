@@ -36,6 +36,8 @@ class SharedChangesTest {
     pair.start();
 
     // b gets the line late, and with it the change.
+    lab.await(
+        "a to miss the line", () -> warnings(a).anyMatch(text -> text.contains("does not share")));
     assertThat(succeeds(a, "drain", "real", SERVERS[0]).err())
         .contains("(10.98.0.2) does not share changes: add share_changes");
     assertThat(overrides(b)).isEmpty();
@@ -62,6 +64,7 @@ class SharedChangesTest {
     // a misses an undrain and a weight.
     a.process().terminate(Lab.PATIENCE);
     b.awaitMaster("web", VIP);
+    lab.await("b to miss a", () -> warnings(b).anyMatch(text -> text.contains("a is down")));
     assertThat(succeeds(b, "undrain", "real", SERVERS[0]).err())
         .contains("(10.98.0.1) is unreachable");
     succeeds(b, "set", "real", SERVERS[1], "weight", "3");
