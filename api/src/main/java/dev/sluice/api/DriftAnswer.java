@@ -36,6 +36,8 @@ public record DriftAnswer(List<Peer> peers) {
    * @param setting its keyword; {@code virtual_server} and {@code real_server} stand for the whole
    * @param here its value on this director; null: it is missing or not set
    * @param there the same on the other director
+   * @param serviceName the service's name on this director; null: it has none
+   * @param realName the same of the server
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Difference(
@@ -43,5 +45,17 @@ public record DriftAnswer(List<Peer> peers) {
       @Nullable String real,
       String setting,
       @Nullable String here,
-      @Nullable String there) {}
+      @Nullable String there,
+      @Nullable String serviceName,
+      @Nullable String realName) {
+    /** Without names. */
+    public Difference(
+        String service,
+        @Nullable String real,
+        String setting,
+        @Nullable String here,
+        @Nullable String there) {
+      this(service, real, setting, here, there, null, null);
+    }
+  }
 }

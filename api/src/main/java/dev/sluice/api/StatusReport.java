@@ -171,6 +171,7 @@ public record StatusReport(
    * @param proof the command that shows it
    * @param remedy the command that mends it
    * @param otherwise what else may mend it; empty: nothing
+   * @param serviceName null: the service has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Symptom(
@@ -184,7 +185,13 @@ public record StatusReport(
       String likely,
       String proof,
       String remedy,
-      String otherwise) {
+      String otherwise,
+      @Nullable String serviceName) {
+    /** The service with its name, or else the address. */
+    public String subject() {
+      return service == null ? String.valueOf(vip) : ObjectNames.label(serviceName, service);
+    }
+
     public Symptom {
       // A daemon may be older than the command.
       otherwise = otherwise == null ? "" : otherwise;

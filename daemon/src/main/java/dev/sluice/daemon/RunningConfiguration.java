@@ -166,8 +166,9 @@ final class RunningConfiguration {
     AddedBlocks blocks = AddedBlocks.parse(wanted);
     ChangeSharing.Command command = parts.sharing.begin(wanted);
     ServiceChangesAnswer answer =
-        command.await(
-            parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)));
+        command
+            .await(parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)))
+            .reworded(parts.director.sentences()::in);
     return answer.dryRun() || answer.refused() != null
         ? answer
         : answer.with(parts.overrides.await());
@@ -211,7 +212,7 @@ final class RunningConfiguration {
     if (forget) {
       parts.director.run(new Input.FileComplete());
     }
-    return lines;
+    return parts.director.sentences().inAll(lines);
   }
 
   /** A source of servers has news. */

@@ -35,6 +35,7 @@ import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.Director;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Options.PlanePolicy;
@@ -105,9 +106,11 @@ final class Subsystems {
    */
   Subsystems(RunOptions options, DaemonApi api, Orders signals) {
     RuntimeDir runtime = options.runtimeDir();
-    events = new EventMemory(runtime.events());
+    events = new EventMemory(runtime.events(), this::sentences);
     notifier = new Notifier(scripts, runtime.standingScripts(), timers, this::append, new States());
-    journal = new Journal(List.of(new LogReader(), events, notifier::accept, this::tellMonitors));
+    journal =
+        new Journal(
+            List.of(new LogReader(this::sentences), events, notifier::accept, this::tellMonitors));
     director =
         new DirectorLoop(
             new Director(directorOptions(options), ThreadLocalRandom.current().nextLong()),
@@ -246,6 +249,10 @@ final class Subsystems {
 
   private void prepare(Plane opened) {
     ipvs.tellTimeouts(opened);
+  }
+
+  private SentenceNames sentences() {
+    return director.sentences();
   }
 
   private void tellMonitors(JournalEvent event) {

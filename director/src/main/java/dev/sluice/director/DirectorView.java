@@ -12,6 +12,7 @@ import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Serving;
@@ -63,6 +64,11 @@ public final class DirectorView {
   /** The names of the services that run, and of their servers. */
   public NameLookup names() {
     return new NameLookup(plan());
+  }
+
+  /** Adds these names to sentences. */
+  public SentenceNames sentences() {
+    return new SentenceNames(plan());
   }
 
   /** The plan without the runtime overrides. */
@@ -158,7 +164,7 @@ public final class DirectorView {
 
   /** How far servers are that an operator waits for, after {@link Input.Watched}. */
   public ServerWaitAnswer awaited(ServerWait.Until until, List<ServerUse.ServerId> servers) {
-    return parts.servers().answer(until, servers, changeScope().shared());
+    return parts.servers().answer(until, servers, changeScope().shared()).reworded(sentences()::in);
   }
 
   /** Whether the clients have left a drained site. */
@@ -221,7 +227,7 @@ public final class DirectorView {
 
   /** Why the plane does not forward; null: it does. */
   public @Nullable String planeNote() {
-    return parts.plane().note();
+    return sentences().inOptional(parts.plane().note());
   }
 
   /** Why this director cannot forward a service; null: it can. */
@@ -275,7 +281,8 @@ public final class DirectorView {
 
   /** The site; null: the configuration has none. */
   public @Nullable SiteReport site() {
-    return parts.site().report();
+    SiteReport site = parts.site().report();
+    return site == null ? null : site.reworded(sentences()::in);
   }
 
   // --- the director

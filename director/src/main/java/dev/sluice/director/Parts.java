@@ -97,6 +97,7 @@ record Parts(
             site,
             drains,
             readiness,
+            sources,
             services,
             survey,
             floating);

@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -65,6 +66,8 @@ class NamesTest {
     assertThat(Probe.sequence(net.client, VIP, 80, 4).perServer()).hasSize(1);
     assertThat(lb.verb("status").orThrow())
         .contains(SERVICE, WEB1, "web2 (10.149.2.12:80) of " + SERVICE);
+    assertThat(lb.verb("drain", "real", "web1", "--dry-run").err())
+        .contains("the last healthy server of " + SERVICE);
     assertThat(lb.verb("why", "real", "web1").orThrow()).startsWith(WEB1 + " of shop/web (");
     assertThat(lb.verb("which", CLIENT, "shop/web").orThrow())
         .startsWith(CLIENT + " to " + SERVICE + ": " + WEB1);
@@ -94,6 +97,8 @@ class NamesTest {
     lab.await(
         "the new name",
         () -> get(lb, token, "/metrics").contains("real_info" + labels + ",name=\"blue\"} 1"));
+    lb.process()
+        .awaitLog(SERVICE + " changed (real_server blue (10.149.2.11:80) name", Lab.PATIENCE);
     Json old = server(before);
     Json now = server(Json.parse(get(lb, token, "/api/v1/why/real/blue")));
     assertThat(now.get("connections").number())
@@ -111,6 +116,21 @@ class NamesTest {
     lab.await(
         "its line in the log",
         () -> lb.process().log().contains(SERVICE + ": real server red (10.149.2.13:80) is down"));
+    assertThat(lb.verb("undrain", "real", "red", "--wait", "--deadline", "1s").err())
+        .contains("red (10.149.2.13:80) of " + SERVICE);
+
+    net.director.sysctl("net.ipv4.ip_forward", "0");
+    String obstacle = SERVICE + ": servers with NAT";
+    Pattern symptom = Pattern.compile(Pattern.quote(SERVICE) + ": \\d+ of \\d+ connections");
+    lab.await("a symptom in the log", () -> shows(lb.process().log(), symptom, obstacle));
+    lab.await("the same in status", () -> symptom.matcher(lb.verb("status").out()).find());
+    lab.await(
+        "the doctor's findings",
+        () -> shows(lb.verb("doctor").out(), symptom, "full NAT of " + SERVICE));
+  }
+
+  private static boolean shows(String output, Pattern pattern, String text) {
+    return pattern.matcher(output).find() && output.contains(text);
   }
 
   private static Json server(Json why) {

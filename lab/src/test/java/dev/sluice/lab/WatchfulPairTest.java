@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -19,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
 class WatchfulPairTest {
-  private static final String SERVICE = VIP + ":80/tcp";
+  private static final String SERVICE = "shop (" + VIP + ":80/tcp)";
 
   /** Twice a round of checks with its margin: a master that wanted to give way has done so. */
   private static final int ADVERTS = 24;
@@ -29,7 +28,9 @@ class WatchfulPairTest {
             lab,
             priority ->
                 ConfigBlocks.instance(priority, "0.5", VIP + "/24", lines)
-                    + SyncedPair.service(VIP))
+                    + SyncedPair.service(VIP)
+                        .replace("lb_algo", "name shop\nlb_algo")
+                        .replace(SERVERS[0] + " 80 {", SERVERS[0] + " 80 {\nname web1"))
         .start();
   }
 
@@ -49,26 +50,28 @@ class WatchfulPairTest {
     Files.writeString(b.configurationFile(), "# edited\n", StandardOpenOption.APPEND);
     Command.Result diff = a.verb("diff", "--peer");
     assertThat(diff.status()).as(diff.err()).isEqualTo(3);
-    assertThat(diff.out()).containsPattern(SERVERS[0] + ":80 +weight 1 +weight 5");
+    assertThat(diff.out())
+        .contains(SERVICE)
+        .containsPattern("web1 \\(" + SERVERS[0] + ":80\\) +weight 1 +weight 5");
 
     awaitState(a, "services", "different");
     awaitState(b, "services", "different");
-    awaitOutput(
-        a, "status", SERVICE + " differs", "sluice 0.", "its Trouble: " + b.configurationFile());
-    assertThat(b.verb("metrics").out())
-        .contains(
-            "sluice_config_edited 1",
-            "sluice_peer_drifted_services{peer=\"" + SyncedPair.A + "\"} 1");
+    a.awaitOutput(
+        "status", SERVICE + " differs", "sluice 0.", "its Trouble: " + b.configurationFile());
+    b.awaitOutput(
+        "metrics",
+        "sluice_config_edited 1",
+        "sluice_peer_drifted_services{peer=\"" + SyncedPair.A + "\"} 1");
 
     b.verb("reset", "real", SERVERS[0]).orThrow();
     b.reload();
     lab.await("the trouble to end", () -> warnings(a).isEmpty() && warnings(b).isEmpty());
-    assertThat(a.verb("metrics").out()).contains("sluice_vrrp_backups{instance=\"web\"} 1");
+    a.awaitOutput("metrics", "sluice_vrrp_backups{instance=\"web\"} 1");
 
     a.process().signal("KILL");
     b.awaitMaster("web", VIP);
-    awaitOutput(b, "status", "a is down: there is no backup");
-    assertThat(b.verb("metrics").out()).contains("sluice_vrrp_backups{instance=\"web\"} 0");
+    b.awaitOutput("status", "a is down: there is no backup");
+    b.awaitOutput("metrics", "sluice_vrrp_backups{instance=\"web\"} 0");
     assertThat(b.verb("diff", "--peer").status()).isEqualTo(1);
   }
 
@@ -88,13 +91,13 @@ class WatchfulPairTest {
     b.awaitMaster("web", VIP);
     lab.await("a to release the address", () -> !a.holds(VIP));
     assertThat(pair.serves(VIP)).isTrue();
-    awaitOutput(a, "status", "web does not preempt (track_quorum: " + SERVICE + " has lost");
+    a.awaitOutput("status", "web does not preempt (track_quorum: " + SERVICE + " has lost");
     awaitAdverts(lab, a);
 
     pair.servers.forEach(server -> server.exec("nft", "flush ruleset"));
     a.awaitMaster("web", VIP);
     assertThat(pair.serves(VIP)).isTrue();
-    assertThat(a.process().log()).contains("track_quorum: " + SERVICE + " has lost");
+    a.process().awaitLog("track_quorum: " + SERVICE + " has lost", Lab.PATIENCE);
   }
 
   /** Only a backup under a master that stays receives so many adverts. */
@@ -135,14 +138,6 @@ class WatchfulPairTest {
                 .text()
                 .equals(value),
         () -> director.status().toString());
-  }
-
-  private static void awaitOutput(Director director, String verb, String... texts) {
-    Await.until(
-        List.of(texts) + " from " + verb,
-        Lab.PATIENCE,
-        () -> Stream.of(texts).allMatch(director.verb(verb).out()::contains),
-        () -> director.verb(verb).out());
   }
 
   /** The path of the lab's configuration file may be of any length. */

@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Objects;
@@ -31,8 +32,10 @@ final class DriftText {
     table.row("SERVICE", "SETTING", "HERE", "THERE");
     for (DriftAnswer.Difference one : peer.differences()) {
       table.row(
-          one.service(),
-          one.real() == null ? one.setting() : one.setting() + " " + one.real(),
+          ObjectNames.label(one.serviceName(), one.service()),
+          one.real() == null
+              ? one.setting()
+              : one.setting() + " " + ObjectNames.label(one.realName(), one.real()),
           Objects.requireNonNullElse(one.here(), "-"),
           Objects.requireNonNullElse(one.there(), "-"));
     }

@@ -8,6 +8,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.SymptomText;
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.symptom.Symptom;
@@ -38,19 +39,20 @@ public final class ClientsCheck {
     Set<String> known = new HashSet<>();
     if (report != null) {
       for (StatusReport.Symptom s : report.signs()) {
-        String subject = s.service() == null ? s.vip() : s.service();
-        known.add(subject);
+        known.add(s.service() == null ? s.vip() : s.service());
         findings.add(
             new Finding(
                 s.kind().equals("behind_router") ? Finding.Level.WARN : Finding.Level.FAIL,
                 "clients",
-                subject + ": " + s.fact() + "; probably " + s.likely(),
+                s.subject() + ": " + s.fact() + "; probably " + s.likely(),
                 s.remedy()));
       }
     }
     if (configuration != null) {
-      for (Explanation e : beforehand(configuration, report != null)) {
-        if (!known.contains(e.subject())) {
+      var names = SentenceNames.of(configuration);
+      for (Explanation found : beforehand(configuration, report != null)) {
+        if (!known.contains(found.subject())) {
+          Explanation e = names.in(found);
           findings.add(
               Finding.warn(
                   "clients",

@@ -18,6 +18,7 @@ import dev.sluice.cli.text.TroubleText;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
+import dev.sluice.director.plan.SentenceNames;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
 import java.io.StringWriter;
@@ -92,6 +93,10 @@ public final class DoctorVerb implements Verb {
     findings.addAll(FloatingCheck.examine(configuration));
     findings.addAll(PeersCheck.examine(daemon));
     findings.addAll(ServiceCheck.examineTable(daemon == null ? null : daemon.plane().table()));
+    if (configuration != null) {
+      var names = SentenceNames.of(configuration);
+      findings.replaceAll(f -> new Finding(f.level(), f.subject(), names.in(f.fact()), f.remedy()));
+    }
     if (daemon != null) {
       findings.addAll(
           TroubleCheck.examine(TroubleText.unexplained(daemon), daemon.services(), findings));

@@ -10,6 +10,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.SymptomText;
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -31,8 +32,13 @@ public final class RoutedServers {
   /** Adds a warning for each of them to a result; keepalived's exit status stays as it is. */
   public static LoadResult judged(LoadResult loaded) {
     List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
-    for (Symptom.BehindRouter sign : signs(loaded.configuration())) {
-      Explanation e = SymptomText.of(sign, NetworkContext.UNKNOWN);
+    List<Symptom.BehindRouter> signs = signs(loaded.configuration());
+    if (signs.isEmpty()) {
+      return loaded;
+    }
+    var names = SentenceNames.of(loaded.configuration());
+    for (Symptom.BehindRouter sign : signs) {
+      Explanation e = names.in(SymptomText.of(sign, NetworkContext.UNKNOWN));
       VirtualServer.Key key = sign.scope().service();
       String block = "virtual_server " + Addresses.text(key.address()) + " " + key.port();
       all.add(
@@ -47,15 +53,13 @@ public final class RoutedServers {
               false,
               List.of()));
     }
-    return all.size() == loaded.diagnostics().size()
-        ? loaded
-        : new LoadResult(
-            loaded.configuration(),
-            all,
-            loaded.verdict(),
-            loaded.positions(),
-            loaded.onIpvs(),
-            loaded.text());
+    return new LoadResult(
+        loaded.configuration(),
+        all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
   }
 
   /** Those of a configuration. */

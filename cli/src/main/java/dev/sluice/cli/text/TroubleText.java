@@ -89,7 +89,7 @@ public final class TroubleText {
   }
 
   private static String paragraph(Symptom sign, String indent, boolean all) {
-    String subject = sign.service() == null ? sign.vip() : sign.service();
+
     var table = new TextTable(" ".repeat(indent.length() + 4));
     table.row("probably", sign.likely());
     if (all) {
@@ -99,7 +99,7 @@ public final class TroubleText {
     if (all && !sign.otherwise().isEmpty()) {
       table.row("or", sign.otherwise());
     }
-    return indent + subject + ": " + sign.fact() + "\n" + table.text();
+    return indent + sign.subject() + ": " + sign.fact() + "\n" + table.text();
   }
 
   /** Whether no service gets any packet to its servers, though it should. */

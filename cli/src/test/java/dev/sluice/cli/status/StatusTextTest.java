@@ -326,7 +326,18 @@ public class StatusTextTest {
             reads[0]++;
             String vip = "192.0.2." + i;
             return new StatusReport.Symptom(
-                "refused", vip, vip + ":80/tcp", List.of(), true, "", "it refuses", "", "", "", "");
+                "refused",
+                vip,
+                vip + ":80/tcp",
+                List.of(),
+                true,
+                "",
+                "it refuses",
+                "",
+                "",
+                "",
+                "",
+                null);
           }
 
           @Override

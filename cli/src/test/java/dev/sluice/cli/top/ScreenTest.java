@@ -3,6 +3,7 @@ package dev.sluice.cli.top;
 import static dev.sluice.cli.top.Answers.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.StatusReport.Real;
 import dev.sluice.api.StatusReport.Service;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -66,6 +67,66 @@ class ScreenTest {
 
             ? help  q quit  / filter  f faults  s sort  Enter open  d drain  y why
             """);
+  }
+
+  @Test
+  void namesAreShownAndCanBeSearched() {
+    Real server =
+        new Real(
+            "10.1.0.21",
+            80,
+            1,
+            1,
+            "up",
+            0,
+            0,
+            0,
+            0,
+            0,
+            null,
+            List.of(),
+            false,
+            false,
+            "web1",
+            null);
+    List<Service> services =
+        List.of(
+            Answers.service("192.0.2.53", 53, "udp", "rr", "up", 0),
+            new Service(
+                "192.0.2.20",
+                80,
+                "tcp",
+                "rr",
+                "NAT",
+                "up",
+                1,
+                null,
+                false,
+                0,
+                0,
+                0,
+                List.of(server),
+                false,
+                "master",
+                0,
+                32,
+                0,
+                0,
+                null,
+                null,
+                false,
+                false,
+                null,
+                "shop"));
+    var top = new Top(Answers.reading(1, services, Answers.SHOP));
+    List<Order> _ = top.on(new Event.Resized(80, 24), 0);
+    press(top, "/", "w", "e", "b", "1", "Enter", "Enter");
+    Reading next = Answers.reading(2, services, Answers.SHOP);
+    List<Order> _ = top.on(new Event.Seen(next, 1), next.nanos());
+
+    assertThat(picture(top))
+        .contains("shop (192.0.2.20:80/tcp) UP", "web1 (10.1.0.21:80)")
+        .doesNotContain(Answers.DNS);
   }
 
   @Test

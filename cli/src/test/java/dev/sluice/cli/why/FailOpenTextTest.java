@@ -66,7 +66,18 @@ class FailOpenTextTest {
   void inWhyServiceAlsoBesideASign() {
     var sign =
         new Symptom(
-            "unanswered", "192.0.2.1", "192.0.2.1:80/tcp", List.of(), true, "", "", "", "", "", "");
+            "unanswered",
+            "192.0.2.1",
+            "192.0.2.1:80/tcp",
+            List.of(),
+            true,
+            "",
+            "",
+            "",
+            "",
+            "",
+            "",
+            null);
     assertThat(why(true)).contains(SAID);
     assertThat(why(true, sign))
         .startsWith("192.0.2.1:80/tcp is down, clients not served: " + SAID + "\n");

@@ -16,6 +16,7 @@ import dev.sluice.config.model.Regex;
 import dev.sluice.config.model.RouteSpec;
 import dev.sluice.config.model.RuleSpec;
 import dev.sluice.config.model.Script;
+import dev.sluice.config.model.SelectedService;
 import dev.sluice.config.model.ServerSource;
 import dev.sluice.config.model.Site;
 import dev.sluice.config.model.TrackedInterface;
@@ -27,6 +28,7 @@ import dev.sluice.config.model.VirtualAddress;
 import dev.sluice.config.model.VirtualMac;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.net.InetAddress;
@@ -167,7 +169,7 @@ final class BlockComparison {
     Map<String, Object> now = named(word, after);
     old.forEach((name, element) -> {
       Object other = now.get(name);
-      String line = name.strip();
+      String line = label(name.strip(), other == null ? element : other);
       if (other == null) {
         found.add(new Difference(at, line, Difference.REMOVED));
       } else if (!element.equals(other)) {
@@ -180,7 +182,21 @@ final class BlockComparison {
     });
     now.keySet().stream()
         .filter(name -> !old.containsKey(name))
-        .forEach(name -> found.add(new Difference(at, name.strip(), Difference.ADDED)));
+        .forEach(name ->
+            found.add(new Difference(at, label(name.strip(), now.get(name)), Difference.ADDED)));
+  }
+
+  /** The first line of a block with the block's name: {@code real_server web1 (10.0.0.1:80)}. */
+  static String label(String line, @Nullable Object block) {
+    String name =
+        switch (block) {
+          case RealServer r -> r.name();
+          case VirtualServer s -> s.name();
+          case SelectedService s -> s.service().name();
+          case null, default -> null;
+        };
+    int address = line.indexOf(' ') + 1;
+    return line.substring(0, address) + ObjectNames.label(name, line.substring(address));
   }
 
   /** The lines by their names; a repeated name gets another blank. */

@@ -49,11 +49,12 @@ public final class ConfigurationChanges {
         });
     old.keySet().stream()
         .filter(name -> !now.containsKey(name))
-        .forEach(name -> changes.add(name + " removed"));
+        .forEach(name -> changes.add(BlockComparison.label(name, old.get(name)) + " removed"));
     now.forEach((name, block) -> {
       Object was = old.get(name);
+      String label = BlockComparison.label(name, block);
       if (was == null) {
-        changes.add(name + " added");
+        changes.add(label + " added");
       } else if (!was.equals(block)) {
         String lines = words.apply(inside(was, block));
         boolean bySite =
@@ -61,7 +62,7 @@ public final class ConfigurationChanges {
                 && forwarding(block) != null
                 && !Objects.equals(before.site(), after.site());
         if (!bySite) {
-          changes.add(name + " changed" + (lines.isEmpty() ? "" : " (" + lines + ")"));
+          changes.add(label + " changed" + (lines.isEmpty() ? "" : " (" + lines + ")"));
         }
       }
     });
@@ -96,11 +97,11 @@ public final class ConfigurationChanges {
       String next = renamed.get(name.replace(INSTANCE, ""));
       Object other = now.get(next == null ? name : INSTANCE + next);
       if (other == null) {
-        lost.add(name);
+        lost.add(BlockComparison.label(name, block));
       } else if (!block.equals(other)) {
         inside(block, other).stream()
             .filter(Difference::lost)
-            .forEach(d -> lost.add(d.place() + " of " + name));
+            .forEach(d -> lost.add(d.place() + " of " + BlockComparison.label(name, block)));
         Forwarding earlier = forwarding(block);
         Forwarding later = forwarding(other);
         if (earlier != null && later != null) {

@@ -3,6 +3,7 @@ package dev.sluice.daemon.journal;
 import dev.sluice.api.Event;
 import dev.sluice.api.EventList;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.report.history.Failovers;
 import dev.sluice.report.log.EventRecord;
@@ -53,6 +54,7 @@ public final class EventMemory implements Journal.Reader {
   /** Skipped after the last stored number: a power cut may have lost events that readers have. */
   private static final long UNSAVED_IDS = 1_000_000;
 
+  private final Supplier<SentenceNames> names;
   private final Clock clock;
   private final int capacity;
   private final Map<EventClass, Kept> classes = new EnumMap<>(EventClass.class);
@@ -77,11 +79,17 @@ public final class EventMemory implements Journal.Reader {
   }
 
   /** Goes on behind the events that earlier daemons have stored in this folder. */
-  public EventMemory(Path folder) {
-    this(folder, StateFile::thread, Clock.systemUTC(), EventClass.CAPACITY);
+  public EventMemory(Path folder, Supplier<SentenceNames> names) {
+    this(folder, names, StateFile::thread, Clock.systemUTC(), EventClass.CAPACITY);
   }
 
-  EventMemory(Path folder, Supplier<Executor> disk, Clock clock, int capacity) {
+  EventMemory(
+      Path folder,
+      Supplier<SentenceNames> names,
+      Supplier<Executor> disk,
+      Clock clock,
+      int capacity) {
+    this.names = names;
     this.clock = clock;
     this.capacity = capacity;
     List<CompletableFuture<Long>> stored = new ArrayList<>();
@@ -103,7 +111,7 @@ public final class EventMemory implements Journal.Reader {
 
   @Override
   public void read(JournalEvent event) {
-    for (LogText.Sentence sentence : LogText.of(event)) {
+    for (LogText.Sentence sentence : LogText.of(event, names.get())) {
       // What the log leaves out may come with every packet.
       if (sentence.level().compareTo(System.Logger.Level.INFO) >= 0) {
         add(event, sentence);

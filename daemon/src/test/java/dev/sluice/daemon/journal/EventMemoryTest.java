@@ -6,8 +6,10 @@ import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.api.Event;
 import dev.sluice.api.EventList;
 import dev.sluice.bfd.BfdEvent;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -51,6 +53,7 @@ class EventMemoryTest {
   private EventMemory memory(Instant start, int capacity) {
     return new EventMemory(
         folders.resolve("events" + daemons++),
+        () -> SentenceNames.of(Configuration.empty()),
         () -> Runnable::run,
         Clock.fixed(start, ZoneOffset.UTC),
         capacity);

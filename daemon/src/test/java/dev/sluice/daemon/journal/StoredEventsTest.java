@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Event;
 import dev.sluice.api.EventList;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.vrrp.VrrpEvent;
@@ -45,6 +47,7 @@ class StoredEventsTest {
   private EventMemory daemon(Instant start, Executor disk) {
     return new EventMemory(
         state.resolve("events"),
+        () -> SentenceNames.of(Configuration.empty()),
         () -> disk,
         Clock.fixed(start, ZoneOffset.UTC),
         EventClass.CAPACITY);

@@ -10,6 +10,7 @@ import dev.sluice.api.StatusReport.Symptom;
 import dev.sluice.api.Why;
 import dev.sluice.api.WhyAnnounced;
 import dev.sluice.config.model.Announce;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
@@ -35,7 +36,7 @@ public record AnnounceReports(
     @Nullable List<SyncSnapshot.Peer> peers) {
 
   /** The status's part. */
-  public AnnounceReport report() {
+  public AnnounceReport report(SentenceNames names) {
     return new AnnounceReport(
         settings.routingDaemon().word(),
         router.answers(),
@@ -43,15 +44,15 @@ public record AnnounceReports(
         router.sessions().stream()
             .map(s -> new AnnounceReport.Session(s.name(), s.established(), s.state()))
             .toList(),
-        addresses.stream().map(this::report).toList());
+        addresses.stream().map(a -> report(a, names)).toList());
   }
 
-  private AnnounceReport.Address report(Announcement a) {
+  private AnnounceReport.Address report(Announcement a, SentenceNames names) {
     return new AnnounceReport.Address(
         Addresses.text(a.address()),
         RouteClass.word(a.announced()),
         time(a.since()),
-        a.reason(),
+        names.in(a.reason()),
         a.announced() == null ? List.of() : router.exporting(a.address()),
         others(a.address()).stream().map(peer -> Addresses.text(peer.address())).toList(),
         router.aggregate(a.address()).map(Object::toString).orElse(null));
@@ -105,18 +106,20 @@ public record AnnounceReports(
    *
    * @param signs that clients are not served, of whatever address
    */
-  public @Nullable WhyAnnounced why(@Nullable InetAddress address, List<Symptom> signs) {
+  public @Nullable WhyAnnounced why(
+      @Nullable InetAddress address, List<Symptom> signs, SentenceNames names) {
     return addresses.stream()
         .filter(a -> a.address().equals(address))
         .findFirst()
-        .map(a -> why(a, report(a), signs))
+        .map(a -> why(a, signs, names))
         .orElse(null);
   }
 
-  private WhyAnnounced why(Announcement a, AnnounceReport.Address told, List<Symptom> signs) {
+  private WhyAnnounced why(Announcement a, List<Symptom> signs, SentenceNames names) {
+    AnnounceReport.Address told = report(a, names);
     List<Why.Term> chain = new ArrayList<>();
     for (Condition c : a.conditions()) {
-      chain.add(new Why.Term(c.name(), c.equals(a.decisive()), c.text()));
+      chain.add(new Why.Term(c.name(), c.equals(a.decisive()), names.in(c.text())));
     }
     chain.add(new Why.Term("export", false, export(told)));
     if (peers != null) {
@@ -137,7 +140,7 @@ public record AnnounceReports(
                     time(c.at()),
                     RouteClass.word(c.what().from()),
                     RouteClass.word(c.what().to()),
-                    c.what().cause()))
+                    names.in(c.what().cause())))
             .toList(),
         signs.stream().filter(sign -> told.address().equals(sign.vip())).toList());
   }

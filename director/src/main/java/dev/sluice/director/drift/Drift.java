@@ -7,6 +7,8 @@ import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.drift.LastingDifferences.Mismatch;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Options;
@@ -41,6 +43,7 @@ public final class Drift {
 
   private final boolean hasServices;
   private final Peers peers;
+  private final ServiceSources sources;
   private final LocalServices local;
   private final SiteDrains drains;
   private final Outbox out;
@@ -57,6 +60,7 @@ public final class Drift {
   public Drift(Options options, ServiceSources sources, Peers peers, Outbox out) {
     this.hasServices = options.services();
     this.peers = peers;
+    this.sources = sources;
     this.local = new LocalServices(sources);
     this.drains = new SiteDrains(sources);
     this.out = out;
@@ -306,8 +310,20 @@ public final class Drift {
         peer.name(),
         found.isEmpty() && !more ? "same" : "different",
         reason,
-        found.stream().limit(MOST_DIFFERENCES).toList(),
+        named(found.stream().limit(MOST_DIFFERENCES).toList()),
         more || found.size() > MOST_DIFFERENCES);
+  }
+
+  private List<Difference> named(List<Difference> differences) {
+    var names = new SentenceNames(sources.plan());
+    List<Difference> all = new ArrayList<>();
+    for (Difference d : differences) {
+      ServerNames its = names.of(d.service(), d.real());
+      all.add(
+          new Difference(
+              d.service(), d.real(), d.setting(), d.here(), d.there(), its.service(), its.real()));
+    }
+    return all;
   }
 
   private String obstacle(Peer peer) {

@@ -8,6 +8,7 @@ import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.director.readiness.Readiness;
@@ -242,12 +243,12 @@ public final class QuorumTracking {
     return worse;
   }
 
-  private static String reason(VirtualServer.Key service, @Nullable QuorumGap gap) {
+  private String reason(VirtualServer.Key service, @Nullable QuorumGap gap) {
     String state =
         gap == null
             ? " has had its quorum back for less than " + HOLD_NANOS / Moment.SECOND + " s"
             : gap.lost() ? " has lost its quorum here" : " has not proven its quorum here yet";
-    return "track_quorum: " + service + state;
+    return new SentenceNames(catalog.plan()).in("track_quorum: " + service + state);
   }
 
   /** The addresses for which this director must not preempt, each with the reason. */

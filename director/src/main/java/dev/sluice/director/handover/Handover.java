@@ -11,6 +11,7 @@ import dev.sluice.director.handover.Stage.Flushing;
 import dev.sluice.director.handover.Stage.Judging;
 import dev.sluice.director.handover.Stage.Moving;
 import dev.sluice.director.handover.Stage.Preparing;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Effect.MoveInstances.Move;
@@ -349,7 +350,8 @@ public final class Handover {
   /** Ends the present order; there is no next stage. */
   private @Nullable Stage answer(Order.Outcome outcome) {
     if (ordered != null) {
-      out.add(new Effect.Answer(ordered.number(), outcome));
+      var names = new SentenceNames(now.sources().plan());
+      out.add(new Effect.Answer(ordered.number(), Outcomes.named(outcome, names)));
       ordered = null;
     }
     return null;

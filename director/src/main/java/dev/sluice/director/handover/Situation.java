@@ -8,6 +8,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.announce.Announcements;
 import dev.sluice.director.catalog.ServiceFlow;
+import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.cluster.ServiceSurvey;
@@ -39,6 +40,7 @@ public record Situation(
     SiteHealth site,
     Drains drains,
     Readiness readiness,
+    ServiceSources sources,
     ServiceFlow services,
     ServiceSurvey survey,
     FloatingAddresses floating) {

@@ -9,6 +9,8 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +22,9 @@ public final class NameLookup {
   private final ServicePlan plan;
   private final Map<VirtualServer.Key, Entry> cache = new HashMap<>();
 
-  private record Entry(ServerNames service, Map<RealKey, ServerNames> servers) {}
+  private @Nullable Map<RealKey, Set<String>> allServers;
+
+  private record Entry(boolean exists, ServerNames service, Map<RealKey, ServerNames> servers) {}
 
   /** Reads nothing until it is asked. */
   public NameLookup(ServicePlan plan) {
@@ -44,13 +48,47 @@ public final class NameLookup {
     if (pool != null) {
       for (RealServer real : pool.realServers()) {
         if (real.name() != null) {
-          servers.put(
-              plan.groups().place(key, service, new RealKey(real.address(), real.port())),
-              new ServerNames(pool.name(), real.name()));
+          var written = new RealKey(real.address(), real.port());
+          var names = new ServerNames(pool.name(), real.name());
+          servers.putIfAbsent(written, names);
+          servers.put(plan.groups().place(key, service, written), names);
         }
       }
     }
-    return new Entry(ServerNames.of(pool, null), servers);
+    return new Entry(pool != null, ServerNames.of(pool, null), servers);
+  }
+
+  /** Whether the plan has this service. */
+  boolean has(VirtualServer.Key service) {
+    return cache.computeIfAbsent(service, this::read).exists;
+  }
+
+  /** The name of a service's servers at an address; null: they have none, or several. */
+  @Nullable String ofHost(VirtualServer.Key service, InetAddress address) {
+    return only(
+        cache.computeIfAbsent(service, this::read).servers.entrySet().stream()
+            .filter(server -> server.getKey().address().equals(address))
+            .flatMap(server -> Stream.ofNullable(server.getValue().real()))
+            .collect(Collectors.toSet()));
+  }
+
+  /** The name of a server in whatever service; null: it has none, or several. */
+  @Nullable String ofAnyService(RealKey server) {
+    if (allServers == null) {
+      allServers =
+          plan.pools().values().stream()
+              .flatMap(pool -> pool.realServers().stream())
+              .filter(real -> real.name() != null)
+              .collect(
+                  Collectors.groupingBy(
+                      real -> new RealKey(real.address(), real.port()),
+                      Collectors.mapping(RealServer::name, Collectors.toSet())));
+    }
+    return only(allServers.getOrDefault(server, Set.of()));
+  }
+
+  private static @Nullable String only(Set<String> names) {
+    return names.size() == 1 ? names.iterator().next() : null;
   }
 
   /** The services with this name; of a group, each entry. */

@@ -114,6 +114,19 @@ class RefusalsTest {
 
   @ParameterizedTest
   @EnumSource
+  void servicesAndServersHaveTheirNames(Verb verb) {
+    String named =
+        service("192.0.2.10", "name shop", TWO).replace("TCP_CHECK", "name web2\nTCP_CHECK");
+    var pair = new TestPair(verb.here + named, verb.there + named);
+    pair.b.check(false, TWO);
+    assertRefusedUnlessForced(
+        verb,
+        pair,
+        LB2 + "has no quorum in shop (192.0.2.10:80/tcp): web2 (192.0.2.22:80) is down there");
+  }
+
+  @ParameterizedTest
+  @EnumSource
   void aBusyServerIsDownThere(Verb verb) {
     TestPair pair = verb.pair(service());
     pair.a.busy = Set.of(TWO);

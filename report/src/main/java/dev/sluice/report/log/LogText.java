@@ -4,6 +4,7 @@ import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
@@ -23,6 +24,24 @@ public final class LogText {
 
   /** A line of the log. */
   public record Sentence(Level level, String text) {}
+
+  /** The sentences, with names also where the event has a text and no names of its own. */
+  public static List<Sentence> of(JournalEvent event, SentenceNames names) {
+    return switch (event) {
+      case JournalEvent.SignSeen e -> of(new JournalEvent.SignSeen(names.in(e.sign())));
+      case JournalEvent.SignGone _,
+          JournalEvent.ServicesChanged _,
+          JournalEvent.ChangeLost _,
+          JournalEvent.Sync _,
+          JournalEvent.Announce _,
+          JournalEvent.PlaneFailed _,
+          JournalEvent.PlaneRepaired _,
+          JournalEvent.LocalPortsScarce _,
+          JournalEvent.ConfigurationHalfway _ ->
+          of(event).stream().map(one -> new Sentence(one.level(), names.in(one.text()))).toList();
+      default -> of(event);
+    };
+  }
 
   public static List<Sentence> of(JournalEvent event) {
     return switch (event) {

@@ -14,6 +14,8 @@ import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.watch.TableWatch;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.hooks.script.ScriptFaults;
 import dev.sluice.linux.Addresses;
@@ -105,6 +107,7 @@ public final class StatusReports {
     var words = new ServiceReports(CalendarTime.now());
     List<ActiveSymptom> signs = services.watch().signs();
     List<Trouble> troubles = rivals.troubles(snapshot);
+    SentenceNames names = services.view().sentences();
     List<String> faults = new ArrayList<>(announced == null ? List.of() : announced.warnings());
     sources.stream()
         .filter(source -> source.fault() != null)
@@ -133,13 +136,13 @@ public final class StatusReports {
         BfdReports.of(sessions),
         warnings(refusal, fileFaults, faults, snapshot, sessions, readings, words, signs, troubles),
         VrrpReports.loop(snapshot),
-        SymptomReports.of(troubles, signs, readings, words),
+        SymptomReports.of(troubles, signs, readings, words, names),
         BfdReports.counters(sessions.unmatched()),
         PeerReports.of(sync.snapshot(), services.view()),
         refusal,
         fileFaults,
         overrides,
-        announced == null ? null : announced.report(),
+        announced == null ? null : announced.report(names),
         sources,
         site,
         editedFiles,
@@ -205,13 +208,18 @@ public final class StatusReports {
       plane.warnings().forEach(warning -> first.add("plane: " + warning));
     }
     services.watch().localPorts().warnings().forEach(scarce -> first.add("plane: " + scarce));
+    ServicePlan plan = services.view().plan();
     return new PagedList<>(
         List.<Supplier<List<String>>>of(
-            () -> first,
+            () -> new SentenceNames(plan).inAll(first),
             () -> new PagedList<>(readings.troubled(words::service), ServerTrouble::of),
-            () -> signs.stream().map(sign -> sign.explanation().sentence()).toList(),
+            () -> sentences(signs, new SentenceNames(plan)),
             () -> firewall.isEmpty() ? List.of() : rulesInVain(readings.ports())),
         Supplier::get);
+  }
+
+  private static List<String> sentences(List<ActiveSymptom> signs, SentenceNames names) {
+    return signs.stream().map(sign -> names.in(sign.explanation()).sentence()).toList();
   }
 
   /** Why the plane forwards less than it should; null: it does not. */

@@ -6,6 +6,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.Scope;
@@ -25,10 +26,11 @@ final class SymptomReports {
       List<Trouble> troubles,
       List<ActiveSymptom> signs,
       ServiceSnapshots readings,
-      ServiceReports words) {
+      ServiceReports words,
+      SentenceNames names) {
     return Stream.concat(
             troubles.stream().map(SymptomReports::of),
-            of(signs, readings.of(returning(signs), words::service)).stream())
+            of(signs, readings.of(returning(signs), words::service), names).stream())
         .toList();
   }
 
@@ -39,9 +41,9 @@ final class SymptomReports {
    *     has weight 0 there
    */
   static List<StatusReport.Symptom> of(
-      List<ActiveSymptom> signs, List<StatusReport.Service> services) {
+      List<ActiveSymptom> signs, List<StatusReport.Service> services, SentenceNames names) {
     Set<String> without = withoutServers(services);
-    return signs.stream().map(standing -> of(standing, without)).toList();
+    return signs.stream().map(standing -> of(standing, without, names)).toList();
   }
 
   /** The services that {@link #of} has to look at. */
@@ -72,19 +74,25 @@ final class SymptomReports {
         e.likely(),
         e.proof(),
         e.remedy(),
-        e.otherwise());
+        e.otherwise(),
+        null);
   }
 
-  private static StatusReport.Symptom of(ActiveSymptom standing, Set<String> without) {
+  private static StatusReport.Symptom of(
+      ActiveSymptom standing, Set<String> without, SentenceNames names) {
     return switch (standing.sign()) {
-      case Symptom.Unanswered s -> of(standing, s.scope(), s.scope().all());
-      case Symptom.Unfinished s -> of(standing, s.scope(), s.scope().all());
-      case Symptom.Refused s -> of(standing, s.scope(), s.scope().all());
-      case Symptom.NoPort s -> of(standing, s.scope(), s.scope().all());
+      case Symptom.Unanswered s -> of(standing, names, s.scope(), s.scope().all());
+      case Symptom.Unfinished s -> of(standing, names, s.scope(), s.scope().all());
+      case Symptom.Refused s -> of(standing, names, s.scope(), s.scope().all());
+      case Symptom.NoPort s -> of(standing, names, s.scope(), s.scope().all());
       case Symptom.Returning s ->
-          of(standing, s.scope(), s.scope().all() || without.contains(name(s.scope().service())));
+          of(
+              standing,
+              names,
+              s.scope(),
+              s.scope().all() || without.contains(name(s.scope().service())));
       // No client has tried yet.
-      case Symptom.BehindRouter s -> of(standing, s.scope(), false);
+      case Symptom.BehindRouter s -> of(standing, names, s.scope(), false);
       case Symptom.AddressTaken s ->
           of(Addresses.text(s.vip()), standing.since(), standing.explanation());
     };
@@ -103,9 +111,10 @@ final class SymptomReports {
     return WhyReal.endpoint(vip, key.port()) + "/" + StatusReports.word(key.protocol());
   }
 
-  private static StatusReport.Symptom of(ActiveSymptom standing, Scope scope, boolean nobody) {
+  private static StatusReport.Symptom of(
+      ActiveSymptom standing, SentenceNames names, Scope scope, boolean nobody) {
     VirtualServer.Key key = scope.service();
-    Explanation e = standing.explanation();
+    Explanation e = names.in(standing.explanation());
     return new StatusReport.Symptom(
         e.kind(),
         key.mark() == 0 ? Addresses.text(key.address()) : null,
@@ -119,6 +128,7 @@ final class SymptomReports {
         e.likely(),
         e.proof(),
         e.remedy(),
-        e.otherwise());
+        e.otherwise(),
+        names.of(key.toString(), null).service());
   }
 }

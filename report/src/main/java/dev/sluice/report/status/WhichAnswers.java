@@ -6,6 +6,7 @@ import dev.sluice.api.WhichAnswer;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;
@@ -236,7 +237,9 @@ public final class WhichAnswers {
   /** Why clients do not come to this director. */
   private String elsewhere(@Nullable RealKey real) {
     String here =
-        choice.served() && real != null ? "; from here it would go to " + server(real) : "";
+        choice.served() && real != null
+            ? "; from here it would go to " + ObjectNames.label(name(real), server(real))
+            : "";
     for (StatusReport.Vrrp instance : instances) {
       if (instance.vips().contains(vip) && !instance.state().equals("MASTER")) {
         return "clients do not come to this director: "

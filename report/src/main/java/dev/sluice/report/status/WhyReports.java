@@ -11,6 +11,7 @@ import dev.sluice.api.WhyReal;
 import dev.sluice.api.WhyService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.report.source.BfdSource;
 import dev.sluice.report.source.CoreTurns;
 import dev.sluice.report.source.ServiceFacts;
@@ -51,11 +52,13 @@ public final class WhyReports {
     VrrpSnapshot snapshot = vrrp.snapshot();
     var words = new ServiceReports(CalendarTime.now());
     var readings = new ServiceSnapshots(services, core);
+    SentenceNames names = services.view().sentences();
     List<Symptom> signs =
-        SymptomReports.of(rivals.troubles(snapshot), services.watch().signs(), readings, words);
+        SymptomReports.of(
+            rivals.troubles(snapshot), services.watch().signs(), readings, words, names);
     if (announced != null && kind.equals("vip")) {
       WhyAnnounced why =
-          announced.why(ObjectName.of(name.replaceFirst("/.*", "")).address(), signs);
+          announced.why(ObjectName.of(name.replaceFirst("/.*", "")).address(), signs, names);
       if (why != null) {
         return () -> why;
       }

@@ -3,11 +3,13 @@ package dev.sluice.report.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.StatusReport;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ForwardingMethod;
 import dev.sluice.config.model.Protocol;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.NetworkContext;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
@@ -17,6 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SymptomReportsTest {
+  private static final SentenceNames NO_NAMES = SentenceNames.of(Configuration.empty());
   private static final List<ActiveSymptom> BOTH =
       List.of(returning("10.0.0.11"), returning("10.0.0.12"));
 
@@ -61,17 +64,17 @@ class SymptomReportsTest {
   /** Two servers that were both set up by half: each has its sign, and no client is served. */
   @Test
   void nobodyIsServedWhenPacketsComeBackFromEveryServer() {
-    assertThat(SymptomReports.of(BOTH, List.of(service(false, 0, 0))))
+    assertThat(SymptomReports.of(BOTH, List.of(service(false, 0, 0)), NO_NAMES))
         .extracting(StatusReport.Symptom::nobody)
         .containsExactly(true, true);
   }
 
   @Test
   void anotherServerOrTheSorryServerStillServes() {
-    assertThat(SymptomReports.of(BOTH, List.of(service(false, 0, 0, 1))))
+    assertThat(SymptomReports.of(BOTH, List.of(service(false, 0, 0, 1)), NO_NAMES))
         .extracting(StatusReport.Symptom::nobody)
         .containsExactly(false, false);
-    assertThat(SymptomReports.of(BOTH, List.of(service(true, 0, 0))))
+    assertThat(SymptomReports.of(BOTH, List.of(service(true, 0, 0)), NO_NAMES))
         .extracting(StatusReport.Symptom::nobody)
         .containsExactly(false, false);
   }
