@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -44,7 +45,8 @@ public final class KubernetesCluster {
   private final List<Host> nodes;
   private final KubernetesApi api;
   private final List<LabProcess> servers = new ArrayList<>();
-  private final List<LabProcess> others = new ArrayList<>();
+  private final LabProcess controllers;
+  private final List<LabProcess> proxies = new ArrayList<>();
   private int pods;
 
   /**
@@ -75,7 +77,7 @@ public final class KubernetesCluster {
     client = join("client", 9);
     nodes = List.of(node(1), node(2));
     awaitApiServer();
-    others.add(
+    controllers =
         start(
             control,
             "kube-controller-manager",
@@ -83,17 +85,31 @@ public final class KubernetesCluster {
             "--leader-elect=false",
             "--secure-port=0",
             "--service-account-private-key-file=" + folder.resolve("tls.key"),
-            "--controllers=endpointslice-controller,serviceaccount-token-controller"));
+            "--controllers=endpointslice-controller,serviceaccount-token-controller");
     for (int n = 1; n <= nodes.size(); n++) {
       addNode("n" + n, "192.0.2.1" + n, "2001:db8::1" + n);
+    }
+    startProxies(Duration.ofSeconds(1));
+  }
+
+  /**
+   * Starts the kube-proxies, or replaces them.
+   *
+   * @param minSyncPeriod their rest between two changes of their rules; a second by default
+   */
+  public void startProxies(Duration minSyncPeriod) {
+    proxies.forEach(LabProcess::kill);
+    proxies.clear();
+    for (int n = 1; n <= nodes.size(); n++) {
       // Without the options for conntrack and the OOM score it would change the whole machine.
-      others.add(
+      proxies.add(
           start(
               nodes.get(n - 1),
               "kube-proxy",
               "--kubeconfig=" + admin(),
               "--hostname-override=n" + n,
               "--proxy-mode=nftables",
+              "--iptables-min-sync-period=" + minSyncPeriod.toMillis() + "ms",
               "--cluster-cidr=10.244.0.0/16,fd00:244::/32",
               "--conntrack-max-per-core=0",
               "--conntrack-tcp-timeout-established=0",
@@ -272,7 +288,12 @@ public final class KubernetesCluster {
     api.disconnect();
   }
 
-  /** Starts them again, and waits until they are ready. */
+  /** Stops the API server's process or lets it go on; its connections stay open meanwhile. */
+  public void pauseApiServer(boolean paused) {
+    servers.getLast().signal(paused ? "STOP" : "CONT");
+  }
+
+  /** Starts etcd and the API server again, and waits until they are ready. */
   public void startApiServer() {
     launchApiServer();
     awaitApiServer();
@@ -280,7 +301,8 @@ public final class KubernetesCluster {
 
   /** Ends the controller manager and the kube-proxies; the nodes keep their rules. */
   public void stopControllers() {
-    others.forEach(LabProcess::kill);
+    controllers.kill();
+    proxies.forEach(LabProcess::kill);
   }
 
   /**

@@ -54,7 +54,11 @@ public final class KubernetesBench {
     this.run = run;
     cluster = new KubernetesCluster(lab, run.launcher());
     cluster.client().ip("route", "add", "10.97.0.0/16", "dev", "eth0");
-    director = Director.sluice(cluster.join("director", 1), run.launcher(), instance("") + block());
+    director =
+        Director.sluice(
+            cluster.join("director", 1),
+            run.launcher(),
+            instance("") + block("pod_network 10.244.0.0/16"));
   }
 
   /** The steps of {@code sluice demo kubernetes}. */
@@ -81,39 +85,51 @@ public final class KubernetesBench {
         + "}\n";
   }
 
-  private String block() {
-    return "kubernetes {\nkubeconfig %s\ncarried_by cluster\npool all 10.97.0.0/16\ndelay_loop %d\n}\n"
-        .formatted(cluster.admin(), CHECK_SECONDS);
+  private String block(String line) {
+    return "kubernetes {\nkubeconfig %s\ncarried_by cluster\npool all 10.97.0.0/16\ndelay_loop %d\n%s\n}\n"
+        .formatted(cluster.admin(), CHECK_SECONDS, line);
   }
 
   private void measure() {
     director.start();
     KubernetesPod _ = cluster.pod("web1", 1, "web");
     KubernetesPod _ = cluster.pod("web2", 2, "web");
-    try (Table table = run.figures("milliseconds")) {
-      table.row("from a new Service to its first answer, through kube-proxy", newServices());
-      replaceNodes();
+    try (Table table = run.figures("ms from a new Service to its first answer (target: 1,000)")) {
+      table.row("full NAT to pods", newServices("pods"));
+      // It sees the Service before its address and endpoints, and then rests.
+      table.row("direct routing, kube-proxy's minSyncPeriod 1 s (default)", newServices("direct"));
+      cluster.startProxies(Duration.ofMillis(100));
+      table.row("direct routing, minSyncPeriod 100 ms", newServices("direct"));
+    }
+    restart(instance("") + block(""));
+    replaceNodes();
+    try (Table table = run.figures("ms from an endpoint's change to the plane (target: 200)")) {
       String probe = createProbe();
-      table.row("from an endpoint's change to the plane, 1 Service", endpointChanges(probe));
-      // The Services have their addresses already: allocating them one by one would take minutes.
-      Duration _ = director.process().terminate(PATIENCE);
+      table.row("1 Service", endpointChanges(probe));
       IntStream.range(0, SERVICES - 1).forEach(this::createService);
-      director.start();
       awaitAll(() -> director.holds(address(SERVICES - 1)));
       Run.pass(run.seconds(CHECK_SECONDS, 10));
-      table.row(
-          "the same with %,d Services and %d nodes".formatted(SERVICES, NODES),
-          endpointChanges(probe));
+      table.row("%,d Services and %d nodes".formatted(SERVICES, NODES), endpointChanges(probe));
     }
-    try (Table table = run.table("the same services from", "MB")) {
-      table.row("the cluster", settledMegabytes());
-      Duration _ = director.process().terminate(PATIENCE);
-      cluster.stopApiServer();
-      director.configure(asFile());
-      director.start();
-      awaitAll(() -> director.holds(address(0)));
-      table.row("a file", settledMegabytes());
+    double grown = settledMegabytes();
+    restart(instance("") + block(""));
+    awaitAll(() -> director.holds(address(SERVICES - 1)));
+    double started = settledMegabytes();
+    cluster.stopApiServer();
+    restart(asFile());
+    awaitAll(() -> director.holds(address(0)));
+    double file = settledMegabytes();
+    try (Table table = run.table("the same services from", "MB", "more (target: 100)")) {
+      table.row("a file", Math.round(file), "");
+      table.row("the cluster, at the start", Math.round(started), Math.round(started - file));
+      table.row("the cluster, created one by one", Math.round(grown), Math.round(grown - file));
     }
+  }
+
+  private void restart(String configuration) {
+    Duration _ = director.process().terminate(PATIENCE);
+    director.configure(configuration);
+    director.start();
   }
 
   private void awaitAll(BooleanSupplier done) {
@@ -134,20 +150,21 @@ public final class KubernetesBench {
   /**
    * The first one warms up. kube-proxy applies changes at most once a second, so they come apart.
    */
-  private Spread newServices() {
+  private Spread newServices(String method) {
     List<Double> times = new ArrayList<>();
     int rounds = run.number(20, 5);
     for (int i = 0; i <= rounds; i++) {
       String name = "new" + i;
       times.add(
           Run.millis(() -> {
-            cluster.service(name, "web", "", LOCAL);
+            cluster.service(name, "web", "'sluice.dev/method':'" + method + "'", LOCAL);
             awaitAnswer(cluster.awaitAddress(name), true);
           }));
       Run.pass(Duration.ofSeconds(2));
     }
     IntStream.rangeClosed(0, rounds)
         .forEach(i -> cluster.api().delete(KubernetesCluster.SERVICES + "/new" + i));
+    Run.pass(Duration.ofSeconds(2));
     return Spread.of(times.subList(1, times.size()));
   }
 
@@ -197,14 +214,9 @@ public final class KubernetesBench {
     cluster.service(
         "s" + number,
         "none",
-        "",
+        "'sluice.dev/addresses':'" + address(number + 1) + "'",
         ",'allocateLoadBalancerNodePorts':false" + (number % 2 == 0 ? LOCAL : ""));
     createSlice("s" + number, number, PODS);
-    cluster
-        .api()
-        .patch(
-            KubernetesCluster.SERVICES + "/s" + number + "/status",
-            "{'status':{'loadBalancer':{'ingress':[{'ip':'%s'}]}}}".formatted(address(number + 1)));
   }
 
   private void createSlice(String service, int number, int pods) {
