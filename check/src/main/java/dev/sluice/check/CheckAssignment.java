@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,21 +50,18 @@ final class CheckAssignment<C> {
       List<ServerCheck<C>> reported,
       Map<C, List<CheckId>> readers) {}
 
-  /** The checks of each server, by the id of its first checker. */
-  private final Map<CheckId, List<ServerCheck<C>>> servers;
-
+  private final Map<VirtualServer.Key, List<CheckTarget>> targets;
   private final Map<CheckDefinition, C> checks;
-  private final Map<VirtualServer.Key, List<ServerCheck<C>>> services;
+  private final Map<VirtualServer.Key, List<ServerCheck<C>>> services = new LinkedHashMap<>();
 
-  private CheckAssignment(int size) {
-    servers = HashMap.newHashMap(size);
+  private CheckAssignment(Map<VirtualServer.Key, List<CheckTarget>> targets, int size) {
+    this.targets = targets;
     checks = HashMap.newHashMap(size);
-    services = new LinkedHashMap<>();
   }
 
   /** No checks. */
   static <C> CheckAssignment<C> none() {
-    return new CheckAssignment<>(0);
+    return new CheckAssignment<>(Map.of(), 0);
   }
 
   /** The checks by their definitions. */
@@ -76,32 +74,84 @@ final class CheckAssignment<C> {
     return services;
   }
 
-  /** The assignment for another set of checkers, in which no id occurs twice. */
-  Change<C> next(List<CheckTarget> desired, Factory<C> factory) {
-    var wanted = new LinkedHashMap<CheckId, List<CheckTarget>>();
-    for (CheckTarget t : desired) {
-      wanted.computeIfAbsent(first(t.id()), _ -> new ArrayList<>(1)).add(t);
+  /**
+   * Groups checkers by service.
+   *
+   * @param before the last result; a service that has not changed keeps its list
+   * @throws IllegalArgumentException if an id occurs twice
+   */
+  static Map<VirtualServer.Key, List<CheckTarget>> byService(
+      List<CheckTarget> desired, Map<VirtualServer.Key, List<CheckTarget>> before) {
+    var all = new LinkedHashMap<VirtualServer.Key, List<CheckTarget>>();
+    for (int from = 0, to = 0; from < desired.size(); from = to) {
+      VirtualServer.Key service = desired.get(from).id().service();
+      while (to < desired.size() && desired.get(to).id().service().equals(service)) {
+        to++;
+      }
+      all.computeIfAbsent(service, _ -> new ArrayList<>(0)).addAll(desired.subList(from, to));
     }
+    all.replaceAll((service, its) -> {
+      List<CheckTarget> known = before.get(service);
+      return known != null && its.equals(known) ? known : distinct(its);
+    });
+    return all;
+  }
+
+  private static List<CheckTarget> distinct(List<CheckTarget> targets) {
+    var seen = new HashSet<CheckId>();
+    for (CheckTarget t : targets) {
+      if (!seen.add(t.id())) {
+        throw new IllegalArgumentException("check twice in one set: " + t.id());
+      }
+    }
+    return List.copyOf(targets);
+  }
+
+  /**
+   * The assignment for another result of {@link #byService}. Services that have not changed cost
+   * little: in a Kubernetes cluster one of thousands changes all the time.
+   */
+  Change<C> next(Map<VirtualServer.Key, List<CheckTarget>> desired, Factory<C> factory) {
     var next =
         new Change<C>(
-            new CheckAssignment<>(wanted.size()),
+            new CheckAssignment<>(desired, checks.size()),
             new ArrayList<>(),
             new ArrayList<>(),
             new ArrayList<>(),
-            HashMap.newHashMap(wanted.size()));
-    for (Map.Entry<CheckId, List<CheckTarget>> e : wanted.entrySet()) {
-      if (e.getValue().size() > 1) {
-        e.getValue().sort(Comparator.comparingInt(t -> t.id().index()));
-      }
-      List<ServerCheck<C>> old = servers.getOrDefault(e.getKey(), List.of());
-      add(same(old, e.getValue()) ? old : server(old, e.getValue(), next, factory), next);
-    }
+            HashMap.newHashMap(checks.size()));
+    desired.forEach((service, wanted) -> {
+      List<ServerCheck<C>> old = services.getOrDefault(service, List.of());
+      List<ServerCheck<C>> now =
+          wanted.equals(targets.get(service)) ? old : service(old, wanted, next, factory);
+      next.next.services.put(service, now);
+      now.forEach(check -> read(check, next));
+    });
     for (Map.Entry<CheckDefinition, C> e : checks.entrySet()) {
-      if (!next.next.checks.containsKey(e.getKey())) {
+      if (!next.readers.containsKey(e.getValue())) {
         next.ended.add(e.getValue());
       }
     }
     return next;
+  }
+
+  /** Assigns the checks of a service that is new or has changed. */
+  private List<ServerCheck<C>> service(
+      List<ServerCheck<C>> before, List<CheckTarget> desired, Change<C> to, Factory<C> factory) {
+    var servers = new HashMap<CheckId, List<ServerCheck<C>>>();
+    for (ServerCheck<C> check : before) {
+      servers.computeIfAbsent(first(check.id()), _ -> new ArrayList<>(1)).add(check);
+    }
+    var wanted = new LinkedHashMap<CheckId, List<CheckTarget>>();
+    for (CheckTarget t : desired) {
+      wanted.computeIfAbsent(first(t.id()), _ -> new ArrayList<>(1)).add(t);
+    }
+    var all = new ArrayList<ServerCheck<C>>(desired.size());
+    wanted.forEach((id, its) -> {
+      its.sort(Comparator.comparingInt(t -> t.id().index()));
+      List<ServerCheck<C>> old = servers.getOrDefault(id, List.of());
+      all.addAll(same(old, its) ? old : server(old, its, to, factory));
+    });
+    return all;
   }
 
   private static CheckId first(CheckId id) {
@@ -120,12 +170,15 @@ final class CheckAssignment<C> {
     return same;
   }
 
-  private static <C> void add(List<ServerCheck<C>> server, Change<C> to) {
-    to.next.servers.put(first(server.getFirst().id()), server);
-    for (ServerCheck<C> p : server) {
-      to.next.checks.put(p.definition(), p.check());
-      to.readers.merge(p.check(), List.of(p.id()), CheckAssignment::both);
-      to.next.services.computeIfAbsent(p.id().service(), _ -> new ArrayList<>()).add(p);
+  private static <C> void read(ServerCheck<C> by, Change<C> to) {
+    List<CheckId> others = to.readers.get(by.check());
+    if (others == null) {
+      to.readers.put(by.check(), List.of(by.id()));
+      to.next.checks.put(by.definition(), by.check());
+    } else if (others instanceof ArrayList<CheckId> several) {
+      several.add(by.id());
+    } else {
+      to.readers.put(by.check(), new ArrayList<>(List.of(others.getFirst(), by.id())));
     }
   }
 
@@ -162,11 +215,5 @@ final class CheckAssignment<C> {
     int[] from = new int[size];
     Arrays.fill(from, -1);
     return from;
-  }
-
-  private static List<CheckId> both(List<CheckId> some, List<CheckId> others) {
-    List<CheckId> all = some instanceof ArrayList<CheckId> list ? list : new ArrayList<>(some);
-    all.addAll(others);
-    return all;
   }
 }

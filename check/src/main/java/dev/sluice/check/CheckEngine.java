@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -47,7 +46,7 @@ public final class CheckEngine implements AutoCloseable {
   private final Queue<Runnable> rechecks = new ConcurrentLinkedQueue<>();
 
   /** The last argument of {@link #apply}. */
-  private List<CheckTarget> latest = List.of();
+  private Map<VirtualServer.Key, List<CheckTarget>> latest = Map.of();
 
   private CheckEngine(CheckLimits limits, CheckListener listener) {
     this.limits = limits;
@@ -97,8 +96,8 @@ public final class CheckEngine implements AutoCloseable {
    * @throws IllegalArgumentException when an id occurs twice
    */
   public synchronized void apply(List<CheckTarget> desired) {
-    List<CheckTarget> targets = List.copyOf(desired);
-    if (targets.equals(latest)) {
+    Map<VirtualServer.Key, List<CheckTarget>> targets = CheckAssignment.byService(desired, latest);
+    if (List.copyOf(targets.values()).equals(List.copyOf(latest.values()))) {
       // The usual case after a reload: a hundred thousand checks need not be assigned again.
       loop.execute(() -> {
         forget();
@@ -106,12 +105,7 @@ public final class CheckEngine implements AutoCloseable {
       });
       return;
     }
-    var seen = new HashSet<CheckId>();
-    for (CheckTarget t : targets) {
-      if (!seen.add(t.id())) {
-        throw new IllegalArgumentException("check twice in one set: " + t.id());
-      }
-    }
+
     latest = targets;
     loop.execute(() -> reconcile(targets));
   }
@@ -211,7 +205,7 @@ public final class CheckEngine implements AutoCloseable {
   public void close() {
     loop.execute(() -> {
       try {
-        reconcile(List.of());
+        reconcile(Map.of());
         tools.files().close();
         tools.workers().close();
         tools.scratch().path().close();
@@ -233,7 +227,7 @@ public final class CheckEngine implements AutoCloseable {
     }
   }
 
-  private void reconcile(List<CheckTarget> desired) {
+  private void reconcile(Map<VirtualServer.Key, List<CheckTarget>> desired) {
     var next = new HashMap<InetSocketAddress, Gate.Target>();
     CheckAssignment.Change<RunningCheck> change =
         checks.next(

@@ -114,7 +114,8 @@ final class SimulatedDirector {
         pools.remove(key);
       }
     }
-    CheckAssignment.Change<Check> change = checks.next(targets(services), this::check);
+    CheckAssignment.Change<Check> change =
+        checks.next(CheckAssignment.byService(targets(services), Map.of()), this::check);
     checks = change.next();
     change.ended().forEach(check -> check.turn++);
     change.readers().forEach((check, readers) -> check.readers = readers);

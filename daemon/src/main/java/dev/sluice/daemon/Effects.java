@@ -38,7 +38,8 @@ final class Effects {
       case Effect.SendGratuitousArp e -> e.instances().forEach(to.vrrp::announceOnce);
       case Effect.RunBfd e -> to.bfd.run(e.sessions());
       case Effect.FollowRoles e -> to.daemons.follow(e.masters());
-      case Effect.Share e -> to.sync.share(e.sharing());
+      case Effect.AllocateAddresses e -> to.kubernetes.allocates(e.allocates());
+case Effect.Share e -> to.sync.share(e.sharing());
       case Effect.Tell e -> to.sync.tell(e.summary());
       case Effect.CallProvider e -> to.floating.start(e, to.director::post);
       case Effect.StoreDrain e -> to.orders.storeDrain(e.since());

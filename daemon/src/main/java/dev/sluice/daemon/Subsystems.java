@@ -162,7 +162,7 @@ final class Subsystems {
             configuration::serversFound);
     kubernetes =
         new KubernetesService(
-            runtime.state(), core::soon, director.view(), configuration::clusterChanged);
+            runtime.state(), core::soon, configuration::clusterChanged);
     http = new HttpService(api, new Tokens(runtime), options.api());
     snmp =
         new SnmpService(

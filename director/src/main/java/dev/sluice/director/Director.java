@@ -52,7 +52,7 @@ public final class Director {
   public Director(Options options, long seed) {
     this.options = options;
     this.parts = Parts.of(options, seed, this::running, out);
-    this.view = new DirectorView(parts, () -> hostName, () -> stoppingSince);
+    this.view = new DirectorView(parts, () -> stoppingSince);
     this.steps =
         List.of(
             this::tick,
@@ -61,6 +61,7 @@ public final class Director {
             _ -> parts.peers().reconcile(),
             parts.shared()::apply,
             this::resolveServices,
+_ -> parts.kubernetes().compare(),
             this::startWithoutPlane,
             parts.loader()::reconcile,
             // The plane has to be right before VRRP, routers or peers are told that it is.
@@ -82,6 +83,7 @@ public final class Director {
             parts.servers()::reconcile,
             parts.siteClients()::reconcile,
             parts.drift()::reconcile,
+this::allocate,
             _ -> tellPeers());
   }
 
@@ -308,7 +310,15 @@ public final class Director {
     }
   }
 
-  private void tellPeers() {
+  private void allocate(Moment now) {
+if (isStopping()) {
+parts.kubernetes().stop();
+} else {
+parts.kubernetes().reconcile(view.instances(), hostName, view.isReady(), now);
+}
+}
+
+private void tellPeers() {
     if (!parts.peers().runs()) {
       return;
     }
@@ -337,7 +347,7 @@ public final class Director {
                     warnings.first(),
                     warnings.count(),
                     parts.drift().told(),
-                    parts.quorums().told()),
+                    parts.quorums().told(), isStopping() ? null : parts.kubernetes().told()),
                 parts.shared().told())));
   }
 

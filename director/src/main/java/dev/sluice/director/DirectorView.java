@@ -44,12 +44,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectorView {
   private final Parts parts;
-  private final Supplier<String> hostName;
+  
   private final LongSupplier stoppingSince;
 
-  DirectorView(Parts parts, Supplier<String> hostName, LongSupplier stoppingSince) {
+  DirectorView(Parts parts,  LongSupplier stoppingSince) {
     this.parts = parts;
-    this.hostName = hostName;
+    
     this.stoppingSince = stoppingSince;
   }
 
@@ -300,10 +300,7 @@ public final class DirectorView {
 
   /** Whether this is the director that gives addresses to the Services of Kubernetes. */
   public boolean allocatesAddresses() {
-    return parts
-        .sources()
-        .cluster()
-        .allocates(parts.instances().all(), hostName.get(), parts.peers().all());
+    return parts.kubernetes().allocates();
   }
 
   /** Whether addresses leave this director or come to it, or have a moment ago. */

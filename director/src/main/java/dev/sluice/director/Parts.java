@@ -7,6 +7,7 @@ import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Contest;
+import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.ServiceSurvey;
@@ -52,7 +53,8 @@ record Parts(
     Drift drift,
     Waits waits,
     Drains drains,
-    Readiness readiness,
+KubernetesRole kubernetes,
+Readiness readiness,
     QuorumTracking quorums,
     Instances instances,
     ReturningPeers returning,
@@ -80,8 +82,8 @@ record Parts(
     var survey = new ServiceSurvey(catalog, services, addresses, plane, peers, out);
     var waits = new Waits(peers, loader, out);
     var drains = new Drains(origin, out);
-    var readiness =
-        new Readiness(addresses, catalog, services, loader, plane, peers, waits, drains);
+    var kubernetes = new KubernetesRole(sources.cluster(), addresses, peers, seed, out);
+var readiness = new Readiness(addresses, catalog, services, loader, plane, peers, waits, drains, kubernetes);
     var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
@@ -117,9 +119,7 @@ record Parts(
         survey,
         new ServerDrains(sources, catalog, addresses, loader, peers, out),
         new Drift(options, sources, peers, out),
-        waits,
-        drains,
-        readiness,
+        waits, drains, kubernetes, readiness,
         quorums,
         instances,
         new ReturningPeers(peers, instances, out),

@@ -28,7 +28,7 @@ public final class KubernetesService {
   /** The time that a stop leaves the disk for the last state. */
   private static final long STORE_MILLIS = 300;
 
-  private final DirectorView view;
+  
   private final Coalescer news;
   private final StateFile store;
 
@@ -36,6 +36,7 @@ public final class KubernetesService {
   private volatile @Nullable ClusterPlan plan;
   private volatile Input.Kubernetes input = Input.Kubernetes.NONE;
   private boolean storeDue;
+private boolean allocates;
 
   /**
    * Nothing is read until {@link #configure}.
@@ -43,8 +44,8 @@ public final class KubernetesService {
    * @param state the directory of what outlives a reboot
    * @param changed runs on the core thread when the director is to get another {@link #input}
    */
-  public KubernetesService(Path state, Executor core, DirectorView view, Runnable changed) {
-    this.view = view;
+  public KubernetesService(Path state, Executor core,  Runnable changed) {
+    
     this.store =
         StateFile.persistent(
             state.resolve("kubernetes"),
@@ -95,16 +96,22 @@ public final class KubernetesService {
     ClusterPlan next = new ClusterPlan(scope, cluster == null ? Cluster.EMPTY : cluster, plan);
     plan = next;
     storeDue |= listed;
-    from.allocates(view.allocatesAddresses());
+    from.allocates(allocates);
     Input.Kubernetes before = input;
-    input =
-        new Input.Kubernetes(
-            next.services(),
-            listed ? Origin.API_SERVER : cluster == null ? Origin.NOWHERE : Origin.DISK);
+    Origin origin = cluster == null ? Origin.NOWHERE : !listed ? Origin.DISK : from.state().connected() ? Origin.API_SERVER : Origin.MEMORY;
+input = new Input.Kubernetes(next.services(), origin);
     return !input.equals(before);
   }
 
-  /** The cluster's services, for the director. */
+  /** Sets whether this is the director that allocates addresses. */
+public void allocates(boolean now) {
+allocates = now;
+if (source != null) {
+source.allocates(now);
+}
+}
+
+/** The cluster's services, for the director. */
   public Input.Kubernetes input() {
     return input;
   }
@@ -122,7 +129,7 @@ public final class KubernetesService {
   /** Once a second. */
   public void tick() {
     if (source != null) {
-      source.allocates(view.allocatesAddresses());
+      
       if (store.isWritten()) {
         storeIfDue();
       }

@@ -45,11 +45,13 @@ public final class LinkProbe {
   public record Direct(InetAddress server, InetAddress vip) {
     /**
      * Both are often consecutive addresses, whose weighted sums collide: with a record's own hash a
-     * set of fifty thousand took seconds.
+     * set of fifty thousand took seconds. Nor may the hashes be consecutive: {@link Set#copyOf}
+     * probes linearly.
      */
     @Override
     public int hashCode() {
-      return server.hashCode() * 0x9e3779b9 + vip.hashCode();
+      return Long.hashCode(
+          (((long) server.hashCode() << 32) + vip.hashCode()) * 0x9e3779b97f4a7c15L);
     }
   }
 

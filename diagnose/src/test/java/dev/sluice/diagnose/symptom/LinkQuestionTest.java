@@ -25,6 +25,20 @@ class LinkQuestionTest {
     assertThat(question.direct()).hasSize(100_000);
   }
 
+  /** As the Services of a Kubernetes pool on their nodes: runs of hashes make the copy slow. */
+  @Test
+  void addressesInARowHaveNoHashesInARow() {
+    Set<Integer> hashes = new HashSet<>();
+    for (int service = 0; service < 1_000; service++) {
+      for (int node = 0; node < 100; node++) {
+        hashes.add(
+            new LinkProbe.Direct(ip("10.96.%d.%d", node), ip("10.97.%d.%d", service)).hashCode());
+      }
+    }
+    assertThat(hashes.size()).isGreaterThan(99_000);
+    assertThat(hashes.stream().filter(hash -> hashes.contains(hash + 1)).count()).isLessThan(100);
+  }
+
   private static InetAddress ip(String format, int number) {
     return InetAddress.ofLiteral(format.formatted(number / 250, 1 + number % 250));
   }

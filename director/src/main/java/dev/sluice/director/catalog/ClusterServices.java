@@ -14,7 +14,7 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,7 +33,12 @@ public final class ClusterServices {
   private Configuration carrying = file;
   private @Nullable AddressOwners owners;
   private @Nullable Kubernetes settings;
-  private int servers;
+  
+/** The addresses that the file gives to the carrying instance. */
+private List<InetAddress> carried = List.of();
+
+private long digest;
+private int servers;
   private int slots;
 
   /** Creates it, without a cluster. */
@@ -47,6 +52,7 @@ public final class ClusterServices {
   public void configure(Configuration next, boolean services) {
     file = next;
     settings = services ? next.kubernetes() : null;
+carried = addressesOf(instance -> instance.name().equals(instance()));
     carry();
   }
 
@@ -74,6 +80,7 @@ public final class ClusterServices {
             .mapToInt(s -> PlaneSpec.slots(s.scheduling().scheduler(), s.realServers().size()))
             .sum();
     if (!addresses.equals(before)) {
+digest = addresses.stream().mapToLong(ClusterServices::digest).sum();
       carry();
       return true;
     }
@@ -146,7 +153,7 @@ public final class ClusterServices {
    */
   public Map<InetAddress, String> outdated(Predicate<InetAddress> isMaster) {
 
-    if (settings == null || known.origin() == Input.Kubernetes.Origin.API_SERVER) {
+    if (settings == null || isConnected() || known.origin() == Input.Kubernetes.Origin.MEMORY) {
       return Map.of();
     }
     boolean stored = known.origin() == Input.Kubernetes.Origin.DISK;
@@ -154,37 +161,65 @@ public final class ClusterServices {
         stored
             ? "it has only the Kubernetes Services that it stored before its start"
             : "it does not know the Kubernetes Services yet";
-    String carrier = settings.instance();
-    Map<InetAddress, String> all = new HashMap<>();
-    file.vrrpInstances().stream()
-        .filter(instance -> instance.name().equals(carrier))
-        .flatMap(instance ->
-            Stream.concat(
-                instance.held().addresses().stream(), instance.held().excludedAddresses().stream()))
-        .map(VirtualAddress::address)
+    return carried.stream()
         .filter(address -> !(stored && isMaster.test(address)))
-        .forEach(address -> all.put(address, reason));
-    return all;
+        .distinct()
+        .collect(Collectors.toMap(address -> address, _ -> reason));
   }
 
-  /**
-   * The director that allocates addresses: the master of the instance; with {@code announce} the
-   * living one whose host name sorts first.
-   *
-   * @return whether it is this one
-   */
-  public boolean allocates(
-      List<VrrpStatus.Instance> instances, String hostName, List<SyncSnapshot.Peer> peers) {
+  /** Whether the API server answers. */
+  public boolean isConnected() {
+    return settings != null && known.origin() == Input.Kubernetes.Origin.API_SERVER;
+  }
 
-    if (settings == null) {
-      return false;
+  /** The instance that carries the services' addresses; null: {@code announce}, or no cluster. */
+  public @Nullable String instance() {
+    return settings == null ? null : settings.instance();
+  }
+
+  /** An address by which peers know that instance; link-local ones repeat on other links. */
+  public @Nullable InetAddress carrier() {
+    return carried.stream()
+        .min(Comparator.comparing(InetAddress::isLinkLocalAddress))
+        .orElse(null);
+  }
+
+  /** Whether the instance with this address is the one that carries the services' addresses. */
+  public boolean isCarriedWith(InetAddress address) {
+    return carried.contains(address);
+  }
+
+  /** All addresses that the file gives to the instance with this one. */
+  public List<InetAddress> addressesBeside(InetAddress address) {
+    return addressesOf(instance -> addressesOf(instance).anyMatch(address::equals));
+  }
+
+  private List<InetAddress> addressesOf(Predicate<VrrpInstance> which) {
+    return file.vrrpInstances().stream().filter(which).flatMap(ClusterServices::addressesOf).toList();
+  }
+
+  private static Stream<InetAddress> addressesOf(VrrpInstance instance) {
+    return Stream.concat(
+            instance.held().addresses().stream(), instance.held().excludedAddresses().stream())
+        .map(VirtualAddress::address);
+  }
+
+  /** The number of the services' addresses. */
+  public int count() {
+    return addresses.size();
+  }
+
+  /** Equal where these addresses are, in any order. */
+  public long digest() {
+    return digest;
+  }
+
+  private static long digest(InetAddress address) {
+    long hash = 0;
+    for (byte b : address.getAddress()) {
+      hash = (hash + b + 1) * 0x9e3779b97f4a7c15L;
+      hash ^= hash >>> 29;
     }
-    String carrier = settings.instance();
-    return carrier != null
-        ? instances.stream()
-            .anyMatch(i -> i.name().equals(carrier) && i.state() == VrrpState.MASTER)
-        : peers.stream()
-            .noneMatch(
-                peer -> peer.summary() != null && peer.summary().name().compareTo(hostName) < 0);
+    return hash;
   }
 }

@@ -112,10 +112,7 @@ public final class ServiceCatalog {
         .toList();
   }
 
-  /** See {@link ClusterServices#outdated}. */
-  public Map<InetAddress, String> outdated() {
-    return sources.cluster().outdated(addresses::isMastered);
-  }
+  
 
   /** The plan that runs. */
   public ServicePlan plan() {

@@ -225,7 +225,7 @@ public final class Instances {
    */
   public List<String> warnings() {
     List<String> all = new ArrayList<>();
-    for (Instance instance : loader.isOpen() && anyBarred() ? all() : List.<Instance>of()) {
+    for (Instance instance : (loader.isOpen() || !loader.isWanted()) && anyBarred() ? all() : List.<Instance>of()) {
       InetAddress address = unforwarded(instance);
       if (address != null) {
         all.add(
@@ -236,7 +236,7 @@ public final class Instances {
                     instance.state() == VrrpState.MASTER
                         ? "and no working backup has taken over"
                         : "and so does not preempt a running master",
-                    plane.noteExplains(address)
+                    loader.isOpen() && plane.noteExplains(address)
                         ? "the warning about the plane says why"
                         : holds.unforwarded().get(address)));
       }

@@ -133,6 +133,9 @@ public sealed interface Effect {
   /** The instances that are MASTER, of all that are known; {@code lvs_sync_daemon} follows one. */
   record FollowRoles(Map<String, Boolean> masters) implements Effect {}
 
+  /** Whether this director gives addresses to the Services of Kubernetes. */
+  record AllocateAddresses(boolean allocates) implements Effect {}
+
   // --- other directors
   // ----------------------------------------------------------------------------
 

@@ -7,6 +7,7 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
+import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
@@ -36,9 +37,11 @@ public final class Readiness {
   private final Peers peers;
   private final Waits waits;
   private final Drains drains;
+private final KubernetesRole kubernetes;
   private boolean quorumOfAll;
 
   private long version = -1;
+private Map<InetAddress, String> bars = Map.of();
   private Map<InetAddress, String> unforwarded = Map.of();
 
   /** Connects the parts. */
@@ -50,7 +53,7 @@ public final class Readiness {
       PlaneState plane,
       Peers peers,
       Waits waits,
-      Drains drains) {
+      Drains drains, KubernetesRole kubernetes) {
     this.addresses = addresses;
     this.catalog = catalog;
     this.services = services;
@@ -59,6 +62,7 @@ public final class Readiness {
     this.peers = peers;
     this.waits = waits;
     this.drains = drains;
+this.kubernetes = kubernetes;
   }
 
   /** Takes the running configuration. */
@@ -180,9 +184,10 @@ public final class Readiness {
 
   /** The addresses that other directors have, too, with a service that this one cannot forward. */
   public Map<InetAddress, String> unforwarded() {
-    if (version != services.version()) {
+    if (version != services.version() || !bars.equals(kubernetes.bars())) {
+bars = kubernetes.bars();
       version = services.version();
-      Map<InetAddress, String> found = new HashMap<>(catalog.outdated());
+      Map<InetAddress, String> found = new HashMap<>(bars);
       // While the plane is loaded VRRP waits for it, and the peers are not in step with us.
       if (!plane.forwardsAll() && !loader.isAwaited()) {
         of(addresses.owners().shared(), Purpose.PREEMPT)
@@ -206,7 +211,7 @@ public final class Readiness {
         loader.reading(),
         loader.failure(),
         waits.beforePreempting(),
-        loader.isWanted() ? unforwarded() : Map.of());
+        loader.isWanted() ? unforwarded() : kubernetes.bars());
   }
 
   /** Whether the start is complete. A plane that has failed is not waited for. */

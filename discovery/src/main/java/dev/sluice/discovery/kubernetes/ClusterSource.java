@@ -76,7 +76,7 @@ public final class ClusterSource implements AutoCloseable {
    * Starts to follow a cluster.
    *
    * @param stored its last good state; null: there is none
-   * @param changed runs on any thread when {@link #cluster} has changed
+   * @param changed runs on any thread when {@link #cluster} has changed, or the connection is lost
    */
   public static ClusterSource start(
       Scope scope, @Nullable Cluster stored, Connector connector, Runnable changed) {
@@ -166,6 +166,9 @@ public final class ClusterSource implements AutoCloseable {
   private void onFailure(String server, String fault) {
     State before = state;
     state = new State(server, false, before.connected() ? Instant.now() : before.since(), fault);
+if (before.connected()) {
+changed.run();
+}
     if (!closed && before.fault() == null) {
       LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; it is tried again", fault);
     }

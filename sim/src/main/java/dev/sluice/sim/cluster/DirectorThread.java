@@ -35,7 +35,8 @@ final class DirectorThread {
   private final Repetitions repetitions = new Repetitions();
   private long orderNumber;
   private boolean configured;
-  private boolean networkNews;
+  private boolean hasCluster;
+private boolean networkNews;
   private boolean peerNews;
 
   DirectorThread(Daemon daemon, Machine machine) {
@@ -84,6 +85,11 @@ final class DirectorThread {
               machine.announced());
       boolean isReload = configured;
       configured = true;
+boolean hadCluster = hasCluster;
+hasCluster = setup.configuration().kubernetes() != null;
+if (hasCluster || hadCluster) {
+give(hasCluster ? machine.kubernetes : Input.Kubernetes.NONE);
+}
       give(new Input.Configured(setup.configuration(), setup.plan(), Map.of(), environment));
       if (isReload && view().changeScope().shared()) {
         settle();
@@ -144,7 +150,15 @@ final class DirectorThread {
     }
   }
 
-  void peersChanged() {
+  void clusterChanged() {
+thread.post(() -> {
+if (hasCluster) {
+give(machine.kubernetes);
+}
+});
+}
+
+void peersChanged() {
     if (!peerNews) {
       peerNews = true;
       thread.post(() -> {
@@ -247,6 +261,7 @@ final class DirectorThread {
           Objects.requireNonNull(orders.remove(e.number()), "an order is answered twice")
               .accept(e.outcome());
       case Effect.FollowRoles _,
+Effect.AllocateAddresses _,
           Effect.PublishHealth _,
           Effect.OverridesExpired _,
           Effect.OverridesShared _,

@@ -6,6 +6,7 @@ import dev.sluice.api.ServiceChange;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sync.SyncSnapshot;
@@ -32,7 +33,10 @@ public final class Machine {
   /** By instance. They outlive a daemon, as the things do that trackers watch. */
   final Map<String, Map<String, MachineEvent.TermSet>> terms = new HashMap<>();
 
-  private final int index;
+  /** What a daemon with the block {@code kubernetes} knows of its cluster. */
+Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
+
+private final int index;
   private final MachineSpec spec;
   private Setup setup;
   private boolean powered = true;
@@ -124,7 +128,16 @@ public final class Machine {
     }
   }
 
-  /** An interface gets or loses its carrier. */
+  /** The watch of a Kubernetes cluster has come to this state. */
+public void follow(Input.Kubernetes state) {
+boolean news = !state.equals(kubernetes);
+kubernetes = state;
+if (news && daemon != null) {
+daemon.director.clusterChanged();
+}
+}
+
+/** An interface gets or loses its carrier. */
   public void device(String name, boolean up) {
     if (kernel.device(name, up) && daemon != null) {
       daemon.vrrp.devicesChanged();

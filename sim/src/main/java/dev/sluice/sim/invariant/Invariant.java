@@ -13,7 +13,8 @@ public enum Invariant {
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
   DRAINS("a server is reported as drained when it has no connection left, and only then"),
-  DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
+  KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
+DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   NO_CRASH("no director throws an exception, or spins");
 
   private final String promise;

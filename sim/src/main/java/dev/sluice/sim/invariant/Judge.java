@@ -45,7 +45,7 @@ public final class Judge {
     world.watch(quorums);
     this.shared = new ChangeInvariant(world, findings);
     world.watch(shared);
-    world.watch(new ReadinessInvariant(world, orders, quorums, shared, findings));
+    world.watch(new ReadinessInvariant(world, orders, quorums, shared, new KubernetesInvariant(world), findings));
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world));

@@ -34,7 +34,8 @@ final class ReadinessInvariant implements Watcher {
   private final Orders orders;
   private final QuorumInvariant quorums;
   private final ChangeInvariant changes;
-  private final Findings findings;
+  private final KubernetesInvariant kubernetes;
+private final Findings findings;
   private final Map<Listener, Heard> heard = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
 
@@ -47,13 +48,13 @@ final class ReadinessInvariant implements Watcher {
       World world,
       Orders orders,
       QuorumInvariant quorums,
-      ChangeInvariant changes,
-      Findings findings) {
+      ChangeInvariant changes, KubernetesInvariant kubernetes, Findings findings) {
     this.changes = changes;
     this.world = world;
     this.story = world.story();
     this.orders = orders;
     this.quorums = quorums;
+this.kubernetes = kubernetes;
     this.findings = findings;
   }
 
@@ -93,6 +94,7 @@ final class ReadinessInvariant implements Watcher {
       if (last != null && isRecent(last) && lives(last, machine, address)) {
         findings.reach(Findings.Landmark.PREEMPTION);
         quorums.preempts(machine, last.master);
+kubernetes.preempts(machine, last.master);
         judgePreemption(machine, address, last);
       }
     }

@@ -163,7 +163,8 @@ final class Narrator implements Watcher {
         flag(machine, !holds.connectionsWait().isZero(), "waits before it preempts");
         flag(machine, !holds.unforwarded().isEmpty(), "is unable to forward");
       }
-      case Effect.MoveInstances order ->
+      case Effect.AllocateAddresses(boolean on) -> flag(machine, on, "allocates");
+case Effect.MoveInstances order ->
           say("  " + machine + " tells VRRP: " + order.move() + " " + order.instances());
       case Effect _ -> {}
     }

@@ -2,6 +2,7 @@ package dev.sluice.sim.story;
 
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.story.Layout.Option;
@@ -38,7 +39,7 @@ public final class Configurations {
       int without,
       boolean added,
       boolean raised,
-      boolean shares) {}
+      boolean shares, boolean cluster) {}
 
   /** A director's configuration under the reloads that are the case at this time. */
   public Setup of(Story story, int director, long now) {
@@ -57,14 +58,21 @@ public final class Configurations {
             story.any(now, now, fault -> fault.is(Fault.Kind.SERVICE_ADDED, director)),
             story.any(now, now, fault -> fault.is(Fault.Kind.PRIORITY_RAISED, director)),
             story.layout().has(Option.SHARE_CHANGES)
-                && !story.any(now, now, fault -> fault.is(Fault.Kind.SHARING_OFF, director)));
+                && !story.any(now, now, fault -> fault.is(Fault.Kind.SHARING_OFF, director)),
+story.layout().has(Option.KUBERNETES) && !story.any(now, now, fault -> fault.is(Fault.Kind.BLOCK_REMOVED, director)));
     if (parsed.size() > MOST_KEPT) {
       parsed.clear();
     }
     return parsed.computeIfAbsent(file, Configurations::parse);
   }
 
-  private static Setup parse(File file) {
+  /** The Services that a cluster may have, in the order in which they get their addresses. */
+public List<VirtualServer> clusterServices() {
+String text = IntStream.range(200, 220).mapToObj(host -> block("virtual_server 10.1.0." + host + " 80", "lb_algo rr", "lb_kind DR", "protocol TCP", block("real_server 10.1.0.31 80"))).collect(Collectors.joining());
+return ConfigLoader.parse("cluster.conf", text, new BareEnvironment()).configuration().virtualServers();
+}
+
+private static Setup parse(File file) {
     LoadResult loaded = ConfigLoader.parse("simulated.conf", text(file), new BareEnvironment());
     if (!loaded.losses().isEmpty()) {
       throw new IllegalStateException(file + ": " + loaded.losses());
@@ -87,7 +95,11 @@ public final class Configurations {
     if (layout.has(Option.FLOATING_ADDRESS)) {
       text.append(floating(file));
     }
-    if (layout.has(Option.SYNC_GROUP)) {
+    if (file.cluster) {
+String carrier = "carried_by " + (layout.usesVrrp() ? name(file, 0) : "announce");
+text.append(block("kubernetes", "kubeconfig /etc/sluice/kubeconfig", carrier, "pool all 10.1.0.200-219"));
+}
+if (layout.has(Option.SYNC_GROUP)) {
       text.append(block("vrrp_sync_group both", block("group", name(file, 0), name(file, 1))));
     }
     if (layout.kind() == Layout.Kind.SITES) {

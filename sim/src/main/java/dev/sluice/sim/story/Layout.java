@@ -54,8 +54,10 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     /** With {@code alpha}, so a backup has no server in its table. */
     HA_SUSPEND,
     /** A provider moves one more address, which follows the first instance. No client uses it. */
-    FLOATING_ADDRESS
-  }
+    FLOATING_ADDRESS,
+/** The first instance, or {@code announce}, carries the Services of a cluster. */
+KUBERNETES
+}
 
   public Layout {
     Set<Option> ordered = EnumSet.noneOf(Option.class);

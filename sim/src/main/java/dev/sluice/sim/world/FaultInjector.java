@@ -57,9 +57,10 @@ final class FaultInjector {
       case SLOW_DIRECTOR -> machine.holdDirector(fault.until() - world.now());
       case CABLE -> machine.device(Configurations.DEVICE, !on);
       case TRACKED_LINK -> machine.device(Configurations.TRACKED, !on);
-      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF ->
+      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF, BLOCK_REMOVED ->
           machine.reload(files.of(story, machine.index(), world.now()));
-      case HOOKS_REFUSED -> machine.refuseHooks(on);
+      case API_LOST -> {}
+case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);
       case PLANE_REFUSED -> machine.refusePlane(on);
       case DISK_FULL -> machine.diskFull(on);

@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /** A story as it is played. */
 public final class World {
@@ -25,6 +26,7 @@ public final class World {
   private final Paths paths;
   private final Clients clients;
   private final Provider provider;
+private final @Nullable ApiServer apiServer;
 
   /** The world at time 0, with all faults planned. */
   public World(Story story, Configurations files) {
@@ -50,6 +52,10 @@ public final class World {
     watchers.add(clients);
     this.provider = new Provider(this, new SplittableRandom(story.seed() + 2));
     watchers.add(provider);
+this.apiServer = layout.has(Layout.Option.KUBERNETES) ? new ApiServer(this, files) : null;
+if (apiServer != null) {
+watchers.add(apiServer);
+}
     new FaultInjector(this, files).plan(random);
   }
 
@@ -86,7 +92,12 @@ public final class World {
     return provider;
   }
 
-  public long now() {
+  /** Null: the layout has no Kubernetes. */
+public @Nullable ApiServer apiServer() {
+return apiServer;
+}
+
+public long now() {
     return cluster.now();
   }
 

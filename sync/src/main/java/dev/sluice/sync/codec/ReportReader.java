@@ -34,11 +34,12 @@ final class ReportReader {
   private @Nullable Boolean tracks;
   private final Set<String> lacking = new HashSet<>();
   private final Set<InetAddress> barred = new HashSet<>();
+private PeerReport.@Nullable Kubernetes kubernetes;
 
   /** Most words of a long answer repeat; each is cleaned and kept once. */
   private final Map<String, String> words = new HashMap<>();
 
-  private final int[] counts = new int[ReportFormat.BARRED - ReportFormat.REPORT + 1];
+  private final int[] counts = new int[ReportFormat.KUBERNETES - ReportFormat.REPORT + 1];
 
   void read(int type, ByteBuffer body) throws ProtocolException {
     if (begun == (type == ReportFormat.REPORT)) {
@@ -65,6 +66,7 @@ final class ReportReader {
       case ReportFormat.DRAIN -> drains.add(setting(type, body));
       case ReportFormat.QUORUMS -> tracks = FrameReader.need(type, body, 1).get() != 0;
       case ReportFormat.LACKING -> lacking.add(word(body));
+case ReportFormat.KUBERNETES -> kubernetes = new PeerReport.Kubernetes(FrameReader.need(type, body, ReportFormat.KUBERNETES_BYTES).get() != 0, body.getLong(), body.getInt(), body.getLong(), FrameReader.address(body, body.remaining()));
       default -> {
         InetAddress address = FrameReader.address(body, body.remaining());
         if (address != null) {
@@ -76,7 +78,7 @@ final class ReportReader {
 
   private static int most(int type) {
     return switch (type) {
-      case ReportFormat.DIGESTS, ReportFormat.QUORUMS -> 1;
+      case ReportFormat.DIGESTS, ReportFormat.QUORUMS, ReportFormat.KUBERNETES -> 1;
       case ReportFormat.TROUBLE -> PeerReport.MOST_WARNINGS;
       default -> PeerReport.MOST_ENTRIES;
     };
@@ -126,6 +128,6 @@ final class ReportReader {
         buckets.isEmpty()
             ? null
             : new ServiceDigests(buckets, listed, services, drains, question, answer),
-        tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred));
+        tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred), kubernetes);
   }
 }

@@ -1,0 +1,101 @@
+package dev.sluice.sim.search;
+
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.invariant.Findings;
+import dev.sluice.sim.story.Layout;
+import java.util.List;
+import dev.sluice.sim.story.Story;
+import org.junit.jupiter.api.Test;
+
+/** Directors in front of a Kubernetes cluster, some of which lack the block or the API server. */
+class KubernetesStoriesTest {
+  private static final int RANDOM_STORIES = Integer.getInteger("sluice.stories", 60);
+
+  private static final List<Fault.Kind> FAULTS =
+      List.of(
+          Fault.Kind.API_LOST,
+          Fault.Kind.API_LOST,
+          Fault.Kind.BLOCK_REMOVED,
+          Fault.Kind.BLOCK_REMOVED,
+          Fault.Kind.POWER_CUT,
+          Fault.Kind.STOP,
+          Fault.Kind.KILL,
+          Fault.Kind.PRIORITY_RAISED,
+          Fault.Kind.PARTITION);
+
+  private static Story story(long seed, Layout.Kind kind, int directors, Fault... faults) {
+    return Story.of(
+        seed,
+        Layout.of(kind, directors, Layout.Option.CONNECTION_SYNC, Layout.Option.KUBERNETES),
+        faults);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"API_LOST", "BLOCK_REMOVED", "POWER_CUT"})
+  void theNextNameAllocatesUntilTheFirstIsBack(Fault.Kind fault) {
+    assertThat(Stories.told(story(1, Layout.Kind.ANNOUNCE, 3, Fault.of(fault, 0, 12, 40))))
+        .map(line -> line.replaceFirst(".* s +", ""))
+        .filteredOn(line -> line.endsWith(" allocates") && !line.startsWith("a no"))
+        .containsExactly("a allocates", "b allocates", "b no longer allocates", "a allocates");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"API_LOST", "BLOCK_REMOVED"})
+  void aDirectorThatReturnsWithoutTheServicesDoesNotPreempt(Fault.Kind lack) {
+    Stories.assertHolds(
+        story(
+            1,
+            Layout.Kind.VRRP,
+            2,
+            Fault.of(Fault.Kind.POWER_CUT, 0, 10, 22),
+            Fault.of(lack, 0, 12, 45)));
+  }
+
+  @Test
+  void neitherDoesOneThatHasMissedNewServices() {
+    Stories.assertHolds(
+        story(
+            1,
+            Layout.Kind.VRRP,
+            2,
+            Fault.of(Fault.Kind.API_LOST, 1, 10, 40),
+            Fault.of(Fault.Kind.PRIORITY_RAISED, 1, 25, 45)));
+  }
+
+  @Test
+  void aMasterThatLosesTheBlockGivesWay() {
+    Findings findings =
+        Stories.assertHolds(
+            story(1, Layout.Kind.VRRP, 2, Fault.of(Fault.Kind.BLOCK_REMOVED, 0, 12, 40)));
+    assertThat(findings.count(Findings.Landmark.GAVE_WAY)).isPositive();
+  }
+
+  @Test
+  void anOutageOfTheApiServerMovesNothing() {
+    Story outage =
+        story(
+            1,
+            Layout.Kind.VRRP,
+            2,
+            Fault.of(Fault.Kind.API_LOST, 0, 10, 40),
+            Fault.of(Fault.Kind.API_LOST, 1, 12, 30));
+    assertThat(Stories.told(outage)).noneMatch(line -> line.contains("b: web is MASTER"));
+  }
+
+  @Test
+  void randomStoriesHold() {
+    for (int seed = 1; seed <= RANDOM_STORIES; seed++) {
+      var random = new SplittableRandom(seed);
+      int directors = 2 + random.nextInt(2);
+      var faults = new Fault[1 + random.nextInt(4)];
+      for (int i = 0; i < faults.length; i++) {
+        Fault.Kind kind = FAULTS.get(random.nextInt(FAULTS.size()));
+        int director = random.nextInt(kind == Fault.Kind.PARTITION ? directors - 1 : directors);
+        double from = random.nextDouble(8, 35);
+        faults[i] = Fault.of(kind, director, from, from + random.nextDouble(1, 35));
+      }
+      Layout.Kind kind = random.nextBoolean() ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;
+      List<String> _ = Stories.told(story(seed, kind, directors, faults));
+    }
+  }
+}
