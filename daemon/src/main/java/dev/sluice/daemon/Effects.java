@@ -39,7 +39,7 @@ final class Effects {
       case Effect.RunBfd e -> to.bfd.run(e.sessions());
       case Effect.FollowRoles e -> to.daemons.follow(e.masters());
       case Effect.AllocateAddresses e -> to.kubernetes.allocates(e.allocates());
-case Effect.Share e -> to.sync.share(e.sharing());
+      case Effect.Share e -> to.sync.share(e.sharing());
       case Effect.Tell e -> to.sync.tell(e.summary());
       case Effect.CallProvider e -> to.floating.start(e, to.director::post);
       case Effect.StoreDrain e -> to.orders.storeDrain(e.since());

@@ -61,7 +61,7 @@ public final class Director {
             _ -> parts.peers().reconcile(),
             parts.shared()::apply,
             this::resolveServices,
-_ -> parts.kubernetes().compare(),
+            _ -> parts.kubernetes().compare(),
             this::startWithoutPlane,
             parts.loader()::reconcile,
             // The plane has to be right before VRRP, routers or peers are told that it is.
@@ -83,7 +83,7 @@ _ -> parts.kubernetes().compare(),
             parts.servers()::reconcile,
             parts.siteClients()::reconcile,
             parts.drift()::reconcile,
-this::allocate,
+            this::allocate,
             _ -> tellPeers());
   }
 
@@ -311,14 +311,14 @@ this::allocate,
   }
 
   private void allocate(Moment now) {
-if (isStopping()) {
-parts.kubernetes().stop();
-} else {
-parts.kubernetes().reconcile(view.instances(), hostName, view.isReady(), now);
-}
-}
+    if (isStopping()) {
+      parts.kubernetes().stop();
+    } else {
+      parts.kubernetes().reconcile(view.instances(), hostName, view.isReady(), now);
+    }
+  }
 
-private void tellPeers() {
+  private void tellPeers() {
     if (!parts.peers().runs()) {
       return;
     }
@@ -347,7 +347,8 @@ private void tellPeers() {
                     warnings.first(),
                     warnings.count(),
                     parts.drift().told(),
-                    parts.quorums().told(), isStopping() ? null : parts.kubernetes().told()),
+                    parts.quorums().told(),
+                    isStopping() ? null : parts.kubernetes().told()),
                 parts.shared().told())));
   }
 

@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,12 +43,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectorView {
   private final Parts parts;
-  
+
   private final LongSupplier stoppingSince;
 
-  DirectorView(Parts parts,  LongSupplier stoppingSince) {
+  DirectorView(Parts parts, LongSupplier stoppingSince) {
     this.parts = parts;
-    
+
     this.stoppingSince = stoppingSince;
   }
 

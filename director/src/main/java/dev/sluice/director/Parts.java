@@ -53,8 +53,8 @@ record Parts(
     Drift drift,
     Waits waits,
     Drains drains,
-KubernetesRole kubernetes,
-Readiness readiness,
+    KubernetesRole kubernetes,
+    Readiness readiness,
     QuorumTracking quorums,
     Instances instances,
     ReturningPeers returning,
@@ -83,7 +83,9 @@ Readiness readiness,
     var waits = new Waits(peers, loader, out);
     var drains = new Drains(origin, out);
     var kubernetes = new KubernetesRole(sources.cluster(), addresses, peers, seed, out);
-var readiness = new Readiness(addresses, catalog, services, loader, plane, peers, waits, drains, kubernetes);
+    var readiness =
+        new Readiness(
+            addresses, catalog, services, loader, plane, peers, waits, drains, kubernetes);
     var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
@@ -119,7 +121,10 @@ var readiness = new Readiness(addresses, catalog, services, loader, plane, peers
         survey,
         new ServerDrains(sources, catalog, addresses, loader, peers, out),
         new Drift(options, sources, peers, out),
-        waits, drains, kubernetes, readiness,
+        waits,
+        drains,
+        kubernetes,
+        readiness,
         quorums,
         instances,
         new ReturningPeers(peers, instances, out),

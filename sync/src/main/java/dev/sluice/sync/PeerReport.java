@@ -20,7 +20,8 @@ public record PeerReport(
     List<String> trouble,
     int troubleCount,
     @Nullable ServiceDigests services,
-    @Nullable Quorums quorums, @Nullable Kubernetes kubernetes) {
+    @Nullable Quorums quorums,
+    @Nullable Kubernetes kubernetes) {
   /** The most warnings that are sent. */
   public static final int MOST_WARNINGS = 5;
 
@@ -29,23 +30,29 @@ public record PeerReport(
 
   public PeerReport {
     trouble = List.copyOf(trouble);
-}
+  }
 
-/** Of a director without the block {@code kubernetes}. */
-public PeerReport(String version, List<String> trouble, int troubleCount, @Nullable ServiceDigests services, @Nullable Quorums quorums) {
-this(version, trouble, troubleCount, services, quorums, null);
-}
+  /** Of a director without the block {@code kubernetes}. */
+  public PeerReport(
+      String version,
+      List<String> trouble,
+      int troubleCount,
+      @Nullable ServiceDigests services,
+      @Nullable Quorums quorums) {
+    this(version, trouble, troubleCount, services, quorums, null);
+  }
 
-/**
- * Its Services of Kubernetes.
- *
- * @param connected whether its API server answers
- * @param number decides between directors with the same host name
- * @param addresses how many the Services have
- * @param digest of these addresses
- * @param carrier an address of the VRRP instance that carries them; null: they are announced
- */
-public record Kubernetes(boolean connected, long number, int addresses, long digest, @Nullable InetAddress carrier) {}
+  /**
+   * Its Services of Kubernetes.
+   *
+   * @param connected whether its API server answers
+   * @param number decides between directors with the same host name
+   * @param addresses how many the Services have
+   * @param digest of these addresses
+   * @param carrier an address of the VRRP instance that carries them; null: they are announced
+   */
+  public record Kubernetes(
+      boolean connected, long number, int addresses, long digest, @Nullable InetAddress carrier) {}
 
   /**
    * For {@code track_quorum}.

@@ -2,7 +2,6 @@ package dev.sluice.daemon.kubernetes;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.loop.Coalescer;
-import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
@@ -28,7 +27,6 @@ public final class KubernetesService {
   /** The time that a stop leaves the disk for the last state. */
   private static final long STORE_MILLIS = 300;
 
-  
   private final Coalescer news;
   private final StateFile store;
 
@@ -36,7 +34,7 @@ public final class KubernetesService {
   private volatile @Nullable ClusterPlan plan;
   private volatile Input.Kubernetes input = Input.Kubernetes.NONE;
   private boolean storeDue;
-private boolean allocates;
+  private boolean allocates;
 
   /**
    * Nothing is read until {@link #configure}.
@@ -44,8 +42,8 @@ private boolean allocates;
    * @param state the directory of what outlives a reboot
    * @param changed runs on the core thread when the director is to get another {@link #input}
    */
-  public KubernetesService(Path state, Executor core,  Runnable changed) {
-    
+  public KubernetesService(Path state, Executor core, Runnable changed) {
+
     this.store =
         StateFile.persistent(
             state.resolve("kubernetes"),
@@ -98,20 +96,23 @@ private boolean allocates;
     storeDue |= listed;
     from.allocates(allocates);
     Input.Kubernetes before = input;
-    Origin origin = cluster == null ? Origin.NOWHERE : !listed ? Origin.DISK : from.state().connected() ? Origin.API_SERVER : Origin.MEMORY;
-input = new Input.Kubernetes(next.services(), origin);
+    Origin origin =
+        cluster == null
+            ? Origin.NOWHERE
+            : !listed ? Origin.DISK : from.state().connected() ? Origin.API_SERVER : Origin.MEMORY;
+    input = new Input.Kubernetes(next.services(), origin);
     return !input.equals(before);
   }
 
   /** Sets whether this is the director that allocates addresses. */
-public void allocates(boolean now) {
-allocates = now;
-if (source != null) {
-source.allocates(now);
-}
-}
+  public void allocates(boolean now) {
+    allocates = now;
+    if (source != null) {
+      source.allocates(now);
+    }
+  }
 
-/** The cluster's services, for the director. */
+  /** The cluster's services, for the director. */
   public Input.Kubernetes input() {
     return input;
   }
@@ -129,7 +130,7 @@ source.allocates(now);
   /** Once a second. */
   public void tick() {
     if (source != null) {
-      
+
       if (store.isWritten()) {
         storeIfDue();
       }

@@ -10,9 +10,6 @@ import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Input;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.sync.SyncSnapshot;
-import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -33,12 +30,12 @@ public final class ClusterServices {
   private Configuration carrying = file;
   private @Nullable AddressOwners owners;
   private @Nullable Kubernetes settings;
-  
-/** The addresses that the file gives to the carrying instance. */
-private List<InetAddress> carried = List.of();
 
-private long digest;
-private int servers;
+  /** The addresses that the file gives to the carrying instance. */
+  private List<InetAddress> carried = List.of();
+
+  private long digest;
+  private int servers;
   private int slots;
 
   /** Creates it, without a cluster. */
@@ -52,7 +49,7 @@ private int servers;
   public void configure(Configuration next, boolean services) {
     file = next;
     settings = services ? next.kubernetes() : null;
-carried = addressesOf(instance -> instance.name().equals(instance()));
+    carried = addressesOf(instance -> instance.name().equals(instance()));
     carry();
   }
 
@@ -80,7 +77,7 @@ carried = addressesOf(instance -> instance.name().equals(instance()));
             .mapToInt(s -> PlaneSpec.slots(s.scheduling().scheduler(), s.realServers().size()))
             .sum();
     if (!addresses.equals(before)) {
-digest = addresses.stream().mapToLong(ClusterServices::digest).sum();
+      digest = addresses.stream().mapToLong(ClusterServices::digest).sum();
       carry();
       return true;
     }
@@ -179,9 +176,7 @@ digest = addresses.stream().mapToLong(ClusterServices::digest).sum();
 
   /** An address by which peers know that instance; link-local ones repeat on other links. */
   public @Nullable InetAddress carrier() {
-    return carried.stream()
-        .min(Comparator.comparing(InetAddress::isLinkLocalAddress))
-        .orElse(null);
+    return carried.stream().min(Comparator.comparing(InetAddress::isLinkLocalAddress)).orElse(null);
   }
 
   /** Whether the instance with this address is the one that carries the services' addresses. */
@@ -195,7 +190,10 @@ digest = addresses.stream().mapToLong(ClusterServices::digest).sum();
   }
 
   private List<InetAddress> addressesOf(Predicate<VrrpInstance> which) {
-    return file.vrrpInstances().stream().filter(which).flatMap(ClusterServices::addressesOf).toList();
+    return file.vrrpInstances().stream()
+        .filter(which)
+        .flatMap(ClusterServices::addressesOf)
+        .toList();
   }
 
   private static Stream<InetAddress> addressesOf(VrrpInstance instance) {

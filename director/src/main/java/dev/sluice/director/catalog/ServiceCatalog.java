@@ -9,7 +9,6 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -111,8 +110,6 @@ public final class ServiceCatalog {
         .map(s -> without(s, manualUnusable.getOrDefault(s.key(), Map.of()).keySet()))
         .toList();
   }
-
-  
 
   /** The plan that runs. */
   public ServicePlan plan() {

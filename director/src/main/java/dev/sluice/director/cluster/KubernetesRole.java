@@ -3,19 +3,19 @@ package dev.sluice.director.cluster;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ClusterServices;
 import dev.sluice.director.port.Effect;
-import java.util.HashMap;
-import java.net.InetAddress;
-import java.util.List;
-import java.util.Map;
 import dev.sluice.director.port.Moment;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This director's part in serving a Kubernetes cluster, beside its peers: whether it allocates
@@ -130,8 +130,8 @@ public final class KubernetesRole {
 
   private boolean isFirst(String hostName) {
     for (Peer peer : peers.all()) {
-PeerReport.Kubernetes theirs = candidacy(peer);
-if (theirs != null) {
+      PeerReport.Kubernetes theirs = candidacy(peer);
+      if (theirs != null) {
         int order = Objects.requireNonNull(peer.summary()).name().compareTo(hostName);
         if (order < 0 || (order == 0 && theirs.number() < number)) {
           return false;
@@ -142,17 +142,18 @@ if (theirs != null) {
   }
 
   /** A peer that does not hear this director goes on allocating. */
-private boolean isHeard() {
-return peers.all().stream().noneMatch(peer -> candidacy(peer) != null && peer.giving().stage() == Stage.APART);
-}
+  private boolean isHeard() {
+    return peers.all().stream()
+        .noneMatch(peer -> candidacy(peer) != null && peer.giving().stage() == Stage.APART);
+  }
 
-/** The report of a peer that could allocate announced addresses; null: it could not. */
-private static PeerReport.@Nullable Kubernetes candidacy(Peer peer) {
-PeerReport.Kubernetes theirs = reportOf(peer);
-return theirs != null && theirs.connected() && theirs.carrier() == null ? theirs : null;
-}
+  /** The report of a peer that could allocate announced addresses; null: it could not. */
+  private static PeerReport.@Nullable Kubernetes candidacy(Peer peer) {
+    PeerReport.Kubernetes theirs = reportOf(peer);
+    return theirs != null && theirs.connected() && theirs.carrier() == null ? theirs : null;
+  }
 
-private static PeerReport.@Nullable Kubernetes reportOf(Peer peer) {
+  private static PeerReport.@Nullable Kubernetes reportOf(Peer peer) {
     PeerReport report = peer.summary() == null ? null : peer.summary().report();
     return report == null ? null : report.kubernetes();
   }

@@ -225,7 +225,8 @@ public final class Instances {
    */
   public List<String> warnings() {
     List<String> all = new ArrayList<>();
-    for (Instance instance : (loader.isOpen() || !loader.isWanted()) && anyBarred() ? all() : List.<Instance>of()) {
+    for (Instance instance :
+        (loader.isOpen() || !loader.isWanted()) && anyBarred() ? all() : List.<Instance>of()) {
       InetAddress address = unforwarded(instance);
       if (address != null) {
         all.add(

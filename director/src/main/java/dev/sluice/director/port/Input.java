@@ -65,11 +65,11 @@ public sealed interface Input {
     /** Where they are known from. */
     public enum Origin {
       NOWHERE,
-DISK,
-/** The API server has told this daemon, and does not answer now. */
-MEMORY,
-API_SERVER
-}
+      DISK,
+      /** The API server has told this daemon, and does not answer now. */
+      MEMORY,
+      API_SERVER
+    }
   }
 
   /** All runtime overrides. */

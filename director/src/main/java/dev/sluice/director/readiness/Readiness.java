@@ -37,11 +37,11 @@ public final class Readiness {
   private final Peers peers;
   private final Waits waits;
   private final Drains drains;
-private final KubernetesRole kubernetes;
+  private final KubernetesRole kubernetes;
   private boolean quorumOfAll;
 
   private long version = -1;
-private Map<InetAddress, String> bars = Map.of();
+  private Map<InetAddress, String> bars = Map.of();
   private Map<InetAddress, String> unforwarded = Map.of();
 
   /** Connects the parts. */
@@ -53,7 +53,8 @@ private Map<InetAddress, String> bars = Map.of();
       PlaneState plane,
       Peers peers,
       Waits waits,
-      Drains drains, KubernetesRole kubernetes) {
+      Drains drains,
+      KubernetesRole kubernetes) {
     this.addresses = addresses;
     this.catalog = catalog;
     this.services = services;
@@ -62,7 +63,7 @@ private Map<InetAddress, String> bars = Map.of();
     this.peers = peers;
     this.waits = waits;
     this.drains = drains;
-this.kubernetes = kubernetes;
+    this.kubernetes = kubernetes;
   }
 
   /** Takes the running configuration. */
@@ -185,7 +186,7 @@ this.kubernetes = kubernetes;
   /** The addresses that other directors have, too, with a service that this one cannot forward. */
   public Map<InetAddress, String> unforwarded() {
     if (version != services.version() || !bars.equals(kubernetes.bars())) {
-bars = kubernetes.bars();
+      bars = kubernetes.bars();
       version = services.version();
       Map<InetAddress, String> found = new HashMap<>(bars);
       // While the plane is loaded VRRP waits for it, and the peers are not in step with us.

@@ -116,48 +116,73 @@ class ClusterServicesTest {
   }
 
   private static PeerReport.Kubernetes announcing(boolean connected, long number) {
-return new PeerReport.Kubernetes(connected, number, 0, 0, null);
-}
+    return new PeerReport.Kubernetes(connected, number, 0, 0, null);
+  }
 
-private static void hear(TestDirector director, String name, PeerReport.@Nullable Kubernetes its) {
-var report = new PeerReport("1", List.of(), 0, null, null, its);
-director.hear(TestDirector.peer(SyncSnapshot.Stage.IN_STEP, new DirectorSummary(name, false, false, List.of(), Set.of(), null, null, SiteOrders.NONE, null, null, null, null, report, null)));
-}
+  private static void hear(
+      TestDirector director, String name, PeerReport.@Nullable Kubernetes its) {
+    var report = new PeerReport("1", List.of(), 0, null, null, its);
+    director.hear(
+        TestDirector.peer(
+            SyncSnapshot.Stage.IN_STEP,
+            new DirectorSummary(
+                name,
+                false,
+                false,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                SiteOrders.NONE,
+                null,
+                null,
+                null,
+                null,
+                report,
+                null)));
+  }
 
-@Test
-void oneWithoutTheBlockOrAnyServiceSaysWhyItDoesNotPreempt() {
-var director = TestDirector.of(Blocks.SYNC + Blocks.instance(100));
-director.become(VrrpState.BACKUP);
-var serving = new PeerReport.Kubernetes(true, 0, 1, 1, VIP);
-hear(director, "lb2", serving);
-assertThat(director.last(Effect.HoldVrrp.class).holds().unforwarded()).containsOnlyKeys(VIP);
-assertThat(director.view().warnings()).singleElement().asString().contains("does not preempt", "lb2 (192.0.2.2) serves Kubernetes Services");
+  @Test
+  void oneWithoutTheBlockOrAnyServiceSaysWhyItDoesNotPreempt() {
+    var director = TestDirector.of(Blocks.SYNC + Blocks.instance(100));
+    director.become(VrrpState.BACKUP);
+    var serving = new PeerReport.Kubernetes(true, 0, 1, 1, VIP);
+    hear(director, "lb2", serving);
+    assertThat(director.last(Effect.HoldVrrp.class).holds().unforwarded()).containsOnlyKeys(VIP);
+    assertThat(director.view().warnings())
+        .singleElement()
+        .asString()
+        .contains("does not preempt", "lb2 (192.0.2.2) serves Kubernetes Services");
 
-director.configure(Blocks.SYNC + Blocks.instance(100) + cluster("web"));
-director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
-assertThat(director.view().warnings()).singleElement().asString().contains("has none of the Kubernetes Services of lb2");
+    director.configure(Blocks.SYNC + Blocks.instance(100) + cluster("web"));
+    director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
+    assertThat(director.view().warnings())
+        .singleElement()
+        .asString()
+        .contains("has none of the Kubernetes Services of lb2");
 
-director.give(services(Origin.API_SERVER));
-assertThat(director.view().warnings()).isEmpty();
-}
+    director.give(services(Origin.API_SERVER));
+    assertThat(director.view().warnings()).isEmpty();
+  }
 
-@Test
-void announceCarriesThemAndTheFirstNameAllocates() {
+  @Test
+  void announceCarriesThemAndTheFirstNameAllocates() {
     var director =
         TestDirector.of(Blocks.SYNC + "announce {\nhold_up 0\n}\n" + cluster("announce"));
     director.give(services(Origin.API_SERVER));
     director.check(true, Blocks.ONE);
-    BiPredicate<String, PeerReport.@Nullable Kubernetes> allocatesBeside = (name, its) -> {
-hear(director, name, its);
-director.pass(5_000);
-return director.view().allocatesAddresses();
-};
-assertThat(allocatesBeside.test("lb0", announcing(true, 0))).isFalse();
-assertThat(allocatesBeside.test("lb2", announcing(true, 0))).isTrue();
-assertThat(allocatesBeside.test("lb0", announcing(false, 0))).as("without API").isTrue();
-assertThat(allocatesBeside.test("lb0", null)).as("without the block").isTrue();
-assertThat(allocatesBeside.test("lb1", announcing(true, Long.MIN_VALUE))).isFalse();
-assertThat(allocatesBeside.test("lb1", announcing(true, Long.MAX_VALUE))).isTrue();
+    BiPredicate<String, PeerReport.@Nullable Kubernetes> allocatesBeside =
+        (name, its) -> {
+          hear(director, name, its);
+          director.pass(5_000);
+          return director.view().allocatesAddresses();
+        };
+    assertThat(allocatesBeside.test("lb0", announcing(true, 0))).isFalse();
+    assertThat(allocatesBeside.test("lb2", announcing(true, 0))).isTrue();
+    assertThat(allocatesBeside.test("lb0", announcing(false, 0))).as("without API").isTrue();
+    assertThat(allocatesBeside.test("lb0", null)).as("without the block").isTrue();
+    assertThat(allocatesBeside.test("lb1", announcing(true, Long.MIN_VALUE))).isFalse();
+    assertThat(allocatesBeside.test("lb1", announcing(true, Long.MAX_VALUE))).isTrue();
     director.pass(60_000);
     assertThat(director.last(Effect.AnnounceRoutes.class).classes())
         .containsOnlyKeys(ip(ALLOCATED));

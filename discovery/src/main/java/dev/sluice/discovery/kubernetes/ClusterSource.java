@@ -166,9 +166,9 @@ public final class ClusterSource implements AutoCloseable {
   private void onFailure(String server, String fault) {
     State before = state;
     state = new State(server, false, before.connected() ? Instant.now() : before.since(), fault);
-if (before.connected()) {
-changed.run();
-}
+    if (before.connected()) {
+      changed.run();
+    }
     if (!closed && before.fault() == null) {
       LOG.log(System.Logger.Level.WARNING, "kubernetes: {0}; it is tried again", fault);
     }

@@ -36,7 +36,7 @@ final class DirectorThread {
   private long orderNumber;
   private boolean configured;
   private boolean hasCluster;
-private boolean networkNews;
+  private boolean networkNews;
   private boolean peerNews;
 
   DirectorThread(Daemon daemon, Machine machine) {
@@ -85,11 +85,11 @@ private boolean networkNews;
               machine.announced());
       boolean isReload = configured;
       configured = true;
-boolean hadCluster = hasCluster;
-hasCluster = setup.configuration().kubernetes() != null;
-if (hasCluster || hadCluster) {
-give(hasCluster ? machine.kubernetes : Input.Kubernetes.NONE);
-}
+      boolean hadCluster = hasCluster;
+      hasCluster = setup.configuration().kubernetes() != null;
+      if (hasCluster || hadCluster) {
+        give(hasCluster ? machine.kubernetes : Input.Kubernetes.NONE);
+      }
       give(new Input.Configured(setup.configuration(), setup.plan(), Map.of(), environment));
       if (isReload && view().changeScope().shared()) {
         settle();
@@ -151,14 +151,14 @@ give(hasCluster ? machine.kubernetes : Input.Kubernetes.NONE);
   }
 
   void clusterChanged() {
-thread.post(() -> {
-if (hasCluster) {
-give(machine.kubernetes);
-}
-});
-}
+    thread.post(() -> {
+      if (hasCluster) {
+        give(machine.kubernetes);
+      }
+    });
+  }
 
-void peersChanged() {
+  void peersChanged() {
     if (!peerNews) {
       peerNews = true;
       thread.post(() -> {
@@ -261,7 +261,7 @@ void peersChanged() {
           Objects.requireNonNull(orders.remove(e.number()), "an order is answered twice")
               .accept(e.outcome());
       case Effect.FollowRoles _,
-Effect.AllocateAddresses _,
+          Effect.AllocateAddresses _,
           Effect.PublishHealth _,
           Effect.OverridesExpired _,
           Effect.OverridesShared _,

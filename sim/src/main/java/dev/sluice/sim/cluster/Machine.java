@@ -34,9 +34,9 @@ public final class Machine {
   final Map<String, Map<String, MachineEvent.TermSet>> terms = new HashMap<>();
 
   /** What a daemon with the block {@code kubernetes} knows of its cluster. */
-Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
+  Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
 
-private final int index;
+  private final int index;
   private final MachineSpec spec;
   private Setup setup;
   private boolean powered = true;
@@ -129,15 +129,15 @@ private final int index;
   }
 
   /** The watch of a Kubernetes cluster has come to this state. */
-public void follow(Input.Kubernetes state) {
-boolean news = !state.equals(kubernetes);
-kubernetes = state;
-if (news && daemon != null) {
-daemon.director.clusterChanged();
-}
-}
+  public void follow(Input.Kubernetes state) {
+    boolean news = !state.equals(kubernetes);
+    kubernetes = state;
+    if (news && daemon != null) {
+      daemon.director.clusterChanged();
+    }
+  }
 
-/** An interface gets or loses its carrier. */
+  /** An interface gets or loses its carrier. */
   public void device(String name, boolean up) {
     if (kernel.device(name, up) && daemon != null) {
       daemon.vrrp.devicesChanged();

@@ -14,7 +14,7 @@ public enum Invariant {
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
   DRAINS("a server is reported as drained when it has no connection left, and only then"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
-DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
+  DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   NO_CRASH("no director throws an exception, or spins");
 
   private final String promise;

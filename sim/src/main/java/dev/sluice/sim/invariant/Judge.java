@@ -45,7 +45,9 @@ public final class Judge {
     world.watch(quorums);
     this.shared = new ChangeInvariant(world, findings);
     world.watch(shared);
-    world.watch(new ReadinessInvariant(world, orders, quorums, shared, new KubernetesInvariant(world), findings));
+    var kubernetes = new KubernetesInvariant(world);
+    world.watch(kubernetes);
+    world.watch(new ReadinessInvariant(world, orders, quorums, shared, kubernetes, findings));
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world));

@@ -1,18 +1,20 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.sim.world.ApiServer;
+import dev.sluice.director.port.Effect;
+import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import java.util.List;
-import dev.sluice.sim.cluster.Machine;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.ApiServer;
+import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Judges who allocates the addresses of Kubernetes Services, and who takes them over. */
-final class KubernetesInvariant {
+final class KubernetesInvariant implements Watcher {
   private static final long AUDIT_NANOS = 100 * Time.MILLI;
 
   /** Until a change has passed a director's threads and reached VRRP or a peer. */
@@ -34,7 +36,15 @@ final class KubernetesInvariant {
     }
   }
 
-  private void audit(ApiServer api) {
+  @Override
+  public void effect(Machine machine, Effect effect) {
+    if (api != null && effect instanceof Effect.AllocateAddresses) {
+      List<Machine> _ = requireOneAtMost(api);
+    }
+  }
+
+  /** Returns those that allocate. */
+  private List<Machine> requireOneAtMost(ApiServer api) {
     long now = world.now();
     List<Machine> allocating =
         world.machines().stream().filter(one -> api.allocatesSince(one) != Time.NEVER).toList();
@@ -45,6 +55,12 @@ final class KubernetesInvariant {
     if (lasting.size() > 1 && !lately(KubernetesInvariant::separates)) {
       throw new Violation(Invariant.KUBERNETES, lasting + " allocate at the same time");
     }
+    return allocating;
+  }
+
+  private void audit(ApiServer api) {
+    long now = world.now();
+    List<Machine> allocating = requireOneAtMost(api);
     if (now - story.lastChange(now, _ -> true) > SETTLING
         && !lately(fault -> separates(fault) || fault.kind().isOrder())) {
       requireAllocator(api, allocating);
@@ -69,10 +85,8 @@ final class KubernetesInvariant {
     if (api != null
         && api.served(machine, now) < api.served(master, now - NOTICE)
         && now - story.lastChange(now, fault -> fault.kind() == Kind.BLOCK_REMOVED) > NOTICE
-        && !lately(
-            fault ->
-                separates(fault)
-                    || (fault.kind().restarts() && fault.director() == master.index()))) {
+        && !lately(fault ->
+            separates(fault) || (fault.kind().restarts() && fault.director() == master.index()))) {
       throw new Violation(
           Invariant.KUBERNETES, machine + " preempts " + master + ", and lacks its Services");
     }

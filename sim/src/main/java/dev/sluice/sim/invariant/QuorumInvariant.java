@@ -99,7 +99,8 @@ final class QuorumInvariant implements Watcher {
   private static boolean breaksPlane(Fault fault) {
     return fault.kind() == Kind.HOOKS_REFUSED
         || fault.kind() == Kind.TABLES_REFUSED
-        || fault.kind() == Kind.PLANE_REFUSED;
+        || fault.kind() == Kind.PLANE_REFUSED
+        || fault.kind() == Kind.BLOCK_REMOVED;
   }
 
   private static boolean stalls(Fault fault) {

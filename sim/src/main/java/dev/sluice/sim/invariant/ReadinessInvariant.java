@@ -35,7 +35,7 @@ final class ReadinessInvariant implements Watcher {
   private final QuorumInvariant quorums;
   private final ChangeInvariant changes;
   private final KubernetesInvariant kubernetes;
-private final Findings findings;
+  private final Findings findings;
   private final Map<Listener, Heard> heard = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
 
@@ -48,13 +48,15 @@ private final Findings findings;
       World world,
       Orders orders,
       QuorumInvariant quorums,
-      ChangeInvariant changes, KubernetesInvariant kubernetes, Findings findings) {
+      ChangeInvariant changes,
+      KubernetesInvariant kubernetes,
+      Findings findings) {
     this.changes = changes;
     this.world = world;
     this.story = world.story();
     this.orders = orders;
     this.quorums = quorums;
-this.kubernetes = kubernetes;
+    this.kubernetes = kubernetes;
     this.findings = findings;
   }
 
@@ -94,7 +96,7 @@ this.kubernetes = kubernetes;
       if (last != null && isRecent(last) && lives(last, machine, address)) {
         findings.reach(Findings.Landmark.PREEMPTION);
         quorums.preempts(machine, last.master);
-kubernetes.preempts(machine, last.master);
+        kubernetes.preempts(machine, last.master);
         judgePreemption(machine, address, last);
       }
     }

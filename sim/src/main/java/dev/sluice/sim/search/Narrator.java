@@ -164,7 +164,7 @@ final class Narrator implements Watcher {
         flag(machine, !holds.unforwarded().isEmpty(), "is unable to forward");
       }
       case Effect.AllocateAddresses(boolean on) -> flag(machine, on, "allocates");
-case Effect.MoveInstances order ->
+      case Effect.MoveInstances order ->
           say("  " + machine + " tells VRRP: " + order.move() + " " + order.instances());
       case Effect _ -> {}
     }

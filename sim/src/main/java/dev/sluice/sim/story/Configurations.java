@@ -39,7 +39,8 @@ public final class Configurations {
       int without,
       boolean added,
       boolean raised,
-      boolean shares, boolean cluster) {}
+      boolean shares,
+      boolean cluster) {}
 
   /** A director's configuration under the reloads that are the case at this time. */
   public Setup of(Story story, int director, long now) {
@@ -59,7 +60,8 @@ public final class Configurations {
             story.any(now, now, fault -> fault.is(Fault.Kind.PRIORITY_RAISED, director)),
             story.layout().has(Option.SHARE_CHANGES)
                 && !story.any(now, now, fault -> fault.is(Fault.Kind.SHARING_OFF, director)),
-story.layout().has(Option.KUBERNETES) && !story.any(now, now, fault -> fault.is(Fault.Kind.BLOCK_REMOVED, director)));
+            story.layout().has(Option.KUBERNETES)
+                && !story.any(now, now, fault -> fault.is(Fault.Kind.BLOCK_REMOVED, director)));
     if (parsed.size() > MOST_KEPT) {
       parsed.clear();
     }
@@ -67,12 +69,23 @@ story.layout().has(Option.KUBERNETES) && !story.any(now, now, fault -> fault.is(
   }
 
   /** The Services that a cluster may have, in the order in which they get their addresses. */
-public List<VirtualServer> clusterServices() {
-String text = IntStream.range(200, 220).mapToObj(host -> block("virtual_server 10.1.0." + host + " 80", "lb_algo rr", "lb_kind DR", "protocol TCP", block("real_server 10.1.0.31 80"))).collect(Collectors.joining());
-return ConfigLoader.parse("cluster.conf", text, new BareEnvironment()).configuration().virtualServers();
-}
+  public List<VirtualServer> clusterServices() {
+    String text =
+        IntStream.range(200, 220)
+            .mapToObj(host ->
+                block(
+                    "virtual_server 10.1.0." + host + " 80",
+                    "lb_algo rr",
+                    "lb_kind DR",
+                    "protocol TCP",
+                    block("real_server 10.1.0.31 80")))
+            .collect(Collectors.joining());
+    return ConfigLoader.parse("cluster.conf", text, new BareEnvironment())
+        .configuration()
+        .virtualServers();
+  }
 
-private static Setup parse(File file) {
+  private static Setup parse(File file) {
     LoadResult loaded = ConfigLoader.parse("simulated.conf", text(file), new BareEnvironment());
     if (!loaded.losses().isEmpty()) {
       throw new IllegalStateException(file + ": " + loaded.losses());
@@ -96,10 +109,15 @@ private static Setup parse(File file) {
       text.append(floating(file));
     }
     if (file.cluster) {
-String carrier = "carried_by " + (layout.usesVrrp() ? name(file, 0) : "announce");
-text.append(block("kubernetes", "kubeconfig /etc/sluice/kubeconfig", carrier, "pool all 10.1.0.200-219"));
-}
-if (layout.has(Option.SYNC_GROUP)) {
+      String carrier = "carried_by " + (layout.usesVrrp() ? name(file, 0) : "announce");
+      text.append(
+          block(
+              "kubernetes",
+              "kubeconfig /etc/sluice/kubeconfig",
+              carrier,
+              "pool all 10.1.0.200-219"));
+    }
+    if (layout.has(Option.SYNC_GROUP)) {
       text.append(block("vrrp_sync_group both", block("group", name(file, 0), name(file, 1))));
     }
     if (layout.kind() == Layout.Kind.SITES) {

@@ -65,8 +65,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     DRAIN("on D: drain directorX", "on D: undrain directorX"),
     /** Of that director's site. */
     DRAIN_SITE("on D: drain siteX", "on D: undrain siteX"),
-API_LOST("D loses the API server", "D reaches the API server"),
-BLOCK_REMOVED("a reload takes the block kubernetes from D", "a reload gives D the block kubernetes");
+    API_LOST("D loses the API server", "D reaches the API server"),
+    BLOCK_REMOVED(
+        "a reload takes the block kubernetes from D", "a reload gives D the block kubernetes");
 
     private final String begins;
     private final String ends;

@@ -55,9 +55,9 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     HA_SUSPEND,
     /** A provider moves one more address, which follows the first instance. No client uses it. */
     FLOATING_ADDRESS,
-/** The first instance, or {@code announce}, carries the Services of a cluster. */
-KUBERNETES
-}
+    /** The first instance, or {@code announce}, carries the Services of a cluster. */
+    KUBERNETES
+  }
 
   public Layout {
     Set<Option> ordered = EnumSet.noneOf(Option.class);

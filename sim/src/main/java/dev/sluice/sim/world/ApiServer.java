@@ -1,16 +1,15 @@
 package dev.sluice.sim.world;
 
-import java.util.ArrayList;
-import dev.sluice.sim.story.Configurations;
+import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.port.Effect;
-import dev.sluice.sim.story.Fault;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
-import java.util.List;
 import dev.sluice.sim.cluster.Machine;
-import dev.sluice.config.text.Origin;
+import dev.sluice.sim.story.Configurations;
+import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Time;
-import dev.sluice.config.model.VirtualServer;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * The API server of a layout with Kubernetes, and each daemon's watch of it. Until the last fault a
@@ -63,9 +62,9 @@ public final class ApiServer implements Watcher {
   }
 
   @Override
-  public void input(Machine machine, Input input) {
-    if (input instanceof Input.Restored) {
-      followers.get(machine.index()).allocatesSince = Time.NEVER;
+  public void fault(Fault fault, boolean begins) {
+    if (!world.machines().get(fault.director()).runs()) {
+      followers.get(fault.director()).allocatesSince = Time.NEVER;
     }
   }
 

@@ -60,7 +60,7 @@ final class FaultInjector {
       case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF, BLOCK_REMOVED ->
           machine.reload(files.of(story, machine.index(), world.now()));
       case API_LOST -> {}
-case HOOKS_REFUSED -> machine.refuseHooks(on);
+      case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);
       case PLANE_REFUSED -> machine.refusePlane(on);
       case DISK_FULL -> machine.diskFull(on);

@@ -26,7 +26,7 @@ public final class World {
   private final Paths paths;
   private final Clients clients;
   private final Provider provider;
-private final @Nullable ApiServer apiServer;
+  private final @Nullable ApiServer apiServer;
 
   /** The world at time 0, with all faults planned. */
   public World(Story story, Configurations files) {
@@ -52,10 +52,10 @@ private final @Nullable ApiServer apiServer;
     watchers.add(clients);
     this.provider = new Provider(this, new SplittableRandom(story.seed() + 2));
     watchers.add(provider);
-this.apiServer = layout.has(Layout.Option.KUBERNETES) ? new ApiServer(this, files) : null;
-if (apiServer != null) {
-watchers.add(apiServer);
-}
+    this.apiServer = layout.has(Layout.Option.KUBERNETES) ? new ApiServer(this, files) : null;
+    if (apiServer != null) {
+      watchers.add(apiServer);
+    }
     new FaultInjector(this, files).plan(random);
   }
 
@@ -93,11 +93,11 @@ watchers.add(apiServer);
   }
 
   /** Null: the layout has no Kubernetes. */
-public @Nullable ApiServer apiServer() {
-return apiServer;
-}
+  public @Nullable ApiServer apiServer() {
+    return apiServer;
+  }
 
-public long now() {
+  public long now() {
     return cluster.now();
   }
 

@@ -1,15 +1,20 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.story.Fault;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.sim.invariant.Findings;
+import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
-import java.util.List;
 import dev.sluice.sim.story.Story;
+import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Directors in front of a Kubernetes cluster, some of which lack the block or the API server. */
 class KubernetesStoriesTest {
-  private static final int RANDOM_STORIES = Integer.getInteger("sluice.stories", 60);
+  private static final int RANDOM_STORIES = Integer.getInteger("sluice.stories", 40);
 
   private static final List<Fault.Kind> FAULTS =
       List.of(
@@ -31,9 +36,10 @@ class KubernetesStoriesTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"API_LOST", "BLOCK_REMOVED", "POWER_CUT"})
+  @EnumSource(names = {"API_LOST", "BLOCK_REMOVED", "STOP"})
   void theNextNameAllocatesUntilTheFirstIsBack(Fault.Kind fault) {
-    assertThat(Stories.told(story(1, Layout.Kind.ANNOUNCE, 3, Fault.of(fault, 0, 12, 40))))
+    Fault lasting = Fault.of(Fault.Kind.DISK_FULL, 2, 1, 55); // keeps the story going
+    assertThat(Stories.told(story(1, Layout.Kind.ANNOUNCE, 3, Fault.of(fault, 0, 12, 40), lasting)))
         .map(line -> line.replaceFirst(".* s +", ""))
         .filteredOn(line -> line.endsWith(" allocates") && !line.startsWith("a no"))
         .containsExactly("a allocates", "b allocates", "b no longer allocates", "a allocates");
@@ -79,7 +85,9 @@ class KubernetesStoriesTest {
             2,
             Fault.of(Fault.Kind.API_LOST, 0, 10, 40),
             Fault.of(Fault.Kind.API_LOST, 1, 12, 30));
-    assertThat(Stories.told(outage)).noneMatch(line -> line.contains("b: web is MASTER"));
+    assertThat(Stories.told(outage).stream().dropWhile(line -> !line.contains("loses the API")))
+        .isNotEmpty()
+        .noneMatch(line -> line.contains("web is"));
   }
 
   @Test

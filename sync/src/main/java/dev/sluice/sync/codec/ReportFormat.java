@@ -42,13 +42,13 @@ final class ReportFormat {
   /** An address for which it does not preempt. */
   static final int BARRED = 39;
 
-/**
- * Whether its API server answers (8 bits), its number (64), the number (32) and the digest (64) of
- * its Services' addresses, and an address of their instance, which may be missing.
- */
-static final int KUBERNETES = 49;
+  /**
+   * Whether its API server answers (8 bits), its number (64), the number (32) and the digest (64)
+   * of its Services' addresses, and an address of their instance, which may be missing.
+   */
+  static final int KUBERNETES = 49;
 
-static final int KUBERNETES_BYTES = 1 + Long.BYTES + Integer.BYTES + Long.BYTES;
+  static final int KUBERNETES_BYTES = 1 + Long.BYTES + Integer.BYTES + Long.BYTES;
 
   /** The most characters of a name or a value; four of them fit into one frame. */
   static final int LONGEST_WORD = 72;

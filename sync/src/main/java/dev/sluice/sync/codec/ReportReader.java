@@ -34,7 +34,7 @@ final class ReportReader {
   private @Nullable Boolean tracks;
   private final Set<String> lacking = new HashSet<>();
   private final Set<InetAddress> barred = new HashSet<>();
-private PeerReport.@Nullable Kubernetes kubernetes;
+  private PeerReport.@Nullable Kubernetes kubernetes;
 
   /** Most words of a long answer repeat; each is cleaned and kept once. */
   private final Map<String, String> words = new HashMap<>();
@@ -66,7 +66,14 @@ private PeerReport.@Nullable Kubernetes kubernetes;
       case ReportFormat.DRAIN -> drains.add(setting(type, body));
       case ReportFormat.QUORUMS -> tracks = FrameReader.need(type, body, 1).get() != 0;
       case ReportFormat.LACKING -> lacking.add(word(body));
-case ReportFormat.KUBERNETES -> kubernetes = new PeerReport.Kubernetes(FrameReader.need(type, body, ReportFormat.KUBERNETES_BYTES).get() != 0, body.getLong(), body.getInt(), body.getLong(), FrameReader.address(body, body.remaining()));
+      case ReportFormat.KUBERNETES ->
+          kubernetes =
+              new PeerReport.Kubernetes(
+                  FrameReader.need(type, body, ReportFormat.KUBERNETES_BYTES).get() != 0,
+                  body.getLong(),
+                  body.getInt(),
+                  body.getLong(),
+                  FrameReader.address(body, body.remaining()));
       default -> {
         InetAddress address = FrameReader.address(body, body.remaining());
         if (address != null) {
@@ -128,6 +135,7 @@ case ReportFormat.KUBERNETES -> kubernetes = new PeerReport.Kubernetes(FrameRead
         buckets.isEmpty()
             ? null
             : new ServiceDigests(buckets, listed, services, drains, question, answer),
-        tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred), kubernetes);
+        tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred),
+        kubernetes);
   }
 }

@@ -37,13 +37,18 @@ final class ReportWriter {
       }
       for (InetAddress address : quorums.barred()) {
         frame(ReportFormat.BARRED, address.getAddress(), out);
-}
-}
-PeerReport.Kubernetes cluster = report.kubernetes();
-if (cluster != null) {
-byte[] carrier = cluster.carrier() == null ? new byte[0] : cluster.carrier().getAddress();
-out.begin(ReportFormat.KUBERNETES, ReportFormat.KUBERNETES_BYTES + carrier.length).put((byte) (cluster.connected() ? 1 : 0)).putLong(cluster.number()).putInt(cluster.addresses()).putLong(cluster.digest()).put(carrier);
-}
+      }
+    }
+    PeerReport.Kubernetes cluster = report.kubernetes();
+    if (cluster != null) {
+      byte[] carrier = cluster.carrier() == null ? new byte[0] : cluster.carrier().getAddress();
+      out.begin(ReportFormat.KUBERNETES, ReportFormat.KUBERNETES_BYTES + carrier.length)
+          .put((byte) (cluster.connected() ? 1 : 0))
+          .putLong(cluster.number())
+          .putInt(cluster.addresses())
+          .putLong(cluster.digest())
+          .put(carrier);
+    }
   }
 
   private static boolean fit(Collection<?>... lists) {

@@ -62,8 +62,14 @@ class ReportCodecTest {
     var quorums =
         new PeerReport.Quorums(
             random.nextBoolean(), Set.of("fwmark 7"), Set.of(Samples.ip("2001:db8::1")));
-    var cluster = new PeerReport.Kubernetes(random.nextBoolean(), random.nextLong(), random.nextInt(9), random.nextLong(), random.nextBoolean() ? null : Samples.ip("2001:db8::1"));
-return new PeerReport("1.0", List.of("web is FAULT"), 3, digests, quorums, cluster);
+    var cluster =
+        new PeerReport.Kubernetes(
+            random.nextBoolean(),
+            random.nextLong(),
+            random.nextInt(9),
+            random.nextLong(),
+            random.nextBoolean() ? null : Samples.ip("2001:db8::1"));
+    return new PeerReport("1.0", List.of("web is FAULT"), 3, digests, quorums, cluster);
   }
 
   /** Its frames come first, and have types that earlier releases skip. */
@@ -78,8 +84,10 @@ return new PeerReport("1.0", List.of("web is FAULT"), 3, digests, quorums, clust
             + "00000005 27 c0000264"
             + DIRECTOR,
         summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
-var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
-CodecTest.same(REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR, summary(new PeerReport("1", List.of(), 1, null, null, cluster)));
+    var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
+    CodecTest.same(
+        REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,
+        summary(new PeerReport("1", List.of(), 1, null, null, cluster)));
   }
 
   @Test
