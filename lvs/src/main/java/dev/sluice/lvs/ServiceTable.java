@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +24,32 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
   public ServiceTable {
     services = List.copyOf(services);
     rules = List.copyOf(rules);
-    var seen = new HashSet<VirtualServer.Key>();
-    for (Service s : services) {
+    Set<VirtualServer.Key> seen = HashSet.newHashSet(services.size());
+    services.forEach(s -> {
       if (!seen.add(s.key())) {
         throw new IllegalArgumentException("service twice in one table: " + s.key());
       }
-    }
+    });
   }
 
   /** Without firewall marks. */
   public ServiceTable(List<Service> services) {
     this(services, List.of());
+  }
+
+  /**
+   * Whether another table has the same rules, services, features, servers and forwarding methods,
+   * in the same order. A weight or a drain changes none of these.
+   */
+  @SuppressWarnings("ReferenceEquality") // an unchanged service is the same object
+  public boolean hasSameRoutes(ServiceTable other) {
+    return this == other
+        || (rules.equals(other.rules)
+            && services.size() == other.services.size()
+            && IntStream.range(0, services.size())
+                .allMatch(i ->
+                    services.get(i) == other.services.get(i)
+                        || services.get(i).hasSameRoutes(other.services.get(i))));
   }
 
   /** The table without these services. */
@@ -306,6 +322,18 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         }
       }
       return null;
+    }
+
+    private boolean hasSameRoutes(Service other) {
+      boolean same =
+          key.equals(other.key)
+              && features.equals(other.features)
+              && reals.size() == other.reals.size();
+      for (int i = 0; same && i < reals.size(); i++) {
+        Real real = reals.get(i);
+        same = real.key.equals(other.reals.get(i).key) && real.method == other.reals.get(i).method;
+      }
+      return same;
     }
 
     /** Without features. */

@@ -24,6 +24,8 @@ final class SecretWords {
   private static final Pattern TOKEN =
       Pattern.compile("(?=.*[a-z])(?=.*[A-Z])[A-Za-z0-9]{64}|do[a-z]_v1_[0-9a-f]{64}");
 
+  private static final int TOKEN_LENGTH = 64;
+
   private SecretWords() {}
 
   /** Where the first secret of a line begins; the line's length if it has none. */
@@ -33,7 +35,7 @@ final class SecretWords {
     int previousEnd = 0;
     Matcher separator = SEPARATOR.matcher(line);
     for (Matcher word = WORD.matcher(line); word.find() && word.start() < start; ) {
-      if (TOKEN.matcher(word.group()).matches()) {
+      if (word.end() - word.start() >= TOKEN_LENGTH && TOKEN.matcher(word.group()).matches()) {
         start = word.start();
         break;
       }

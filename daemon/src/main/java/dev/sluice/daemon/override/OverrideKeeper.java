@@ -225,8 +225,9 @@ public final class OverrideKeeper {
     } catch (IllegalArgumentException e) {
       return refused(generation, false, String.valueOf(e.getMessage()));
     }
-    Map<VirtualServer.Key, VirtualServer> running = overrides.over(file.pools(), now);
-    Map<VirtualServer.Key, VirtualServer> wished = next.over(file.pools(), now);
+    Map<VirtualServer.Key, VirtualServer> touched = overrides.touched(file.pools(), next);
+    Map<VirtualServer.Key, VirtualServer> running = overrides.over(touched, now);
+    Map<VirtualServer.Key, VirtualServer> wished = next.over(touched, now);
     var changes = new ArrayList<>(OverrideText.differences(running, wished));
     changes.addAll(OverrideText.deadlines(overrides, next));
     String note = ServerAddresses.warnings(running, wished);

@@ -60,8 +60,11 @@ final class LinkWatch {
     if (looking || (!due && !news && table == lastTable && held.equals(last.vips()))) {
       return;
     }
+    LinkProbe.Question question =
+        table.hasSameRoutes(lastTable)
+            ? new LinkProbe.Question(last.direct(), last.servers(), held, routers)
+            : ClientSymptoms.question(table, held, routers);
     lastTable = table;
-    LinkProbe.Question question = ClientSymptoms.question(table, held, routers);
     if (!due && question.equals(last)) {
       return;
     }

@@ -25,6 +25,7 @@ public final class Obstacles {
 
   private final Set<String> known = new LinkedHashSet<>();
   private ServiceTable last = ServiceTable.empty();
+  private boolean wasMarked;
   private Needs needs = Needs.of(last, false);
 
   /**
@@ -73,12 +74,12 @@ public final class Obstacles {
    * @param marked whether the plane sees the firewall's marks
    * @return new obstacles
    */
-  @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
   public List<String> look(ServiceTable table, boolean marked) {
-    if (table != last) {
+    if (marked != wasMarked || !table.hasSameRoutes(last)) {
       needs = Needs.of(table, marked);
-      last = table;
     }
+    last = table;
+    wasMarked = marked;
     List<String> now = needs.missing(isOn(IPV4), isOn(IPV6));
     List<String> news = now.stream().filter(o -> !known.contains(o)).toList();
     known.clear();

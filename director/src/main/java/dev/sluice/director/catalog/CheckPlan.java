@@ -20,8 +20,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The checks that are to run. {@code ha_suspend} suspends those of a service while its address is
@@ -34,6 +36,7 @@ final class CheckPlan {
   private final Map<CheckId, Long> failuresLogged = new HashMap<>();
   private Map<VirtualServer.Key, Targets> byPool = Map.of();
   private List<CheckTarget> all = List.of();
+  private @Nullable ServicePlan applied;
 
   /** The services with {@code ha_suspend}. */
   private Map<VirtualServer.Key, VirtualServer> suspendable = Map.of();
@@ -74,6 +77,21 @@ final class CheckPlan {
 
   /** Runs the checks of a plan. */
   void apply(ServicePlan plan) {
+    List<VirtualServer> changed = plan.changedSince(applied);
+    applied = plan;
+    if (changed == null || !changed.stream().allMatch(vs -> hasSameChecks(vs, plan))) {
+      collect(plan);
+    }
+    run(toSuspend());
+  }
+
+  private boolean hasSameChecks(VirtualServer vs, ServicePlan plan) {
+    Targets known = Objects.requireNonNull(byPool.get(vs.key()));
+    return known.service.pool().equals(vs.pool())
+        && known.checks.equals(Targets.of(vs, plan.scripts()).checks);
+  }
+
+  private void collect(ServicePlan plan) {
     Map<VirtualServer.Key, Targets> next = HashMap.newHashMap(plan.pools().size());
     var targets = new ArrayList<CheckTarget>();
     suspendable = new HashMap<>();
@@ -97,7 +115,6 @@ final class CheckPlan {
           .keySet()
           .retainAll(all.stream().map(CheckTarget::id).collect(Collectors.toSet()));
     }
-    run(toSuspend());
   }
 
   /** Suspends or resumes checks, after an address has come or gone. */

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -71,12 +72,30 @@ final class Pools {
         continue;
       }
       pools.putLast(vs.key(), pool);
-      if (!pool.config().equals(vs)) {
+      if (reconfigure(pool, vs, plan, now)) {
         others.add(vs.key());
-        step(vs.key(), new PoolInput.Reconfigured(vs, plan.announceInitial()), now);
       }
     }
     return others;
+  }
+
+  /** Applies some pools of a plan that are there already, and returns the changed ones. */
+  List<VirtualServer.Key> reconfigure(List<VirtualServer> some, ServicePlan plan, long now) {
+    List<VirtualServer.Key> others = new ArrayList<>();
+    for (VirtualServer vs : some) {
+      if (reconfigure(Objects.requireNonNull(pools.get(vs.key())), vs, plan, now)) {
+        others.add(vs.key());
+      }
+    }
+    return others;
+  }
+
+  private boolean reconfigure(ServicePool pool, VirtualServer vs, ServicePlan plan, long now) {
+    boolean differs = !pool.config().equals(vs);
+    if (differs) {
+      step(vs.key(), new PoolInput.Reconfigured(vs, plan.announceInitial()), now);
+    }
+    return differs;
   }
 
   /** Takes the networks of the other sites that are drained; returns whether they are news. */

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,15 @@ public final class ServiceCatalog {
 
   /** Runs the plan of the sources; unchanged pools keep their state. Returns the others. */
   List<VirtualServer.Key> apply(long now) {
+    ServicePlan before = plan;
     plan = sources.plan();
+    List<VirtualServer> changed = plan.changedSince(before);
+    if (changed != null
+        && changed.stream()
+            .allMatch(vs ->
+                vs.pool().equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
+      return pools.reconfigure(changed, plan, now);
+    }
     passive.configure(plan.pools().values(), plan.groups());
     return pools.apply(plan, now);
   }
@@ -81,16 +90,21 @@ public final class ServiceCatalog {
 
   /** The table that the plane is to have: the plan's services, then those of ipvsadm. */
   public ServiceTable table() {
-    var all = new ArrayList<ServiceTable.Service>();
+    var all = new ArrayList<ServiceTable.Service>(pools.all().size());
     Set<VirtualServer.Key> seen = new HashSet<>();
-    for (ServicePool pool : pools.all()) {
-      for (ServiceTable.Service s : plan.services(pool.desired())) {
-        // An entry of a group may also be a service of its own, which then wins.
-        if ((s.key().equals(pool.key()) || pools.get(s.key()) == null) && seen.add(s.key())) {
-          all.add(s);
-        }
-      }
-    }
+    pools
+        .all()
+        .forEach(pool -> {
+          List<ServiceTable.Service> services = plan.services(pool.desired());
+          for (ServiceTable.Service s : services) {
+            // An entry of a group may also be a service of its own, which then wins.
+            if (services.size() == 1
+                || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
+                    && seen.add(s.key()))) {
+              all.add(s);
+            }
+          }
+        });
     all.addAll(manual());
     all.replaceAll(s -> without(passive.applied(s), looping.getOrDefault(s.key(), Set.of())));
     if (!loader.behindFirewall()) {

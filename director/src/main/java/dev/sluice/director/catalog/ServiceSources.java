@@ -36,6 +36,11 @@ public final class ServiceSources {
   private @Nullable Instant deadline;
   private boolean stale;
 
+  /** The plan that {@link #addresses} are of; null: they have to be collected again. */
+  private @Nullable ServicePlan addressed;
+
+  private Set<InetAddress> addresses = Set.of();
+
   /** Begins without services. */
   public ServiceSources(Outbox out) {
     this.out = out;
@@ -81,6 +86,7 @@ public final class ServiceSources {
   /** Takes the services of ipvsadm. One that the plan has, too, waits until the plan drops it. */
   public void manual(List<ServiceTable.Service> next) {
     manual = List.copyOf(next);
+    addressed = null;
     stale = true;
   }
 
@@ -136,11 +142,17 @@ public final class ServiceSources {
 
   /** The addresses of all services; a firewall mark has none. */
   public Set<InetAddress> addresses() {
+    if (plan.changedSince(addressed) != null) {
+      addressed = plan;
+      return addresses;
+    }
     Set<InetAddress> all = plan.addresses();
     manual.stream()
         .map(ServiceTable.Service::key)
         .filter(key -> key.mark() == 0)
         .forEach(key -> all.add(key.address()));
+    addressed = plan;
+    addresses = all;
     return all;
   }
 

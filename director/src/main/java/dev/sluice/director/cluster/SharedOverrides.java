@@ -262,8 +262,10 @@ public final class SharedOverrides {
     }
     sources.overrides(next);
     unstored = true;
+    Map<VirtualServer.Key, VirtualServer> touched = before.touched(file, next);
     var changes =
-        new ArrayList<>(OverrideText.differences(before.over(file, now), next.over(file, now)));
+        new ArrayList<>(
+            OverrideText.differences(before.over(touched, now), next.over(touched, now)));
     changes.addAll(OverrideText.deadlines(before, next));
     if (!changes.isEmpty()) {
       String by = result.authors().stream().limit(3).collect(Collectors.joining(", "));

@@ -8,7 +8,6 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.port.ResetHold;
 import dev.sluice.director.port.Sharing;
-import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.Set;
@@ -81,17 +80,20 @@ public final class SharingRules {
     Set<VirtualServer.Key> now = new HashSet<>();
     Set<VirtualServer.Key> away = new HashSet<>();
     if (peers.runs()) {
-      for (ServiceTable.Service service : services.inForce().services()) {
-        VirtualServer.Key key = service.key();
-        boolean leaving =
-            contest.lost().contains(key.address()) || (changing && !elsewhere.contains(key));
-        if (addresses.isElsewhere(key)) {
-          away.add(key);
-          if (!leaving) {
-            now.add(key);
-          }
-        }
-      }
+      services
+          .inForce()
+          .services()
+          .forEach(service -> {
+            VirtualServer.Key key = service.key();
+            if (addresses.isElsewhere(key)) {
+              away.add(key);
+              boolean leaving =
+                  contest.lost().contains(key.address()) || (changing && !elsewhere.contains(key));
+              if (!leaving) {
+                now.add(key);
+              }
+            }
+          });
     }
     // A service may return while it still counts as leaving. Only a takeover passes on the
     // connections that another master has sent here meanwhile.

@@ -27,6 +27,7 @@ import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.ServerUse.Row;
 import dev.sluice.sync.ServerUse.ServerId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -164,7 +165,9 @@ public final class ServerDrains {
         since.put(o.real() == null ? o.service() : o.real() + " of " + o.service(), o.since());
       }
     }
-    for (VirtualServer pool : since.isEmpty() ? List.<VirtualServer>of() : plan.pools().values()) {
+    Collection<VirtualServer> candidates =
+        since.isEmpty() ? List.of() : plan.changedSince(sources.withoutOverrides());
+    for (VirtualServer pool : candidates == null ? plan.pools().values() : candidates) {
       if (pool != written.get(pool.key())) {
         pool.realServers().stream()
             .filter(server -> server.admin() != null)

@@ -96,8 +96,11 @@ public final class ChangeApplier {
       }
     }
     if (!ofAnyService.isEmpty()) {
-      var services = new LinkedHashMap<>(file);
-      services.putAll(added);
+      Map<VirtualServer.Key, VirtualServer> services = file;
+      if (!added.isEmpty()) {
+        services = new LinkedHashMap<>(file);
+        services.putAll(added);
+      }
       targets.addAll(scope.servers(services.values(), ofAnyService.keySet()));
     }
     for (Item target : targets) {

@@ -49,7 +49,7 @@ public record ChangeScope(boolean shared, String site, ChangeSet known) {
     Set<InetAddress> addresses = new HashSet<>();
     wanted.keySet().forEach(server -> addresses.add(server.getAddress()));
     List<Item> found = new ArrayList<>();
-    for (VirtualServer service : services) {
+    services.forEach(service -> {
       for (RealServer server : service.realServers()) {
         String real =
             addresses.contains(server.address())
@@ -59,7 +59,7 @@ public record ChangeScope(boolean shared, String site, ChangeSet known) {
           found.add(new Item(site, service.key().toString(), real, Aspect.ADMIN));
         }
       }
-    }
+    });
     return found;
   }
 }

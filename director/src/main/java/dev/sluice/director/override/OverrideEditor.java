@@ -4,7 +4,6 @@ import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChange.Operation;
 import dev.sluice.api.ServiceChange.Then;
 import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetSocketAddress;
@@ -191,16 +190,13 @@ public final class OverrideEditor {
   /** Changes every server that is meant. */
   private void each(ServiceChange c, UnaryOperator<ServiceOverride> edit) {
     String real = c.real();
-    int found = 0;
-    for (VirtualServer service : services(c.service())) {
-      for (RealServer server : service.realServers()) {
-        if (real == null || ServiceNames.means(real, server)) {
-          edit(service.key(), ServiceNames.of(server), edit);
-          found++;
-        }
-      }
-    }
-    if (found == 0) {
+    var found = new ArrayList<Runnable>();
+    ServiceNames.forEachServer(
+        services(c.service()),
+        real,
+        (service, server) -> found.add(() -> edit(service.key(), ServiceNames.of(server), edit)));
+    found.forEach(Runnable::run);
+    if (found.isEmpty()) {
       throw new IllegalArgumentException(
           real == null
               ? c.service() + " has no real server"
@@ -331,17 +327,17 @@ public final class OverrideEditor {
       return;
     }
     var found = new ArrayList<Runnable>();
-    for (VirtualServer service : services(c.service())) {
-      for (RealServer server : service.realServers()) {
-        if (ServiceNames.means(real, server)) {
-          found.add(() ->
-              edit(
-                  service.key(),
-                  ServiceNames.of(server),
-                  o -> flagged(o, false, isWritten(service.key(), ServiceNames.of(server)), null)));
-        }
-      }
-    }
+    ServiceNames.forEachServer(
+        services(c.service()),
+        real,
+        (service, server) ->
+            found.add(() ->
+                edit(
+                    service.key(),
+                    ServiceNames.of(server),
+                    o ->
+                        flagged(
+                            o, false, isWritten(service.key(), ServiceNames.of(server)), null))));
     if (found.isEmpty()) {
       throw new IllegalArgumentException(
           "there is no real server '" + real + "'" + in(c.service()));

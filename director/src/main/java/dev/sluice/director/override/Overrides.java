@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,23 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
     changes.forEach(
         (key, of) -> services.computeIfPresent(key, (_, service) -> changed(service, of, now)));
     return services;
+  }
+
+  /** The services of a file that these or other overrides are about: no others can differ. */
+  public Map<VirtualServer.Key, VirtualServer> touched(
+      Map<VirtualServer.Key, VirtualServer> file, Overrides others) {
+    Set<VirtualServer.Key> keys = new HashSet<>();
+    Stream.concat(all.stream(), others.all.stream())
+        .map(ServiceOverride::service)
+        .distinct()
+        .forEach(service -> keys.add(ServiceNames.key(service)));
+    var touched = new LinkedHashMap<VirtualServer.Key, VirtualServer>();
+    file.forEach((key, service) -> {
+      if (keys.contains(key)) {
+        touched.put(key, service);
+      }
+    });
+    return touched;
   }
 
   private static VirtualServer changed(

@@ -1,6 +1,5 @@
 package dev.sluice.director.override;
 
-import dev.sluice.config.model.RealServer;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServerUse;
@@ -27,15 +26,12 @@ public final class ServerSelection {
     if (service == null && real == null) {
       return found;
     }
-    for (VirtualServer pool :
-        service == null ? pools.values() : ServiceNames.services(pools, service)) {
-      for (RealServer server : pool.realServers()) {
-        if (real == null || ServiceNames.means(real, server)) {
-          found.add(
-              new ServerUse.ServerId(pool.key(), new RealKey(server.address(), server.port())));
-        }
-      }
-    }
+    ServiceNames.forEachServer(
+        service == null ? pools.values() : ServiceNames.services(pools, service),
+        real,
+        (pool, server) ->
+            found.add(
+                new ServerUse.ServerId(pool.key(), new RealKey(server.address(), server.port()))));
     return found;
   }
 }

@@ -9,9 +9,12 @@ import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Services and servers by the names that status shows and people type. */
@@ -58,12 +61,47 @@ final class ServiceNames {
     } catch (RuntimeException e) {
       // Not the whole name.
     }
+    Predicate<InetAddress> possible = mayMean(typed.split("/", -1)[0]);
     in.forEach((key, service) -> {
-      if (typed.equals(service.name()) || means(typed, key)) {
+      if (typed.equals(service.name())
+          || ((key.mark() != 0 || possible.test(key.address())) && means(typed, key))) {
         found.add(service);
       }
     });
     return found;
+  }
+
+  /**
+   * Finds the servers that somebody who types this means, and makes no text of the others.
+   *
+   * @param typed null: all
+   */
+  static void forEachServer(
+      Collection<VirtualServer> in,
+      @Nullable String typed,
+      BiConsumer<VirtualServer, RealServer> action) {
+    Predicate<InetAddress> possible = typed == null ? _ -> true : mayMean(typed);
+    in.forEach(service -> {
+      for (RealServer server : service.realServers()) {
+        if (typed == null
+            || typed.equals(server.name())
+            || (possible.test(server.address()) && means(typed, server))) {
+          action.accept(service, server);
+        }
+      }
+    });
+  }
+
+  /** The addresses that an address with or without port may stand for. */
+  private static Predicate<InetAddress> mayMean(String typed) {
+    if (typed.contains("::ffff:")) {
+      return _ -> true; // the JDK reads a mapped address as IPv4
+    }
+    try {
+      return endpoint(typed, 0).getAddress()::equals;
+    } catch (IllegalArgumentException _) {
+      return _ -> false;
+    }
   }
 
   /** A server's address and port. */
@@ -108,9 +146,10 @@ final class ServiceNames {
    */
   static InetSocketAddress endpoint(String typed, int port) {
     boolean whole =
-        typed.startsWith("[")
-            ? typed.endsWith("]")
-            : typed.indexOf(':') < 0 || typed.indexOf(':') != typed.lastIndexOf(':');
+        typed.indexOf(':') < 0
+            || (typed.startsWith("[")
+                ? typed.endsWith("]")
+                : typed.indexOf(':') != typed.lastIndexOf(':'));
     int colon = whole ? typed.length() : typed.lastIndexOf(':');
     String address = typed.substring(0, colon).replaceAll("[\\[\\]]", "");
     try {

@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,6 +118,30 @@ public record ServicePlan(
   /** This plan with other virtual servers. */
   public ServicePlan with(Map<VirtualServer.Key, VirtualServer> others) {
     return new ServicePlan(others, groups, rules, owners, scripts, announceInitial, plane);
+  }
+
+  /**
+   * The pools that are other objects than in an earlier plan: after a runtime override, a few of
+   * many. Null: more has changed, such as the file, or which pools there are.
+   */
+  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
+  public @Nullable List<VirtualServer> changedSince(@Nullable ServicePlan before) {
+    if (before == null
+        || groups != before.groups
+        || scripts != before.scripts
+        || pools.size() != before.pools.size()) {
+      return null;
+    }
+    List<VirtualServer> changed = new ArrayList<>();
+    Iterator<VirtualServer> earlier = before.pools.values().iterator();
+    boolean sameKeys =
+        pools == before.pools
+            || pools.values().stream()
+                .allMatch(pool -> {
+                  VirtualServer was = earlier.next();
+                  return pool == was || (changed.add(pool) && pool.key().equals(was.key()));
+                });
+    return sameKeys ? changed : null;
   }
 
   private static List<MarkRule> rules(Configuration of) {

@@ -141,4 +141,28 @@ class NamedOverridesTest {
     assertThat(names.address("web1")).isEqualTo(server);
     assertThatThrownBy(() -> names.address("secure")).hasMessageContaining("has 2 addresses");
   }
+
+  @Test
+  void everyFormOfAnAddressSelectsItsServer() {
+    var pools =
+        plan("""
+        virtual_server 2001:db8::10 80 {
+          protocol TCP
+          real_server 2001:db8::1 80 {
+          }
+          real_server 2001:db8::2 80 {
+          }
+        }
+        """)
+            .pools();
+    for (String service : List.of("2001:db8::10", "[2001:db8::10]", "[2001:db8::10]:80")) {
+      for (String real : List.of("2001:db8::1", "[2001:db8::1]", "[2001:db8::1]:80")) {
+        assertThat(ServerSelection.of(pools, service, real))
+            .as("%s of %s", real, service)
+            .hasSize(1);
+      }
+    }
+    assertThat(ServerSelection.of(pools, null, "[2001:db8::1]:81")).isEmpty();
+    assertThat(ServerSelection.of(pools, "[", "]:")).isEmpty();
+  }
 }

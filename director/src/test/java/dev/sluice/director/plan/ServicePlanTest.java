@@ -11,6 +11,7 @@ import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.vrrp.PlaneNeed;
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -152,5 +153,23 @@ class ServicePlanTest {
     assertThat(settings(daemon)).contains(new LvsSetting("sync_refresh_period", 10));
     assertThat(settings(daemon + "lvs_settings {\n sync_threshold 2 20\n}\n"))
         .containsExactly(new LvsSetting("sync_threshold", 2), new LvsSetting("sync_period", 20));
+  }
+
+  @Test
+  void onlyOtherServersAreASmallChange() {
+    ServicePlan plan = ServicePlan.of(CONFIGURATION, true, true);
+    var pools = new LinkedHashMap<>(plan.pools());
+    VirtualServer emptied = pools.firstEntry().getValue().with(List.of());
+    pools.put(emptied.key(), emptied);
+    assertThat(plan.with(pools).changedSince(plan)).containsExactly(emptied);
+    assertThat(plan.changedSince(plan)).isEmpty();
+
+    pools.putLast(emptied.key(), emptied);
+    assertThat(plan.with(pools).changedSince(plan)).as("another order").isNull();
+    pools.remove(emptied.key());
+    assertThat(plan.with(pools).changedSince(plan)).as("a service less").isNull();
+    assertThat(ServicePlan.of(CONFIGURATION, true, true).changedSince(plan))
+        .as("a reload")
+        .isNull();
   }
 }

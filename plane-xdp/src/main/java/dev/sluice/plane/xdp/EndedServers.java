@@ -41,7 +41,7 @@ final class EndedServers {
 
   private void search(List<Service> all) {
     services.clear();
-    for (Service service : all) {
+    for (Service service : all.stream().filter(one -> one.hasEnded).toList()) {
       for (Service.Real real : service.reals.values()) {
         if (real.lost == ServiceTable.Lost.ENDED) {
           services.put(real.number, service.key);

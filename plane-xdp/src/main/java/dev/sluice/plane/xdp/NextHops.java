@@ -130,6 +130,9 @@ final class NextHops implements AutoCloseable {
   private final RouteMonitor monitor;
   private final Map<InetAddress, Target> targets = new HashMap<>();
 
+  /** The keys of {@link #targets}; null: they have changed. */
+  private @Nullable List<InetAddress> listed;
+
   /** Targets by gateway; one on the link is its own. */
   private final Map<InetAddress, Set<InetAddress>> behind = new HashMap<>();
 
@@ -262,6 +265,7 @@ final class NextHops implements AutoCloseable {
     Target target = targets.computeIfAbsent(address, _ -> new Target());
     target.users++;
     if (target.users == 1) {
+      listed = null;
       hop(address, target, resolve(address, target));
     }
     return target.hop;
@@ -298,6 +302,7 @@ final class NextHops implements AutoCloseable {
     if (target != null && --target.users == 0) {
       hop(address, target, Hop.NONE);
       targets.remove(address);
+      listed = null;
     }
   }
 
@@ -422,7 +427,8 @@ final class NextHops implements AutoCloseable {
       mirror.compare();
     }
     refresh();
-    List<InetAddress> all = List.copyOf(targets.keySet());
+    List<InetAddress> all = listed == null ? List.copyOf(targets.keySet()) : listed;
+    listed = all;
     List<InetAddress> moved = new ArrayList<>();
     int looks = 0;
     for (int i = 0; i < all.size() && looks < LOOKS_PER_TICK; i++) {

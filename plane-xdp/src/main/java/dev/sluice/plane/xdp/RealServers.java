@@ -169,6 +169,9 @@ final class RealServers {
    * @param now jiffies
    */
   void forgetIdle(Service service, int[] entriesOfReal, int now, int jiffiesPerSecond) {
+    if (service.trash.isEmpty()) {
+      return;
+    }
     for (Real real : List.copyOf(service.trash.values())) {
       if (entriesOfReal[real.number] > 0) {
         real.idleSince = now;

@@ -56,6 +56,9 @@ final class Service {
   /** One of its servers gets packets by full NAT, or got them before. */
   boolean fullNat;
 
+  /** One of its servers is {@link ServiceTable.Lost#ENDED}. */
+  boolean hasEnded;
+
   /** The desired service that is in force; null: not known, or only in part. */
   ServiceTable.@Nullable Service fulfilled;
 
@@ -63,6 +66,7 @@ final class Service {
   boolean whole = true;
 
   private @Nullable ServiceSnapshot view;
+  private boolean viewIsStale;
 
   Service(int number, VirtualServer.Key key, Scheduling scheduling, SchedulerKind kind) {
     this.number = number;
@@ -124,14 +128,17 @@ final class Service {
 
   /** Call after servers were added or removed. */
   void serversChanged() {
-    view = null;
+    viewIsStale = true;
   }
 
   /** A snapshot, replaced only after a change: with many services most stay as they are. */
   ServiceSnapshot view() {
-    ServiceSnapshot made = view == null ? ServiceSnapshot.of(this) : view;
-    view = made;
-    return made;
+    if (view == null || viewIsStale) {
+      ServiceSnapshot made = ServiceSnapshot.of(this);
+      view = view != null && view.equals(made) ? view : made;
+      viewIsStale = false;
+    }
+    return view;
   }
 
   /** All numbers of servers that may still count packets, in and out of use. */

@@ -24,6 +24,8 @@ import dev.sluice.plane.xdp.layout.ServiceIndex.Endpoint;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,9 @@ final class ServiceTables {
   private final AccessLists access;
   private final Ipsec ipsec;
   private final Map<VirtualServer.Key, Service> services = new LinkedHashMap<>();
+
+  /** The values of {@link #services}; null: they have changed. */
+  private @Nullable List<Service> listed;
 
   ServiceTables(
       PlaneMaps maps,
@@ -87,7 +92,10 @@ final class ServiceTables {
 
   /** Services in the order they came, removed ones included. */
   List<Service> services() {
-    return List.copyOf(services.values());
+    if (listed == null) {
+      listed = List.copyOf(services.values());
+    }
+    return listed;
   }
 
   /** The servers that packets cannot reach, with the reason. */
@@ -113,8 +121,7 @@ final class ServiceTables {
     int removed = 0;
     ipsec.write(services.values(), table);
     Map<VirtualServer.Key, ServiceTable.Service> wanted = new LinkedHashMap<>();
-    table.services().forEach(d -> wanted.put(d.key(), d));
-    for (Service service : services()) {
+    for (Service service : unsettled(table, wanted)) {
       if (service.removed) {
         continue;
       }
@@ -148,15 +155,43 @@ final class ServiceTables {
       fulfilled(services.get(d.key()), d, fits);
       added++;
     }
-    wildcards.write(services.values(), table.rules(), capacity);
+    wildcards.write(services(), table.rules(), capacity);
     refreshPorts();
     return new ApplyResult(added, changed, removed, capacity.leftOut());
+  }
+
+  /**
+   * Leaves out the services that are in force at their place in the table: mostly all but a few.
+   *
+   * @param wanted gets the table's other services
+   * @return the plane's other services
+   */
+  @SuppressWarnings("ReferenceEquality") // an unchanged service is the same object
+  private List<Service> unsettled(
+      ServiceTable table, Map<VirtualServer.Key, ServiceTable.Service> wanted) {
+    List<Service> others = new ArrayList<>();
+    Iterator<Service> present = services().iterator();
+    table
+        .services()
+        .forEach(desired -> {
+          Service service = present.hasNext() ? present.next() : null;
+          if (service == null || service.fulfilled != desired) {
+            wanted.put(desired.key(), desired);
+            if (service != null) {
+              others.add(service);
+            }
+          }
+        });
+    present.forEachRemaining(others::add);
+    return others;
   }
 
   private void fulfilled(
       @Nullable Service service, ServiceTable.Service desired, ServiceTable.Service fits) {
     if (service != null) {
       service.fulfilled = service.whole && fits.equals(desired) ? desired : null;
+      service.hasEnded =
+          service.reals.values().stream().anyMatch(real -> real.lost == ServiceTable.Lost.ENDED);
       if (service.key.mark() == 0) {
         index.fullNat(Endpoint.of(service.key), XdpPlane.hasFullNat(fits));
       }
@@ -186,6 +221,7 @@ final class ServiceTables {
       service =
           new Service(number, desired.key(), desired.scheduling(), ServerChange.kind(desired));
       services.put(desired.key(), service);
+      listed = null;
     } else {
       // IPVS forgets a removed service's totals, and remembers those of its servers.
       counting.restart(service);
@@ -284,6 +320,7 @@ final class ServiceTables {
       lines.removed(number);
       service.removed = true;
       services.put(key, service);
+      listed = null;
     }
     boolean hadFullNat = service.fullNat;
     reals.remember(service, server, method, now);
@@ -321,7 +358,7 @@ final class ServiceTables {
 
   /** Reads which ports and addresses full NAT may use, where it is in use. */
   void refreshPorts() {
-    if (services.values().stream().anyMatch(service -> service.fullNat)) {
+    if (services().stream().anyMatch(service -> service.fullNat)) {
       PortRange free = PortRange.here();
       wildcards.ports(free);
       forwarding.refreshSources(BusyAddresses.of(services.values(), wildcards.rules()), free);
@@ -395,5 +432,6 @@ final class ServiceTables {
     lines.free(service.number);
     rings.release(service);
     services.remove(service.key);
+    listed = null;
   }
 }

@@ -94,7 +94,7 @@ final class SynProxies {
 
   /** Connections that a SYN proxy has opened go on when it is gone. */
   private ServiceTable.Service without(ServiceTable.Service service) {
-    Service known = tables.service(service.key());
+    Service known = maps.hasFullNat() ? tables.service(service.key()) : null;
     if (known == null || !known.fullNat) {
       return service;
     }

@@ -62,12 +62,14 @@ final class TableReader {
     Arrays.fill(opened, -1);
   }
 
-  /** After each change of the tables. */
-  void publish(List<Service> all) {
+  /** After each change of the tables; says whether services or servers have come or gone. */
+  boolean publish(List<Service> all) {
     List<ServiceSnapshot> next = all.stream().filter(s -> !s.removed).map(Service::view).toList();
-    if (!areSame(views, next)) {
-      views = next;
+    if (areSame(views, next)) {
+      return false;
     }
+    views = next;
+    return true;
   }
 
   /** A snapshot is replaced when its service changes, so results for an equal one still hold. */

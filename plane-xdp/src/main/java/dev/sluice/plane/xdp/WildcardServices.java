@@ -57,24 +57,7 @@ final class WildcardServices {
    */
   void write(Collection<Service> services, List<MarkRule> wanted, CapacityCheck capacity) {
     Map<VirtualServer.Key, Integer> marks = new HashMap<>();
-    int bits = 0;
-    for (Service s : services) {
-      bits |= s.fullNat ? Layout.FEATURE_FULL : 0;
-      if (s.removed) {
-        continue;
-      }
-      if (s.key.mark() != 0) {
-        marks.put(s.key, s.number);
-      } else if (s.key.port() == 0) {
-        bits |= Layout.FEATURE_PORTS;
-      } else if (s.key.port() == 21
-          && s.key.protocol() == Protocol.TCP
-          && s.persistence.timeoutSeconds() > 0) {
-        bits |= Layout.FEATURE_FTP;
-      }
-      bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
-      bits |= s.features.engine() == null ? 0 : Layout.FEATURE_CALLS;
-    }
+    int bits = services.stream().mapToInt(s -> features(s, marks)).reduce(0, (a, b) -> a | b);
     List<MarkRule> inUse =
         wanted.stream()
             .filter(r -> marks.containsKey(VirtualServer.Key.ofMark(r.mark(), r.ipVersion())))
@@ -108,6 +91,25 @@ final class WildcardServices {
     found = bits;
     write();
     writeCommon(services);
+  }
+
+  /** The bits that a service needs; one of a firewall mark is added to {@code marks}. */
+  private static int features(Service s, Map<VirtualServer.Key, Integer> marks) {
+    int bits = s.fullNat ? Layout.FEATURE_FULL : 0;
+    if (s.removed) {
+      return bits;
+    }
+    if (s.key.mark() != 0) {
+      marks.put(s.key, s.number);
+    } else if (s.key.port() == 0) {
+      bits |= Layout.FEATURE_PORTS;
+    } else if (s.key.port() == 21
+        && s.key.protocol() == Protocol.TCP
+        && s.persistence.timeoutSeconds() > 0) {
+      bits |= Layout.FEATURE_FTP;
+    }
+    bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
+    return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
   }
 
   /** A service has got a server with full NAT since the last table. */
@@ -165,13 +167,17 @@ final class WildcardServices {
    */
   void writeCommon(Collection<Service> services) {
     int common = Math.min(timeout(ConnectionState.ESTABLISHED), timeout(ConnectionState.UDP));
-    for (Service s : services) {
-      Timeouts own = s.features.timeouts();
-      for (int seconds : new int[] {own.tcp(), own.udp()}) {
-        common = seconds == 0 ? common : Math.min(common, seconds * Jiffies.perSecond());
-      }
-    }
-    SharedMemory.putInt(maps.config, Layout.CONFIG_COMMON, common);
+    int own = services.stream().mapToInt(WildcardServices::shortestTimeout).min().orElse(common);
+    SharedMemory.putInt(maps.config, Layout.CONFIG_COMMON, Math.min(common, own));
+  }
+
+  private static int shortestTimeout(Service service) {
+    Timeouts own = service.features.timeouts();
+    return Math.min(jiffies(own.tcp()), jiffies(own.udp()));
+  }
+
+  private static int jiffies(int seconds) {
+    return seconds == 0 ? Integer.MAX_VALUE : seconds * Jiffies.perSecond();
   }
 
   private int timeout(ConnectionState state) {

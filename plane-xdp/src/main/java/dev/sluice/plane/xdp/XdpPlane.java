@@ -88,6 +88,9 @@ public final class XdpPlane implements Plane {
   private Translation firewall = Translation.NONE;
   private boolean closed;
 
+  /** Servers have come or gone since the last table, not by a table. */
+  private boolean serversChanged;
+
   /**
    * How a plane stands in the world; tests leave parts of it out.
    *
@@ -310,7 +313,9 @@ public final class XdpPlane implements Plane {
       if (maps.hasFullNat() && carried.stream().anyMatch(XdpPlane::hasFullNat)) {
         maps.programs().needFullNat();
       }
-      ApplyResult result = tables.apply(new ServiceTable(carried, desired.rules()), clock.now());
+      ServiceTable table =
+          carried.equals(desired.services()) ? desired : new ServiceTable(carried, desired.rules());
+      ApplyResult result = tables.apply(table, clock.now());
       migration.enter(tables);
       try {
         if (devices != null) {
@@ -320,8 +325,10 @@ public final class XdpPlane implements Plane {
         migration.complete(tables);
         shared.tablesChanged();
       }
-      readings.publish(tables.services());
-      shared.servicesChanged();
+      if (readings.publish(tables.services()) || serversChanged) {
+        serversChanged = false;
+        shared.servicesChanged();
+      }
       ended.follow(tables.services());
       return result;
     } catch (BpfException e) {
@@ -489,7 +496,7 @@ public final class XdpPlane implements Plane {
       devices.tick();
     }
     followLinks();
-    readings.publish(tables.services());
+    serversChanged |= readings.publish(tables.services());
   }
 
   @Override

@@ -3,40 +3,42 @@ package dev.sluice.report.metrics;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
-import java.util.List;
+import java.lang.foreign.Arena;
 
 /**
  * Which services this director cannot forward though their checks pass, and whose clients it gets.
  */
 final class ForwardingMetrics {
-  private ForwardingMetrics() {}
+  private final SampleTable notForwarded;
+  private final SampleTable standby;
 
-  static void write(List<ServiceSnapshot> services, PrometheusText out) throws IOException {
-    var family =
-        out.family(
-            "sluice_service_not_forwarded",
-            PrometheusText.Type.GAUGE,
-            "1 while this director cannot forward the service; the label says where its"
-                + " clients go.");
-    for (ServiceSnapshot s : services) {
-      if (s.unforwarded() != null) {
+  ForwardingMetrics(Arena arena) {
+    notForwarded = new SampleTable(arena, 1);
+    standby = new SampleTable(arena, 1);
+  }
 
-        family.add(1, "service", s.name(), "clients", getsClients(s) ? "here" : "elsewhere");
-      }
+  void add(ServiceSnapshot service) {
+    boolean getsClients = service.serving().isHere() || service.serving() == Serving.LOCAL;
+    if (service.unforwarded() != null) {
+      notForwarded.add(
+          Labels.of("service", service.name(), "clients", getsClients ? "here" : "elsewhere"), 1);
     }
-    var standby =
-        out.family(
-            "sluice_service_standby",
-            PrometheusText.Type.GAUGE,
-            "1 while the clients of the service do not come to this director.");
-    for (ServiceSnapshot s : services) {
-      if (!getsClients(s)) {
-        standby.add(1, "service", s.name());
-      }
+    if (!getsClients) {
+      standby.add(Labels.of("service", service.name()), 1);
     }
   }
 
-  private static boolean getsClients(ServiceSnapshot s) {
-    return s.serving().isHere() || s.serving() == Serving.LOCAL;
+  void write(PrometheusText out) throws IOException {
+    out.family(
+            "sluice_service_not_forwarded",
+            PrometheusText.Type.GAUGE,
+            "1 while this director cannot forward the service; the label says where its"
+                + " clients go.")
+        .add(notForwarded, 0);
+    out.family(
+            "sluice_service_standby",
+            PrometheusText.Type.GAUGE,
+            "1 while the clients of the service do not come to this director.")
+        .add(standby, 0);
   }
 }

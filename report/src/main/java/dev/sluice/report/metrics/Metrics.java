@@ -70,7 +70,7 @@ public final class Metrics {
     }
     FloatingMetrics.write(report.floatingAddresses(), metrics.out);
     metrics.services(services);
-    ForwardingMetrics.write(services, metrics.out);
+
     metrics.sources(report.sources());
     metrics.durations(durations);
     metrics.signs(report.signs());
@@ -244,10 +244,12 @@ public final class Metrics {
       var ofReals = new SampleTable(arena, 6);
       var ofChecks = new SampleTable(arena, 5);
       var names = new NameMetrics(arena);
+      var forwarding = new ForwardingMetrics(arena);
       var labels = new Labels();
       var drains = new DrainMetrics();
       for (ServiceSnapshot s : services) {
         names.add(s);
+        forwarding.add(s);
         labels.back(0);
         labels.add("service", s.name());
         ofServices.add(
@@ -275,6 +277,7 @@ public final class Metrics {
       drains.write(out);
       checks(ofChecks);
       names.write(out);
+      forwarding.write(out);
     }
   }
 

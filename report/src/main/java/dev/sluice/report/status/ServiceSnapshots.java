@@ -322,13 +322,14 @@ public final class ServiceSnapshots {
       ServicePool pool, VirtualServer.Key service, Plane.@Nullable ServiceCounters counted) {
     List<RealKey> servers = pool.servers();
     var places = new ArrayList<PoolSnapshot.Place>(servers.size());
+    boolean keepsClients = services.view().keepsClients(service);
     for (RealKey server : servers) {
       RealKey place = services.view().place(pool.key(), service, server);
       places.add(
           new PoolSnapshot.Place(
               place,
-              services.view().silent(service, place),
-              services.view().returning(service, place),
+              keepsClients && services.view().silent(service, place),
+              keepsClients && services.view().returning(service, place),
               services.view().drain(pool.key(), server)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;

@@ -16,16 +16,18 @@ final class NameLint {
   /** Runs with each load, also for unchanged services: the result depends on the others. */
   static void run(List<VirtualServerBuilder> services, Diagnostics diagnostics) {
     Map<InetAddress, String> names = new HashMap<>();
-    for (VirtualServerBuilder b : services) {
-      for (RealServer real : servers(b)) {
-        String name = real.name();
-        if (name != null) {
-          names.putIfAbsent(real.address(), name);
-        }
-      }
-    }
+    services.forEach(b -> collect(b, names));
     if (!names.isEmpty()) {
       services.forEach(b -> check(b, names, diagnostics));
+    }
+  }
+
+  private static void collect(VirtualServerBuilder b, Map<InetAddress, String> names) {
+    for (RealServer real : servers(b)) {
+      String name = real.name();
+      if (name != null) {
+        names.putIfAbsent(real.address(), name);
+      }
     }
   }
 
