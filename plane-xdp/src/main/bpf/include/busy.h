@@ -91,6 +91,29 @@ static __always_inline struct own *take_cursor(__u32 slot, __u32 number)
 	return take_own(slot, number, &due);
 }
 
+/*
+ * Called for each BUSY-th connection that this processor opens to a server. While it does that alone, it does not
+ * look for its slots of servers and schedulers, which would make a SYN a tenth slower.
+ */
+__noinline int note_openings(void)
+{
+	struct busy_mark *mark = AT(busy_marks, OWN_OPENINGS);
+	__u32 processor = bpf_get_smp_processor_id(), now = own_tick();
+
+	if (!mark || READ(config.several))
+		return 0;
+	if (READ(mark->processor) != processor && READ(mark->tick) == now)
+		WRITE(config.several, 1);
+	WRITE(mark->processor, processor);
+	WRITE(mark->tick, now);
+	return 0;
+}
+
+static __always_inline int opens_alone(void)
+{
+	return !READ(config.several);
+}
+
 static __always_inline __s64 amount_of(__u64 held)
 {
 	return (__s64)held >> OWN_SHIFT;

@@ -74,8 +74,8 @@ static __always_inline void note_holding(void)
 	own->tick = now;
 }
 
-/* Changes a server's active and inactive connections, each by one at most. */
-__noinline int change_load(__u32 real, int active, int inactive)
+/* change_load() where several processors open many connections. */
+__noinline int change_shared_load(__u32 real, int active, int inactive)
 {
 	__u64 due, held;
 	struct own *own = take_own(OWN_LOADS + (real & 1023), real & REAL_MASK, &due);
@@ -99,6 +99,17 @@ __noinline int change_load(__u32 real, int active, int inactive)
 	}
 	add_to_load(load, active, inactive);
 	return 0;
+}
+
+/* Changes a server's active and inactive connections, each by one at most. */
+static __always_inline void change_load(__u32 real, int active, int inactive)
+{
+	struct load *load = AT(loads, real);
+
+	if (!opens_alone())
+		change_shared_load(real, active, inactive);
+	else if (load)
+		add_to_load(load, active, inactive);
 }
 
 #endif

@@ -337,6 +337,7 @@ struct busy_mark {
 #define OWN_DEFENCE 1984
 #define OWN_SPILLS 1985
 #define OWN_HOLDING 1986 /* note_holding() of include/load.h */
+#define OWN_OPENINGS 1987 /* note_openings() of include/busy.h; only its mark */
 #define OWN_SLOTS 2048
 
 /* Of the keys with one hash. */
@@ -683,7 +684,7 @@ struct config {
 	__u16 first_port; /* in host order, as the next two */
 	__u16 gap_from;
 	__u16 gap;
-	__u16 spare;
+	__u16 several; /* programs set it, Java clears it each second: several processors open many connections */
 	__u32 ports_crowded; /* programs set it, Java clears it: free ports had no free slot in local_ports */
 	__u64 awaiting_from; /* CLOCK_MONOTONIC, ns: from then on as with KNOB_AWAITING; 0: never */
 };

@@ -78,7 +78,7 @@ static __always_inline __u32 usable_at(struct slots *s, __u32 slot)
 {
 	struct candidate c;
 
-	look_at(&c, pool_at(s->base + slot), 0);
+	look_at(&c, pool_at(s->base + slot), 0, 1);
 	return c.weight ? c.number : 0;
 }
 

@@ -83,10 +83,8 @@ static __always_inline __u64 cost_of(struct candidate *c, __u32 policy)
 }
 
 /* The next line of servers; 0 when the list has ended. */
-__noinline int least_in_line(struct least *l)
+static __always_inline int scan_line(struct least *l, int shared)
 {
-	if (!l)
-		return 0;
 #pragma nounroll
 	for (int i = 0; i < POOL_LINE; i++) {
 		struct candidate c;
@@ -94,11 +92,11 @@ __noinline int least_in_line(struct least *l)
 
 		if (l->at >= l->end)
 			return 0;
-		look_at(&c, pool_at(l->at), l->policy);
+		look_at(&c, pool_at(l->at), l->policy, shared);
 		l->at++;
 		if (!c.weight)
 			continue;
-		if (l->holder)
+		if (shared && l->holder)
 			add_held(&c, l);
 		if ((l->policy & POLICY_MASK) == POLICY_OVF && c.active > c.weight)
 			continue;
@@ -107,11 +105,23 @@ __noinline int least_in_line(struct least *l)
 		if (l->best && l->cost * weight <= cost * l->weight)
 			continue;
 		l->best = c.number;
-		l->best_at = l->at - 1;
+		if (shared)
+			l->best_at = l->at - 1;
 		l->cost = cost;
 		l->weight = weight;
 	}
 	return 1;
+}
+
+__noinline int least_in_line(struct least *l)
+{
+	return l && scan_line(l, 1);
+}
+
+/* The same where no processor holds anything back. */
+__noinline int least_alone_in_line(struct least *l)
+{
+	return l && scan_line(l, 0);
 }
 
 static __always_inline int compares_connections(__u32 policy)
@@ -199,6 +209,12 @@ __noinline int choose_least(struct pick *p)
 		return -VERDICT_BROKEN;
 	__builtin_memset(l, 0, sizeof(*l));
 	l->policy = p->policy;
+	if (opens_alone() && p->count <= POOL_LINE) {
+		l->at = p->base;
+		l->end = p->base + p->count;
+		least_alone_in_line(l);
+		return l->best ? (int)l->best : -VERDICT_NO_SERVER;
+	}
 	l->holder = bpf_get_smp_processor_id() + 1;
 	own = own_at(l->holder - 1, OWN_HOLDING);
 	if (!own || own_tick() - own->tick > 1)

@@ -38,6 +38,8 @@ PERCPU_MAP(picks, struct pick, 1);
 /* This processor's slot for the ring's cursor. While that is busy, each processor goes round by itself. */
 static __always_inline struct own *own_turn(struct pick *p)
 {
+	if (opens_alone())
+		return 0;
 	return take_cursor(OWN_TURNS + (p->service & 255), (p->service << 1 | p->which) & OWN_NUMBER);
 }
 
@@ -58,7 +60,8 @@ static __always_inline __u32 pool_at(__u32 at)
 	return line ? READ(line->pick[at % POOL_LINE]) & REAL_MASK : 0;
 }
 
-static __always_inline void look_at(struct candidate *c, __u32 number, __u32 policy)
+/* shared: processors may hold back changes, so that a count may be below zero. */
+static __always_inline void look_at(struct candidate *c, __u32 number, __u32 policy, int shared)
 {
 	struct real *real = AT(reals, number);
 	struct load *load = AT(loads, number);
@@ -70,8 +73,12 @@ static __always_inline void look_at(struct candidate *c, __u32 number, __u32 pol
 	if (!real || !load || READ(load->overloaded))
 		return;
 	c->weight = READ(real->weight);
-	c->active = at_least_zero(READ(load->active));
-	c->inactive = at_least_zero(READ(load->inactive));
+	c->active = READ(load->active);
+	c->inactive = READ(load->inactive);
+	if (shared) {
+		c->active = at_least_zero(c->active);
+		c->inactive = at_least_zero(c->inactive);
+	}
 	LEAVE_OUT_ENDED(number, c->active, c->inactive);
 	if (policy & POLICY_ALL_LOAD) {
 		c->active += c->inactive;

@@ -29,7 +29,7 @@ __noinline int turn_in_line(struct turn *t)
 
 		if (t->at >= t->count)
 			return 0;
-		look_at(&c, pool_at(t->base + t->at), 0);
+		look_at(&c, pool_at(t->base + t->at), 0, 1);
 		t->at++;
 		if (c.weight && c.weight >= t->level) {
 			t->found = c.number;

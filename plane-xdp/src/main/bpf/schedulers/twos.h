@@ -31,7 +31,7 @@ __noinline int draw_in_line(struct draw *d)
 
 		if (d->at >= d->end)
 			return 0;
-		look_at(&c, pool_at(d->at), 0);
+		look_at(&c, pool_at(d->at), 0, 1);
 		d->at++;
 		if (!c.weight)
 			continue;

@@ -313,8 +313,8 @@ __noinline int open_conn(struct opening *o)
 	}
 counted:
 	total = traffic_of(number);
-	if (total && !ASKS)
-		total->connections += 1;
+	if (total && !ASKS && unlikely(++total->connections % BUSY == 0))
+		note_openings();
 out:
 	unlock_key(lock);
 	return real;

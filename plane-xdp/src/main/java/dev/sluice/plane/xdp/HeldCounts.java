@@ -1,5 +1,7 @@
 package dev.sluice.plane.xdp;
 
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import java.lang.foreign.MemorySegment;
@@ -16,12 +18,14 @@ final class HeldCounts {
   private static final int COUNTERS = Layout.OWN_TURNS - Layout.OWN_COUNTERS;
   private static final int SLOTS_OF_SERVICE = 4;
 
+  private final MemorySegment config;
   private final MemorySegment owns;
   private final MemorySegment loads;
   private final MemorySegment services;
   private final MemorySegment drops;
 
   HeldCounts(PlaneMaps maps) {
+    config = maps.config;
     owns = maps.owns;
     loads = maps.loads;
     services = maps.services;
@@ -41,6 +45,8 @@ final class HeldCounts {
 
   /** Once a second: the schedulers do not see what a processor held when its packets stopped. */
   void collectAll() {
+    // The programs set it again at once, if it still applies.
+    config.set(JAVA_SHORT, Layout.CONFIG_SEVERAL, (short) 0);
     collect(0, Layout.OWN_TURNS);
   }
 

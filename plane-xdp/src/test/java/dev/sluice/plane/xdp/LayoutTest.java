@@ -141,6 +141,7 @@ class LayoutTest {
     put(e, "offsetof(struct proxied_port, answer_stamp)", Layout.PROXIED_PORT_ANSWER_STAMP);
     put(e, "offsetof(struct proxied_port, state)", Layout.PROXIED_PORT_STATE);
     put(e, "offsetof(struct proxied_port, since)", Layout.PROXIED_PORT_SINCE);
+    put(e, "offsetof(struct config, several)", Layout.CONFIG_SEVERAL);
     put(e, "offsetof(struct config, ports_crowded)", Layout.CONFIG_PORTS_CROWDED);
     put(e, "offsetof(struct config, awaiting_from)", Layout.CONFIG_AWAITING_FROM);
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);

@@ -323,6 +323,7 @@ public final class Layout {
   public static final int CONFIG_FIRST_PORT = 260;
   public static final int CONFIG_GAP_FROM = 262;
   public static final int CONFIG_GAP = 264;
+  public static final int CONFIG_SEVERAL = 266;
   public static final int CONFIG_PORTS_CROWDED = 268;
   public static final int CONFIG_AWAITING_FROM = 272;
   public static final int FEATURE_RULES = 1;
