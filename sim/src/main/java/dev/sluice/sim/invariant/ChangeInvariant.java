@@ -299,10 +299,15 @@ final class ChangeInvariant implements Watcher {
     if (!sameSite && story.any(0, world.now(), fault -> fault.kind() == Kind.SERVER_TAKEN_OUT)) {
       return null; // ends the drain at one site
     }
+    // Whether a director borrows another site's servers depends on the servers of its own file.
+    boolean samePool =
+        sameSite
+            && (site(one).isEmpty()
+                || !(world.has(Kind.SERVER_REMOVED, one) || world.has(Kind.SERVER_REMOVED, other)));
     for (InetAddress server : story.layout().servers()) {
       if (isWritten(one, server) && isWritten(other, server)) {
         boolean same =
-            sameSite
+            samePool
                 ? Objects.equals(inPlane(one, server), inPlane(other, server))
                 : isDrained(one, server) == isDrained(other, server);
         if (!same) {

@@ -181,6 +181,7 @@ final class ConnectionInvariant implements Watcher {
     return heard[election(address)][receiver][sender] > apart
         && world.isMaster(to, address)
         && hasPlane[receiver]
+        && hasPlane[sender]
         && !orders.isForcing()
         && (masters.served(from, address, now, now)
             || masters.served(from, address, now - STRAGGLERS, now - STRAGGLERS));

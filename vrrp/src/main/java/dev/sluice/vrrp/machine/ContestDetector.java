@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * BACKUP becomes MASTER while its master lives ........ a contest
  * BACKUP follows priority 0 without the connections ... a contest
+ * BACKUP follows priority 0 soon after it was cut off . a contest: sync may still be stalled
  * BACKUP follows one master while it hears another .... a contest
  * MASTER hears another master, and stays .............. a contest, once while that one goes on
  * MASTER hears priority 0 ............................. the same: that router was master, too
@@ -26,6 +27,9 @@ final class ContestDetector {
   /** Bounds the memory that adverts with ever new sources can take. */
   private static final int MOST_RIVALS = 16;
 
+  /** After a short outage, a link of connection sync may stall this long before it is given up. */
+  private static final long STALL_NANOS = 5_000_000_000L;
+
   /**
    * Until when the adverts of other masters belong to a contest that was counted; on a backup,
    * until when those routers count as masters.
@@ -33,6 +37,11 @@ final class ContestDetector {
   private final Map<InetAddress, Long> rivals = new HashMap<>();
 
   private @Nullable Predecessor predecessor;
+
+  /** A backup that hears the next advert later than this has missed one. */
+  private long advertDueNanos = Long.MAX_VALUE;
+
+  private long stalledUntilNanos = Long.MIN_VALUE;
 
   /** Until then a master's priority 0 belongs to the meeting in which we yielded to it. */
   private long yieldedUntilNanos = Long.MIN_VALUE;
@@ -57,8 +66,14 @@ final class ContestDetector {
     boolean serves = after.phase() instanceof Phase.Master && !after.offering();
     if (before.phase() instanceof Phase.Backup backup) {
       if (serves) {
-        // Nobody has prepared a daemon that started during a handover.
-        boolean unprepared = (backup.released() || releasedElsewhere) && before.awaitsConnections();
+        if (event instanceof MachineEvent.AdvertSeen advert) {
+          noteGap(advert, now);
+        }
+        // Nobody has prepared a daemon that started, or was cut off, during a handover.
+        boolean unprepared =
+            (backup.released() || releasedElsewhere)
+                && (before.awaitsConnections() || now < stalledUntilNanos);
+        advertDueNanos = Long.MAX_VALUE;
         boolean contested = hearsSecondMaster(backup, now);
         return onTakeover(settings, backup, now) || unprepared || contested;
       }
@@ -94,7 +109,15 @@ final class ContestDetector {
     return state.phase() instanceof Phase.Master master && master.listening();
   }
 
+  private void noteGap(MachineEvent.AdvertSeen advert, long now) {
+    if (now > advertDueNanos) {
+      stalledUntilNanos = now + STALL_NANOS;
+    }
+    advertDueNanos = now + gap(advert.intervalNanos());
+  }
+
   private void onAdvertAsBackup(MachineEvent.AdvertSeen advert, long now) {
+    noteGap(advert, now);
     rivals.remove(advert.source());
     if (advert.priority() > 0) {
       releasedElsewhere = false;

@@ -79,6 +79,21 @@ class ContestTest {
     assertThat(second.router.contests()).isEqualTo(remains ? 1 : 0);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 10})
+  void followingAPriorityZeroIsOneSoonAfterMissedAdverts(int secondsLater) {
+    Node first = one.master(high(), READY);
+    Node second = one.start(low(), READY);
+    one.run(5 * SECOND);
+    second.deaf = true;
+    one.run(1_200 * MILLI);
+    second.deaf = false;
+    one.run(secondsLater * SECOND);
+    first.stop();
+    one.until(second::isMaster);
+    assertThat(second.router.contests()).isEqualTo(secondsLater == 1 ? 1 : 0);
+  }
+
   @Test
   void aGroupThatFollowsAStoppedMasterHasNone() {
     Node first = group.master(high(), READY);
