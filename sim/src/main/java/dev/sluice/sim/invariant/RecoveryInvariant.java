@@ -69,7 +69,7 @@ final class RecoveryInvariant implements Watcher {
     }
     for (InetAddress address : world.layout().virtualAddresses()) {
       String wrong = world.layout().usesVrrp() ? election(address, living) : announcers(address);
-      if (wrong == null && !world.clients().areServed(address)) {
+      if (wrong == null && !areServed(address, living)) {
         wrong = "does not serve all new clients";
       }
       if (wrong != null) {
@@ -97,6 +97,22 @@ final class RecoveryInvariant implements Watcher {
     return world.layout().has(Layout.Option.CONNECTION_SYNC) && inStep < living.size() - 1
         ? "is not in sync with all peers"
         : null;
+  }
+
+  /**
+   * A killed master that never saw a peer keeps its address (docs/concepts/restarts.md). A gateway
+   * that missed the successor's announcement in a split stays with it, and no director can tell.
+   */
+  private boolean areServed(InetAddress address, List<Machine> living) {
+    boolean stranded =
+        world.layout().usesVrrp()
+            && world.story().any(0, world.now(), fault -> fault.kind() == Kind.SPLIT)
+            && world.machines().stream().anyMatch(one -> !one.runs() && one.holds(address));
+    return stranded
+        ? living.stream()
+            .anyMatch(
+                one -> world.isMaster(one, address) && world.clients().areServed(address, one))
+        : world.clients().areServed(address);
   }
 
   private boolean canServe(Machine machine) {
