@@ -36,7 +36,7 @@ public final class OutageBench {
     try (Table table =
         run.table("advert_int", "the master's end", "sluice, ms", "keepalived, ms", "ratio")) {
       List<String> usual = run.quick() ? List.of("0.1") : List.of("1", "0.1", "0.01");
-for (String interval : run.only().isEmpty() ? usual : run.only()) {
+      for (String interval : run.only().isEmpty() ? usual : run.only()) {
         var bench = new OutageBench();
         for (int round = 0; round < run.number(5, 1); round++) {
           run.programs()

@@ -47,7 +47,7 @@ public final class SimulateVerb implements Verb {
                 + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
                 + " ECMP routers. Then --kill, --stop, --start, --freeze and --partition also"
                 + " accept a site's name; --kill, --start and --partition accept a server's"
-                + " address; and every fault may have an end: --kill north@30s..60s. --one-way,"
+                + " address or name; and every fault may have an end: --kill north@30s..60s. --one-way,"
                 + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
         .footer(
             "",

@@ -215,6 +215,14 @@ class SimulateAnnouncedTest {
   }
 
   @Test
+  void aServerIsKilledByItsName() throws IOException {
+    write("", "real_server 192.0.2.23 80 {\n name web3\n" + CHECK + "\n}", CHECK);
+    CommandLine byAddress = simulate("--kill 192.0.2.23@20s");
+    assertThat(played("--kill web3@20s", byAddress.exitCode()))
+        .contains("web3 loses power", "a finds 192.0.2.23:80 down");
+  }
+
+  @Test
   void json() {
     assertThat(played("--kill a@20s --kill b@20s --kill c@30s --json", ExitCode.NO))
         .contains("\"longest_outage_ms\":300.0", "\"class\":\"backup\"", "\"ok\":false");

@@ -12,6 +12,7 @@ import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.override.ServerAddresses;
+import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
@@ -165,7 +166,7 @@ public final class OverrideKeeper {
             lines.add(
                 OverrideText.name(o) + " is not in the file, so its override would be dropped"));
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
-    return lines;
+    return new SentenceNames(file).inAll(lines);
   }
 
   /**
@@ -189,7 +190,7 @@ public final class OverrideKeeper {
       save();
     }
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
-    return lines;
+    return new SentenceNames(file).inAll(lines);
   }
 
   /**

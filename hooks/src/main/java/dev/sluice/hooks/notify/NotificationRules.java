@@ -11,6 +11,7 @@ import dev.sluice.config.model.VrrpSyncGroup;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.hooks.notify.Notification.Call;
 import dev.sluice.hooks.notify.Notification.Pipes;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.lvs.pool.PoolStatus;
@@ -358,14 +359,15 @@ final class NotificationRules {
   private Notification real(PoolEvent event, RealKey key, String word, String cause) {
     String service = names.of(event.service());
     String real = names.of(event.service(), key);
+    RealServer written = settings.mail().noChecker() ? null : names.written(event.service(), key);
     Alert alert =
-        mails(event.service(), key)
+        written != null && written.notification().smtpAlert()
             ? new Alert(
                 "Realserver " + real + " of virtual server " + service + " - " + word,
                 "Real server "
-                    + real
+                    + ObjectNames.label(written.name(), real)
                     + " of "
-                    + service
+                    + labelled(event.service())
                     + " is "
                     + word
                     + ".\nCause: "
@@ -387,7 +389,13 @@ final class NotificationRules {
         config != null && config.notification().smtpAlert()
             ? new Alert(
                 "Virtualserver " + name + " - " + word,
-                "Virtual server " + name + " is " + word + ".\nCause: " + cause + ".\n")
+                "Virtual server "
+                    + labelled(event.service())
+                    + " is "
+                    + word
+                    + ".\nCause: "
+                    + cause
+                    + ".\n")
             : null;
     return new Notification(
         Pipes.LVS,
@@ -397,9 +405,10 @@ final class NotificationRules {
         alert);
   }
 
-  private boolean mails(VirtualServer.Key service, RealKey key) {
-    RealServer real = settings.mail().noChecker() ? null : names.written(service, key);
-    return real != null && real.notification().smtpAlert();
+  /** For the text of a mail. Its subject stays keepalived's, as filters read that. */
+  private String labelled(VirtualServer.Key service) {
+    VirtualServer written = names.written(service);
+    return ObjectNames.label(written == null ? null : written.name(), names.of(service));
   }
 
   private static List<Call> calls(@Nullable Script script) {

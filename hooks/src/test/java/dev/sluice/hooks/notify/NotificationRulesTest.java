@@ -173,6 +173,39 @@ class NotificationRulesTest {
   }
 
   @Test
+  void aMailHasNamesInItsTextAndKeepalivedsSubject() {
+    var notices =
+        new NotificationRules(
+            read(
+                """
+                global_defs {
+                  notification_email {
+                    ops@example.org
+                  }
+                  smtp_server 192.0.2.25
+                }
+                virtual_server 10.0.0.1 80 {
+                  name shop
+                  protocol TCP
+                  real_server 10.0.0.11 8080 {
+                    name web1
+                    smtp_alert
+                  }
+                }
+                """));
+    var real = new RealKey(InetAddress.ofLiteral("10.0.0.11"), 8080);
+
+    assertThat(
+            notices.of(
+                new JournalEvent.Pool(new PoolEvent.RealDown(SERVICE, real, "refused", null))))
+        .extracting(Notification::alert)
+        .containsExactly(
+            new Alert(
+                "Realserver [10.0.0.11]:tcp:8080 of virtual server [10.0.0.1]:tcp:80 - DOWN",
+                "Real server web1 ([10.0.0.11]:tcp:8080) of shop ([10.0.0.1]:tcp:80) is DOWN.\nCause: refused.\n"));
+  }
+
+  @Test
   void servicesAndRealServers() {
     NotificationRules notices = new NotificationRules(Configuration.empty());
     var real = new RealKey(InetAddress.ofLiteral("10.0.0.11"), 8080);

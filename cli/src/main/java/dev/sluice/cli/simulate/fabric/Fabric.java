@@ -103,6 +103,17 @@ record Fabric(
         detectNanos);
   }
 
+  /** The machines of the real servers with this {@code name}. */
+  Set<String> serversNamed(String name) {
+    Set<String> all = new LinkedHashSet<>();
+    directors.stream()
+        .flatMap(director -> director.pools().stream())
+        .flatMap(pool -> pool.realServers().stream())
+        .filter(server -> name.equals(server.name()))
+        .forEach(server -> all.add(Addresses.text(server.address())));
+    return all;
+  }
+
   /** The address of a director for its peers: a reserved one, which no server has. */
   private static InetAddress address(int director) {
     return InetAddress.ofLiteral("240.0." + (director + 1) / 256 + "." + (director + 1) % 256);

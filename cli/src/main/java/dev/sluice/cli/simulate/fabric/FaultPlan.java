@@ -100,6 +100,10 @@ final class FaultPlan {
     if (fabric.directorNames().contains(name)) {
       return Set.of(name);
     }
+    Set<String> named = fabric.serversNamed(name);
+    if (orServer && !named.isEmpty()) {
+      return named;
+    }
     try {
       String server = fabric.servers().get(InetAddress.ofLiteral(name));
       if (server != null && orServer) {
