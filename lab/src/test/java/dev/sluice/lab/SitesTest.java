@@ -154,6 +154,33 @@ class SitesTest {
   }
 
   @Test
+  void aCopiedSiteBlockAndDrainingEverySiteAreTrouble(Lab lab) throws IOException {
+    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    String north = sites.configuration(sites.north(), "", "TUN", "");
+    Director near = sites.start(sites.north(), 0, north);
+    Director far = sites.start(sites.south(), 0, north);
+    awaitTrouble(lab, "was copied from another site", near, far);
+
+    String south = sites.configuration(sites.south(), "backup", "TUN", "");
+    far.configure(Files.readString(far.configurationFile()).replace(north, south));
+    far.reload();
+    lab.await(
+        "the warning to end",
+        () -> TwoSites.inStep(near, 1) && !near.verb("status").out().contains("was copied"));
+    succeeds(near, "drain", "site", "north", "--force");
+    succeeds(near, "drain", "site", "south", "--force");
+    awaitTrouble(lab, "every site is drained", near, far);
+  }
+
+  private static void awaitTrouble(Lab lab, String text, Director... all) {
+    for (Director one : all) {
+      lab.await(
+          "'" + text + "' in status",
+          () -> one.verb("status").out().replaceAll("\\s+", " ").contains(text));
+    }
+  }
+
+  @Test
   @Tag("long")
   void aSiteBorrowsServersAndThenGivesItsClientsAway(Lab lab) {
     var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
