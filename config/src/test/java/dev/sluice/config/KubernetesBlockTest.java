@@ -40,6 +40,18 @@ class KubernetesBlockTest {
   }
 
   @Test
+  void whatIpvsCannotDoIsNamed() {
+    assertThat(load(WHOLE).onIpvs()).isEmpty();
+    String sync = "}\nconnection_sync {\nkey /k\npeer 192.0.2.2\n";
+    assertThat(load(WHOLE + "method nodeport\nlb_algo maglev\n" + sync).onIpvs())
+        .map(Diagnostic::message)
+        .containsExactlyInAnyOrder(
+            "kubernetes has method nodeport, which the kernel's IPVS does not support",
+            "kubernetes has lb_algo maglev, which the kernel's IPVS does not support",
+            "the kernel's IPVS cannot share its connections by connection_sync");
+  }
+
+  @Test
   void falseAfterAlsoWithoutClassTakesNobodysServices() {
     Configuration loaded = load(WHOLE + "also_without_class false\n").configuration();
     assertThat(Objects.requireNonNull(loaded.kubernetes()).alsoWithoutClass()).isFalse();

@@ -3,6 +3,8 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.Map;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -94,6 +96,38 @@ class KernelIpvsTest {
 
     assertThat(director.process().terminate(Lab.PATIENCE)).isNotNull();
     assertThat(host.exec("ipvsadm", "-Sn")).isEqualTo(before);
+  }
+
+  /** From the stored state, as no control plane runs in this kernel. */
+  @Test
+  @Tag("long")
+  void aClustersServicesAreServedOrNamed(Lab lab) throws IOException {
+    Segment near = lab.segment("near");
+    Host client = near.join(lab.host("client"), "10.98.1.9/24");
+    var _ = NamedServer.start(near.join(lab.host("direct"), "10.98.1.11/24").hideVip(DR));
+    Director director =
+        Director.sluice(
+            near.join(lab.host("director"), "10.98.1.1/24"),
+            Requirements.launcher(),
+            "global_defs {\n  lvs_plane ipvs\n}\n"
+                + ConfigBlocks.instance(100, "0.3", TUN, "vip_lease 0")
+                + "kubernetes {\nkubeconfig /nonexistent\ncarried_by web\nnode_check_port 0\npool all "
+                + DR
+                + "-101\n}\n");
+    String service =
+        "service default %1$s %1$s 1 1 sluice.dev%%2Flb 1 32 false 1  TCP 80 0 0 0 %2$s  0 1 %3$s false\n";
+    Files.writeString(
+        Files.createDirectories(director.runtimeDirectory().resolve("state")).resolve("kubernetes"),
+        "kubernetes 1\nnode n1 1 10.98.1.11  false\n"
+            + service.formatted("open", "0", DR)
+            + service.formatted("ranges", "1 10.0.0.0%2F8", NAT));
+    director.start().awaitMaster("web", DR);
+    lab.await("the node to answer", () -> NamedServer.answers(client, DR, 2).containsKey("direct"));
+    lab.await(
+        "the source ranges to be refused",
+        () ->
+            director.ask("status").get("warnings").toString().contains("IPVS has no access lists"));
+    assertThat(director.host().exec("ipvsadm", "-Sn")).contains(DR).doesNotContain(NAT);
   }
 
   private static Host behind(Segment far, Host web, String address) {

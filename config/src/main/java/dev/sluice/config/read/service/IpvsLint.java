@@ -5,6 +5,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.ConnectionLimits;
 import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.Kubernetes;
 import dev.sluice.config.model.PoolPolicy;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
@@ -42,7 +43,10 @@ public final class IpvsLint {
         lint.refused(b, refusing.get(server.address()));
       }
     }
-    lint.settings(config);
+    if (config.kubernetes != null && built.kubernetes() != null) {
+      lint.cluster(config.kubernetes.at, built.kubernetes());
+    }
+    lint.settings(config, built);
     return lint.found.list();
   }
 
@@ -86,17 +90,27 @@ public final class IpvsLint {
     }
   }
 
+  /** What a single Service asks for is known only later, and the plane then names it. */
+  private void cluster(TextSpan at, Kubernetes cluster) {
+    if (cluster.method() != Kubernetes.Method.DIRECT) {
+      unserved(at, "kubernetes has method " + cluster.method().word(), "'method direct'");
+    }
+    if (cluster.scheduler().equals("maglev")) {
+      unserved(at, "kubernetes has lb_algo maglev", "'lb_algo mh' on all directors");
+    }
+  }
+
   private void unserved(VirtualServerBuilder b, String what, String remedy) {
+    unserved(b.at, "virtual_server " + b.label() + " has " + what, remedy);
+  }
+
+  private void unserved(TextSpan at, String what, String remedy) {
     found.add(
         Diagnostic.Severity.ERROR,
         Diagnostics.Effect.NONE,
         LoadResult.UNSERVED_BY_IPVS,
-        b.at,
-        "virtual_server "
-            + b.label()
-            + " has "
-            + what
-            + ", which the kernel's IPVS does not support",
+        at,
+        what + ", which the kernel's IPVS does not support",
         "nobody is served",
         remedy + OR_XDP);
   }
@@ -136,7 +150,7 @@ public final class IpvsLint {
         remedy + OR_XDP);
   }
 
-  private void settings(ConfigurationBuilder config) {
+  private void settings(ConfigurationBuilder config, Configuration built) {
     for (Word name : config.xdpSettings) {
       ignored(
           name.at(),
@@ -152,7 +166,8 @@ public final class IpvsLint {
           "net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
     }
     if (config.connectionSync != null
-        && config.virtualServers.stream().anyMatch(b -> b.server != null)) {
+        && (built.kubernetes() != null
+            || config.virtualServers.stream().anyMatch(b -> b.server != null))) {
       ignored(
           config.connectionSync.at,
           "the kernel's IPVS cannot share its connections by connection_sync",

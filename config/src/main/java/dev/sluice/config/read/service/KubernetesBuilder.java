@@ -31,7 +31,7 @@ public final class KubernetesBuilder {
   private static final Block<KubernetesBuilder> TABLE = Block.named("kubernetes");
   private static final String ANNOUNCE = "announce";
 
-  private final TextSpan at;
+  final TextSpan at;
   private final List<Pool> pools = new ArrayList<>();
   private final List<Net> podNetworks = new ArrayList<>();
   private final List<InetAddress> localAddresses = new ArrayList<>();
