@@ -122,7 +122,7 @@ class KubernetesTest {
     patch("mutable", "{'spec':{'externalTrafficPolicy':'Local'}}");
     awaitWeights("mutable", Map.of());
     awaitAnswer(CLIENT, address, 81, "refused");
-    assertThat(why("service", "default/mutable")).contains("has no pods");
+    await("why", () -> why("service", "default/mutable"), text -> text.contains("has no pods"));
 
     patch(
         "mutable",
@@ -161,7 +161,10 @@ class KubernetesTest {
       String address = cluster.awaitAddress(name);
       awaitWeights(name, Map.of("n1", 1L, "n2", 1L));
       awaitAnswer(CLIENT, address, 80, "web");
-      assertThat(servers(address, 80)).hasSize(1);
+      await(
+          "one pod",
+          () -> servers(address, 80),
+          pods -> pods.equals(Set.of("web1")) || pods.equals(Set.of("web2")));
       patch(name, "{'spec':{'sessionAffinity':'None'}}");
       awaitServers(address, 80, "web1", "web2");
     }
@@ -300,6 +303,7 @@ class KubernetesTest {
         text -> text.contains("is pending: pool tiny has no free IPv4 address"));
     assertThat(first.verb("status").out())
         .contains("Service default/b-waiting: pool tiny", "default/a-older", "pool tiny: 1 of 1");
+    assertThat(first.verb("top").out()).contains("default/a-older");
     assertThat(first.verb("metrics").out())
         .contains("sluice_kubernetes_pending_services 1", "name=\"default/a-older\"");
 
@@ -333,12 +337,62 @@ class KubernetesTest {
               cluster.shell(host, "kubectl --server https://192.0.2.99:6443 get nodes").orThrow())
           .contains("n1", "n2");
     }
-    assertThat(service(director, null).get("connections").number()).isGreaterThanOrEqualTo(2);
+    await("the count", () -> service(director, null).get("connections").number(), n -> n >= 2);
     Duration _ = director.process().terminate(PATIENCE);
   }
 
+  /** A stopped process takes connections, and answers nothing. */
   @Test
   @Order(LAST)
+  void aSlowApiServerHoldsNothingUp() {
+    cluster.service("slow", "web", "", LOCAL);
+    String address = cluster.awaitAddress("slow");
+    awaitServers(address, 80, "web1", "web2");
+    lab.await("the backup to have it", () -> service(second, "slow").present());
+    cluster.pauseApiServer(true);
+    try {
+      Duration _ = first.process().terminate(PATIENCE);
+      second.awaitMaster("cluster", address);
+      awaitServers(address, 80, "web1", "web2");
+
+      first.start();
+      awaitWarning(first, "does not preempt a running master: it has only the Kubernetes Services");
+
+      awaitWarning(second, "no answer in time; the last known Services are served");
+      assertThat(first.holds(address)).isFalse();
+      awaitServers(address, 80, "web1", "web2");
+    } finally {
+      cluster.pauseApiServer(false);
+    }
+    first.awaitMaster("cluster", address);
+    cluster.service("after-slow", "web", "", "");
+    awaitAnswer(CLIENT, cluster.awaitAddress("after-slow"), 80, "web");
+  }
+
+  @Test
+  @Order(LAST + 1)
+  void aMasterWithoutTheBlockGivesWay() throws IOException {
+    cluster.service("carried", "web", "", "");
+    String address = cluster.awaitAddress("carried");
+    lab.await("the backup to have it", () -> service(second, "carried").present());
+    String whole = Files.readString(first.configurationFile());
+    try {
+      first.configure(whole.substring(0, whole.indexOf("kubernetes {")));
+      String _ = first.verb("reload").orThrow();
+      second.awaitMaster("cluster", address);
+      awaitAnswer(CLIENT, address, 80, "web");
+      awaitWarning(first, "serves Kubernetes Services in this instance");
+      assertThat(second.verb("switchover", "cluster").status()).isNotZero();
+      assertThat(second.holds(address)).isTrue();
+    } finally {
+      first.configure(whole);
+      first.reload();
+    }
+    first.awaitMaster("cluster", address);
+  }
+
+  @Test
+  @Order(LAST + 2)
   void forwardingAndFailoverOutliveTheApiServerAndItsRestore() {
     KubernetesPod doomed = cluster.pod("last1", 1, "last");
     KubernetesPod _ = cluster.pod("last2", 2, "last");
@@ -355,10 +409,7 @@ class KubernetesTest {
     lab.await("the backup to have it", () -> service(second, "newer").present());
 
     cluster.stopApiServer();
-    await(
-        "the warning",
-        () -> first.ask("status").get("warnings").text(),
-        text -> text.contains("the last known Services are served"));
+    awaitWarning(first, "the last known Services are served");
     doomed.crash();
     awaitWeights("pods", Map.of("default/last1", 0L, "default/last2", 1L));
     Duration _ = second.process().terminate(PATIENCE);
@@ -478,6 +529,13 @@ class KubernetesTest {
     return service(director, service).get("reals").items().stream()
         .collect(
             Collectors.toMap(real -> real.get("name").text(), real -> real.get("weight").number()));
+  }
+
+  private void awaitWarning(Director director, String words) {
+    await(
+        "the warning",
+        () -> director.ask("status").get("warnings").text(),
+        text -> text.contains(words));
   }
 
   private void awaitWeights(String service, Map<String, Long> weights) {
