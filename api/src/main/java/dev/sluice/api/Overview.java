@@ -68,7 +68,7 @@ public record Overview(
    * @param name each director may have another one; null: another director's
    * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
    * @param priority the effective one
-   * @param addresses of another director the first eight
+   * @param addresses with the excluded and allocated ones; of another director the first eight
    * @param since in this state since; null: another director's
    * @param cause why it is in this state; null: another director's
    * @param master address of the present master; null: none is known, or another director's

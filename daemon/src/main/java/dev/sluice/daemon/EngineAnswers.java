@@ -255,6 +255,7 @@ final class EngineAnswers implements CommandTexts.Subject {
     ConnectionSync sync = running.get().connectionSync();
     return new OverviewReports(
         report(""),
+        parts.vrrp.snapshot(),
         parts.overrides.all().size(),
         sync != null && sync.shareChanges(),
         parts.sync.snapshot(),

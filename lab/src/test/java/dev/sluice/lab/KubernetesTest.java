@@ -304,6 +304,12 @@ class KubernetesTest {
     assertThat(first.verb("status").out())
         .contains("Service default/b-waiting: pool tiny", "default/a-older", "pool tiny: 1 of 1");
     assertThat(first.verb("top").out()).contains("default/a-older");
+    await(
+        "the dashboard's data",
+        () -> first.ask("overview"),
+        all ->
+            all.get("services").text().contains("default/a-older")
+                && all.get("directors").text().contains("192.0.2.200"));
     assertThat(first.verb("metrics").out())
         .contains("sluice_kubernetes_pending_services 1", "name=\"default/a-older\"");
 

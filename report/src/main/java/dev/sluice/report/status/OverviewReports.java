@@ -7,10 +7,14 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpSnapshot;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record OverviewReports(
     StatusReport status,
+    VrrpSnapshot vrrp,
     int changes,
     boolean sharesChanges,
     @Nullable SyncSnapshot peers,
@@ -80,6 +85,10 @@ public record OverviewReports(
   }
 
   private List<Overview.Director> directors() {
+    Map<String, List<String>> excluded = new HashMap<>();
+    for (VrrpSnapshot.Instance i : vrrp.instances()) {
+      excluded.put(i.name(), i.excluded().stream().map(a -> Addresses.text(a.address())).toList());
+    }
     var directors = new ArrayList<Overview.Director>();
     directors.add(
         new Overview.Director(
@@ -88,7 +97,9 @@ public record OverviewReports(
             true,
             true,
             null,
-            status.vrrp().stream().map(OverviewReports::instance).toList(),
+            status.vrrp().stream()
+                .map(v -> instance(v, excluded.getOrDefault(v.name(), List.of())))
+                .toList(),
             null,
             null));
     if (peers != null) {
@@ -97,13 +108,13 @@ public record OverviewReports(
     return directors;
   }
 
-  private static Overview.Instance instance(StatusReport.Vrrp v) {
+  private static Overview.Instance instance(StatusReport.Vrrp v, List<String> excluded) {
     return new Overview.Instance(
         v.name(),
         v.vrid(),
         v.state(),
         v.effectivePriority(),
-        v.vips(),
+        Stream.concat(v.vips().stream(), excluded.stream()).toList(),
         v.since(),
         v.cause(),
         v.master());
