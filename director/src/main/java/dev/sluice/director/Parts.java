@@ -90,7 +90,7 @@ record Parts(
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
     var site = new SiteHealth(addresses, catalog, loader, plane, readiness, drains, peers, out);
-    var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains);
+    var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains, instances);
     var floating = new FloatingAddresses(peers, out);
     var situation =
         new Situation(
@@ -119,7 +119,7 @@ record Parts(
         tables,
         sharing,
         survey,
-        new ServerDrains(sources, catalog, addresses, loader, peers, out),
+        new ServerDrains(sources, catalog, addresses, loader, plane, peers, out),
         new Drift(options, sources, peers, out),
         waits,
         drains,

@@ -15,6 +15,7 @@ import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
+import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
@@ -58,6 +59,7 @@ public final class ServerDrains {
   private final ServiceCatalog catalog;
   private final AddressTable addresses;
   private final PlaneLoader loader;
+  private final PlaneState plane;
   private final Peers peers;
   private final Outbox out;
 
@@ -85,12 +87,14 @@ public final class ServerDrains {
       ServiceCatalog catalog,
       AddressTable addresses,
       PlaneLoader loader,
+      PlaneState plane,
       Peers peers,
       Outbox out) {
     this.sources = sources;
     this.catalog = catalog;
     this.addresses = addresses;
     this.loader = loader;
+    this.plane = plane;
     this.peers = peers;
     this.out = out;
   }
@@ -254,9 +258,11 @@ public final class ServerDrains {
   private void count(Moment now) {
     Set<VirtualServer.Key> services = new HashSet<>();
     watched.values().stream()
-        .filter(WatchedServer::needsCounting)
+        .filter(server -> server.needsCounting(peers.runs()))
         .forEach(server -> services.addAll(catalog.plan().members(server.id.service())));
-    boolean atRest = services.isEmpty() && leases.isEmpty();
+    boolean atRest =
+        leases.isEmpty()
+            && watched.values().stream().noneMatch(server -> server.needsCounting(false));
     countAt =
         now.nanos()
             + Math.max(atRest ? Moment.SECOND : PERIOD_NANOS, watched.size() * NANOS_PER_SERVICE);
@@ -279,7 +285,11 @@ public final class ServerDrains {
       ServerId id = server.id;
       ServicePool pool = catalog.pool(id.service());
       // Before a restart of the watch, which the counters that were asked for may not cover.
-      if (counters != null && pool != null && server.needsCounting()) {
+      // A plane that refused its table may still give the server clients.
+      if (counters != null
+          && pool != null
+          && server.needsCounting(peers.runs())
+          && plane.refusal().isEmpty()) {
         long idle = pool.config().limits().drain().idleSeconds() * Moment.SECOND;
         server.traffic.on(
             sample(pool, id, read), server.serves, server.admin() != null, idle, now.nanos());
@@ -289,7 +299,8 @@ public final class ServerDrains {
           states.computeIfAbsent(id.service(), this::states).get(id.server()),
           isSuspended(id),
           catalog.isSilent(id.service(), id.server())
-              || catalog.isLooping(id.service(), id.server()));
+              || catalog.isLooping(id.service(), id.server()),
+          !plane.refusal().isEmpty());
       Row row = server.row(drained.contains(id) || leases.containsKey(id));
       server.counted(ClusterCount.of(row, peerUse, server.stranded));
       rows.add(row);

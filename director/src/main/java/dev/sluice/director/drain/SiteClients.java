@@ -5,7 +5,9 @@ import dev.sluice.config.model.Protocol;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.cluster.ServiceSurvey;
+import dev.sluice.director.election.Instances;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
@@ -15,11 +17,14 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.ServerUse.Traffic;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,13 +44,13 @@ public final class SiteClients {
   private final ServiceSurvey survey;
   private final Peers peers;
   private final Drains drains;
+  private final Instances instances;
 
   /** Null: this director's site is not drained. */
   private @Nullable TrafficWatch watch;
 
   private long roleChanges;
   private long countAt;
-  private boolean standsBy;
 
   /** Connects the parts. */
   public SiteClients(
@@ -54,13 +59,15 @@ public final class SiteClients {
       PlaneLoader loader,
       ServiceSurvey survey,
       Peers peers,
-      Drains drains) {
+      Drains drains,
+      Instances instances) {
     this.addresses = addresses;
     this.catalog = catalog;
     this.loader = loader;
     this.survey = survey;
     this.peers = peers;
     this.drains = drains;
+    this.instances = instances;
   }
 
   /** Has the counters read while the site is drained. */
@@ -78,6 +85,8 @@ public final class SiteClients {
       countAt = now.nanos() + Math.max(Moment.SECOND, catalog.all().size() * NANOS_PER_SERVICE);
       if (loader.isOpen()) {
         survey.readCounters();
+      } else if (loader.isWanted()) {
+        watch.restart(); // the plane of a killed daemon may be forwarding
       } else {
         on(new Input.Counters(List.of()), now);
       }
@@ -91,12 +100,11 @@ public final class SiteClients {
     }
     int connections = 0;
     long packets = 0;
-    standsBy = false;
+
     for (Plane.ServiceCounters service : read.services()) {
       packets += service.counters().inPackets();
-      if (addresses.isElsewhere(service.key())) {
-        standsBy |= !addresses.owners().of(service.key().address()).isEmpty();
-      } else if (service.key().mark() == 0
+      if (!addresses.isElsewhere(service.key())
+          && service.key().mark() == 0
           && service.key().protocol() != Protocol.UDP
           && !addresses.owners().announced().contains(service.key().address())) {
         // Those of an announced address go on through another site, and leave their entries here.
@@ -126,10 +134,38 @@ public final class SiteClients {
     if (watch == null) {
       return null;
     }
-    // A backup whose master has just gone is about to get its clients.
-    boolean orphaned = standsBy && peers.runs() && directors(drains.siteName()).isEmpty();
     return new DrainStanding.Clients(
-        orphaned ? Traffic.ACTIVE : watch.traffic(), watch.connections());
+        obstacle() != null ? Traffic.ACTIVE : watch.traffic(), watch.connections());
+  }
+
+  /** Why this director cannot tell whether clients still come; null: it can. */
+  private @Nullable String obstacle() {
+    if (loader.isWanted() && !loader.isOpen()) {
+      return "cannot count its clients without the forwarding plane";
+    }
+    // That master may still have clients, or has gone and leaves them to this backup.
+    return standby()
+        .filter(instance -> peers.runs() && !hearsMaster(instance))
+        .map(instance -> "cannot ask the master of " + instance.name() + " for its clients")
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** The instances with services of which this director is not the master. */
+  private Stream<VrrpStatus.Instance> standby() {
+    return instances.all().stream()
+        .filter(instance -> instance.state() != VrrpState.MASTER)
+        .filter(instance ->
+            Stream.concat(instance.addresses().stream(), instance.excluded().stream())
+                .anyMatch(addresses.virtual()::contains));
+  }
+
+  private boolean hearsMaster(VrrpStatus.Instance instance) {
+    DirectorSummary.Router ours = Routers.of(instance);
+    return peers.all().stream()
+        .flatMap(peer -> Stream.ofNullable(peer.summary()))
+        .flatMap(its -> its.routers().stream())
+        .anyMatch(router -> router.state() == DirectorSummary.State.MASTER && router.isSame(ours));
   }
 
   private List<DirectorSummary> directors(@Nullable String site) {
@@ -147,9 +183,15 @@ public final class SiteClients {
     }
     Map<String, DrainStanding.@Nullable Clients> all = new LinkedHashMap<>();
     var notes = new ArrayList<String>();
+    var waitingFor = new ArrayList<String>();
     if (site.equals(drains.siteName())) {
-      all.put("this director", report());
-      if (standsBy && !peers.runs()) {
+      String obstacle = obstacle();
+      if (obstacle == null) {
+        all.put("this director", report());
+      } else {
+        waitingFor.add("this director " + obstacle);
+      }
+      if (!peers.runs() && standby().findAny().isPresent()) {
         notes.add(
             "this director is a backup, and cannot count the master's clients without connection_sync");
       }
@@ -161,10 +203,9 @@ public final class SiteClients {
         all.put(its.name() + " of site " + site, its.standing().clients());
       }
     }
-    if (all.isEmpty() && notes.isEmpty()) {
+    if (all.isEmpty() && notes.isEmpty() && waitingFor.isEmpty()) {
       notes.add("no director of site " + site + " can be reached: its clients are not counted");
     }
-    var waitingFor = new ArrayList<String>();
     long left = 0;
     long idle = 0;
     for (var entry : all.entrySet()) {

@@ -55,7 +55,8 @@ final class TrafficWatch {
   void on(@Nullable Sample sample, boolean serves, boolean closed, long idleNanos, long now) {
     Sample seen =
         sample == null ? new Sample(connections, connections, Math.max(0, packets)) : sample;
-    if (seen.packets() != packets) {
+    // A connection that a peer has just sent is not idle, although it has had no packet here.
+    if (seen.packets() != packets || seen.connections() > connections) {
       packets = seen.packets();
       silentSince = now;
     }

@@ -80,9 +80,11 @@ final class WatchedServer {
     servingPeers = peers;
   }
 
-  /** Whether its counters have to be read: an empty server that gets nobody stays empty. */
-  boolean needsCounting() {
-    return config != null && !isEnded() && (admin() == null || traffic.traffic() != Traffic.NONE);
+  /** Whether its counters have to be read: an empty server gets connections only from peers. */
+  boolean needsCounting(boolean hasPeers) {
+    return config != null
+        && !isEnded()
+        && (hasPeers || admin() == null || traffic.traffic() != Traffic.NONE);
   }
 
   /**
@@ -90,8 +92,9 @@ final class WatchedServer {
    *
    * @param state null: it has no pool here
    * @param silent {@code passive_check} keeps new clients from it
+   * @param refused the plane still uses an older table
    */
-  void judge(PoolStatus.@Nullable Real state, boolean suspended, boolean silent) {
+  void judge(PoolStatus.@Nullable Real state, boolean suspended, boolean silent, boolean refused) {
     if (config == null || state == null) {
       admission = Admission.ABSENT;
       obstacle = "is no longer configured";
@@ -99,7 +102,12 @@ final class WatchedServer {
       admission = Admission.OUT;
       obstacle = admin() == AdminState.MAINTENANCE ? "is in maintenance" : "is drained";
     } else {
-      obstacle = suspended ? "is not checked here: ha_suspend" : obstacle(state, silent);
+      obstacle =
+          suspended
+              ? "is not checked here: ha_suspend"
+              : refused
+                  ? "may get no clients: the kernel has refused the new table"
+                  : obstacle(state, silent);
       admission = obstacle.isEmpty() ? Admission.READY : Admission.NOT_READY;
     }
   }

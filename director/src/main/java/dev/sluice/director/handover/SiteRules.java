@@ -16,6 +16,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
+import dev.sluice.sync.machine.Greeting;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -123,7 +124,9 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     SiteMove move = move();
     Inquiry.Findings found = compareReturn(move);
     String fate =
-        alone ? null : found.after(ConnectionFate.join(unshared(move), fullNatOnReturn()));
+        ConnectionFate.join(
+            alone ? null : found.after(ConnectionFate.join(unshared(move), fullNatOnReturn())),
+            unknownOnReturn());
     Verdict verdict =
         order.dryRun()
             ? end(new DirectorAnswer("possible", List.of(), null, fate))
@@ -145,9 +148,31 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
   /** What happens to the connections of announced addresses while sync lags; null: nothing. */
   private @Nullable String unshared(SiteMove move) {
     boolean known =
-        now.peers().runs() && move.directors().stream().allMatch(SiteMove.Director::inStep);
+        now.peers().runs()
+            && unreachable().isEmpty()
+            && move.directors().stream().allMatch(SiteMove.Director::inStep);
     Set<InetAddress> announced = now.announced();
     return now.fate(service -> inquiry.isOf(service, announced)).text(known);
+  }
+
+  /** The peers whose site and connections are unknown. */
+  private List<String> unreachable() {
+    return now.peers().all().stream()
+        .filter(peer ->
+            peer.summary() == null
+                && peer.taking().stage() == Stage.APART
+                && !peer.taking().reason().equals(Greeting.ITSELF))
+        .map(peer -> Addresses.text(peer.address()))
+        .toList();
+  }
+
+  /** What may come back from directors that cannot be asked; null: nothing. */
+  private @Nullable String unknownOnReturn() {
+    List<String> peers = unreachable();
+    return peers.isEmpty() || now.announced().isEmpty()
+        ? null
+        : ServiceComparison.some(peers, ", ")
+            + " cannot be reached: connections that began there meanwhile break if they return";
   }
 
   /** The connections that the site would reach by full NAT only; null: there are none. */
