@@ -1,6 +1,8 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
@@ -11,6 +13,7 @@ import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Order;
+import dev.sluice.sync.ServerUse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -134,6 +137,16 @@ final class DirectorThread {
       machine.files.storeOverrides(made.overrides());
       changes.put(++orderNumber, answer);
       give(new Input.Edited(orderNumber, made.values(), "an operator", local));
+    });
+  }
+
+  void await(ServerWait.Until until, ServerUse.ServerId server, Consumer<ServerWaitAnswer> answer) {
+    thread.post(() -> {
+      if (configured && !daemon.isStopping()) {
+        give(new Input.Watched(List.of(server)));
+        settle();
+        answer.accept(view().awaited(until, List.of(server)));
+      }
     });
   }
 

@@ -2,6 +2,8 @@ package dev.sluice.sim.cluster;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.ServiceChange;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.director.DirectorView;
@@ -9,6 +11,7 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.MachineEvent;
@@ -164,6 +167,14 @@ public final class Machine {
   public void change(ServiceChange change, boolean local, Consumer<List<PeerResult>> answer) {
     if (daemon != null) {
       daemon.director.change(change, local, answer);
+    }
+  }
+
+  /** Asks once how far a server is, as {@code --wait} does again and again. */
+  public void await(
+      ServerWait.Until until, ServerUse.ServerId server, Consumer<ServerWaitAnswer> answer) {
+    if (daemon != null) {
+      daemon.director.await(until, server, answer);
     }
   }
 

@@ -72,7 +72,7 @@ final class ChangeInvariant implements Watcher {
   }
 
   private String site(Machine machine) {
-    return story.layout().kind() == Layout.Kind.SITES ? Layout.site(machine.index()) : "";
+    return story.layout().siteOf(machine.index());
   }
 
   private List<Item> items(Machine machine) {
@@ -229,7 +229,10 @@ final class ChangeInvariant implements Watcher {
                 0,
                 world.now(),
                 f ->
-                    f.losesDisk() || f.kind() == Kind.DISK_FULL || f.kind() == Kind.SERVER_REMOVED),
+                    f.losesDisk()
+                        || f.kind().drainsServer()
+                        || f.kind() == Kind.DISK_FULL
+                        || f.kind() == Kind.SERVER_REMOVED),
         machine + " reports a conflict among the changes of one director: " + lost);
   }
 

@@ -38,6 +38,7 @@ final class ConnectionInvariant implements Watcher {
   private final Contact contact;
   private final Orders orders;
   private final Masters masters;
+  private final DrainInvariant drains;
   private final Findings findings;
   private final BiConsumer<Connection, Exemption> exempted;
   private final Map<Integer, Custody> custodies = new HashMap<>();
@@ -86,6 +87,7 @@ final class ConnectionInvariant implements Watcher {
       World world,
       Orders orders,
       Masters masters,
+      DrainInvariant drains,
       Findings findings,
       BiConsumer<Connection, Exemption> exempted) {
     this.world = world;
@@ -93,6 +95,7 @@ final class ConnectionInvariant implements Watcher {
     this.contact = new Contact(story);
     this.orders = orders;
     this.masters = masters;
+    this.drains = drains;
     this.findings = findings;
     this.exempted = exempted;
     this.hasPlane = new boolean[world.machines().size()];
@@ -267,6 +270,9 @@ final class ConnectionInvariant implements Watcher {
             now,
             fault ->
                 fault.hides(server, director)
+                    || (fault.kind() == Kind.SERVER_SHUTS_DOWN
+                        && fault.detail() == server
+                        && !drains.isDrainedOn(by, connection))
                     || (fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
                     || fault.is(Kind.TABLES_REFUSED, director)
                     || (fault.kind().cutsOff() && fault.director() == director && !mustRecheck));

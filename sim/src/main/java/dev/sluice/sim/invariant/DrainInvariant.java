@@ -1,10 +1,14 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.api.ServerDrain;
+import dev.sluice.api.ServiceOverride;
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.director.DirectorView;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
@@ -12,26 +16,52 @@ import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * Compares what directors say of a drained server with its clients. That a failing check breaks
  * none of its connections is a part of {@link Invariant#CONNECTIONS}.
  */
 final class DrainInvariant implements Watcher {
-  /** The longest connection, {@code drain_idle}, and the time for a failover between the two. */
-  private static final long EMPTY_AFTER = 110 * Time.SECOND;
+  /** The longest connection, and then {@code drain_idle} for entries that ended unseen. */
+  static final long EMPTY_AFTER = 95 * Time.SECOND;
 
   private final World world;
   private final Story story;
   private final Contact contact;
+  private final CountableConnections connections;
+  private final VirtualServer.Key service;
   private final boolean drains;
+
+  /** By director, the servers that its last daemon had drained. */
+  private final Map<Integer, Set<RealKey>> drained = new HashMap<>();
+
+  /** The directors that found a server empty as masters, which they may have been in a split. */
+  private final Set<Machine> emptyAsMaster = new HashSet<>();
 
   DrainInvariant(World world) {
     this.world = world;
     this.story = world.story();
     this.contact = new Contact(story);
-    this.drains =
-        story.faults().stream().anyMatch(fault -> fault.kind() == Fault.Kind.DRAIN_SERVER);
+    this.connections = new CountableConnections(world);
+    this.service = Layout.service(story.layout().virtualAddresses().getFirst());
+    this.drains = story.faults().stream().anyMatch(fault -> fault.kind().drainsServer());
+  }
+
+  /** Whether the drain of a connection's server has reached a director. */
+  boolean isDrainedOn(Machine machine, Connection connection) {
+    return connection.service().equals(service)
+        && drained(machine).contains(Objects.requireNonNull(connection.server()));
+  }
+
+  private Set<RealKey> drained(Machine machine) {
+    return drained.computeIfAbsent(machine.index(), _ -> new HashSet<>());
   }
 
   @Override
@@ -39,14 +69,19 @@ final class DrainInvariant implements Watcher {
     if (!drains) {
       return;
     }
-    for (Connection connection : world.clients().open()) {
+    noteOverrides(machine);
+    if (drained(machine).stream().noneMatch(server -> isEmpty(machine, server))) {
+      emptyAsMaster.remove(machine);
+    } else if (world.isMaster(machine, service.address())) {
+      emptyAsMaster.add(machine);
+    }
+    for (Connection connection : connections.now()) {
       Machine via = connection.via();
       RealKey server = connection.server();
       if (via != null
           && server != null
-          && connection.establishedAt() != Time.NEVER
-          && connection.isKnownAt(via)
-          && isDrained(machine, connection.service(), server)
+          && connection.service().equals(service)
+          && isEmpty(machine, server)
           && mustKnow(machine, via, connection)) {
         throw new Violation(
             Invariant.DRAINS,
@@ -61,32 +96,78 @@ final class DrainInvariant implements Watcher {
     }
   }
 
+  private void noteOverrides(Machine machine) {
+    Set<RealKey> its = drained(machine);
+    List<ServiceOverride> overrides = Objects.requireNonNull(machine.view()).overrides().all();
+    for (InetAddress address : story.layout().servers()) {
+      var server = new RealKey(address, service.port());
+      if (overrides.stream()
+          .anyMatch(o -> o.admin() != null && server.toString().equals(o.real()))) {
+        its.add(server);
+      } else {
+        its.remove(server);
+      }
+    }
+  }
+
   /** A master that is cut off cannot tell its peer from a dead one; a backup has to wait. */
   private boolean mustKnow(Machine machine, Machine via, Connection connection) {
     long now = world.now();
     return via == machine
-        || (story.layout().usesVrrp() && !world.isMaster(machine, connection.service().address()))
-        || contact.unbroken(via.index(), machine.index(), now - Contact.RECONNECT, now);
+        || (story.layout().has(Layout.Option.CONNECTION_SYNC)
+            && ((story.layout().usesVrrp()
+                    && !emptyAsMaster.contains(machine)
+                    && isDrainedOn(via, connection)
+                    && connections.isOnlyMaster(via, service.address()))
+                || contact.unbroken(via.index(), machine.index(), now - Contact.RECONNECT, now)));
+  }
+
+  @Override
+  public void reportedUp(Machine machine, int server, long since) {
+    InetAddress address = story.layout().servers().get(server);
+    String deed = machine + " says that " + Addresses.text(address) + " is up";
+    // The answer to a check may have been under way.
+    if (story.throughout(
+        since - story.answerNanos() - Time.SECOND / 2,
+        world.now(),
+        fault -> fault.failsChecks(server, machine.index()))) {
+      throw new Violation(
+          Invariant.DRAINS, deed + ", which has failed its checks since the undrain");
+    }
+    MemoryPlane plane = machine.plane();
+    ServiceTable.Service table = plane == null ? null : plane.service(service);
+    boolean used =
+        table != null
+            && table.reals().stream()
+                .anyMatch(real -> real.weight() > 0 && real.key().address().equals(address));
+    // The servers of another site wait in reserve.
+    if (!used
+        && story.layout().kind() != Layout.Kind.SITES
+        && world.isMaster(machine, service.address())) {
+      throw new Violation(Invariant.DRAINS, deed + ", and gives it no clients");
+    }
   }
 
   @Override
   public void fault(Fault fault, boolean begins) {
+    long now = world.now();
     if (begins
         || fault.kind() != Fault.Kind.DRAIN_SERVER
-        || fault.until() - fault.from() < EMPTY_AFTER) {
+        || fault.from() > now - EMPTY_AFTER
+        || story.any(now - EMPTY_AFTER, now, other -> !other.equals(fault))) {
       return;
     }
-    var server = new RealKey(story.layout().servers().get(fault.detail()), 80);
+    var server = new RealKey(story.layout().servers().get(fault.detail()), service.port());
     for (Machine machine : world.machines()) {
-      if (machine.runs()
-          && !isDrained(
-              machine, Layout.service(story.layout().virtualAddresses().getFirst()), server)) {
+      if (drained(machine).contains(server)
+          && !isEmpty(machine, server)
+          && story.layout().has(Layout.Option.CONNECTION_SYNC)) {
         throw new Violation(Invariant.DRAINS, machine + " still waits for " + server);
       }
     }
   }
 
-  private static boolean isDrained(Machine machine, VirtualServer.Key service, RealKey server) {
+  private boolean isEmpty(Machine machine, RealKey server) {
     DirectorView view = machine.view();
     ServerDrain drain = view == null ? null : view.drain(service, server);
     return drain != null && drain.state().equals("drained");

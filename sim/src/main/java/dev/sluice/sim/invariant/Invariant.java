@@ -12,7 +12,8 @@ public enum Invariant {
   CHANGES("shared changes reach every director, and one that was replaced never returns"),
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
-  DRAINS("a server is reported as drained when it has no connection left, and only then"),
+  DRAINS("a wait for a server ends when it has no connection left, or is up, and only then"),
+  SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   NO_CRASH("no director throws an exception, or spins");

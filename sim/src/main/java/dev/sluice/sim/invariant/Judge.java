@@ -39,7 +39,8 @@ public final class Judge {
     world.watch(recovery);
     var masters = new Masters(world);
     world.watch(masters);
-    world.watch(new ConnectionInvariant(world, orders, masters, findings, exempted));
+    var drains = new DrainInvariant(world);
+    world.watch(new ConnectionInvariant(world, orders, masters, drains, findings, exempted));
     world.watch(new HandoverInvariant(world, orders));
     var quorums = new QuorumInvariant(world, findings);
     world.watch(quorums);
@@ -51,7 +52,10 @@ public final class Judge {
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world));
-    world.watch(new DrainInvariant(world));
+    world.watch(drains);
+    if (SiteInvariant.judges(world.layout())) {
+      world.watch(new SiteInvariant(world));
+    }
     world.watch(new ProviderInvariant(world, findings));
   }
 

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** Judges each director that takes clients from others of its own accord. */
@@ -139,7 +140,7 @@ final class ReadinessInvariant implements Watcher {
     for (int i = 0; service != null && i < servers.size(); i++) {
       InetAddress server = servers.get(i);
       if (!mayBeDown(i, machine)
-          && !isDrained(i)
+          && !isDrained(i, machine)
           && service.reals().stream()
               .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {
         throw new Violation(
@@ -156,6 +157,7 @@ final class ReadinessInvariant implements Watcher {
         world.now(),
         fault ->
             fault.hides(server, director)
+                || (fault.kind() == Kind.SERVER_SHUTS_DOWN && fault.detail() == server)
                 || fault.is(Kind.SERVER_REMOVED, director)
                 || fault.is(Kind.TABLES_REFUSED, director)
                 // Unlike a cable, a port that is blocked for a moment goes unnoticed.
@@ -216,10 +218,13 @@ final class ReadinessInvariant implements Watcher {
     }
   }
 
-  private boolean isDrained(int server) {
+  /** An undrain reaches a director late if that was away. */
+  private boolean isDrained(int server, Machine machine) {
+    long since =
+        Objects.requireNonNull(machine.view()).overrides().isEmpty()
+            ? world.now() - Time.SECOND
+            : 0;
     return story.any(
-        world.now() - Time.SECOND,
-        world.now(),
-        fault -> fault.kind() == Fault.Kind.DRAIN_SERVER && fault.detail() == server);
+        since, world.now(), fault -> fault.kind().drainsServer() && fault.detail() == server);
   }
 }

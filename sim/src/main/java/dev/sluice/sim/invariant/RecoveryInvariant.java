@@ -153,7 +153,11 @@ final class RecoveryInvariant implements Watcher {
 
   private @Nullable String announcers(InetAddress address) {
     for (Machine machine : world.machines()) {
-      if (canServe(machine) != machine.announced().containsKey(address)) {
+      // A director that is cut off misses an undrain, and keeps its last route for that server.
+      boolean drains =
+          world.has(Kind.CABLE, machine)
+              && world.story().any(0, world.now(), fault -> fault.kind().drainsServer());
+      if (!drains && canServe(machine) != machine.announced().containsKey(address)) {
         return "is " + RouteClass.word(machine.announced().get(address)) + " at " + machine;
       }
     }

@@ -47,7 +47,8 @@ final class TruthInvariant {
             fault ->
                 fault.director() == machine.index()
                     || fault.kind() == Kind.SERVER_DIES
-                    || fault.kind() == Kind.DRAIN_SERVER);
+                    || fault.kind() == Kind.SERVER_SHUTS_DOWN
+                    || fault.kind().drainsServer());
     return now - changed > story.checksNanos()
         && !machine.frozen()
         && !machine.stopping()
@@ -92,7 +93,9 @@ final class TruthInvariant {
       return;
     }
     for (RealServer server : pool.config().realServers()) {
-      boolean answers = world.network().server(machine, server.address());
+      boolean answers =
+          world.network().server(machine, server.address())
+              && world.network().isHealthy(server.address());
       boolean used =
           service.reals().stream()
               .anyMatch(real -> real.weight() > 0 && real.key().address().equals(server.address()));
@@ -104,7 +107,8 @@ final class TruthInvariant {
           "a wrong state of a server");
     }
     boolean here = machine.holds(address) || machine.announced().containsKey(address);
-    if (here && view.holds(address, Purpose.HEALTH).isEmpty()) {
+    // A probe would count as a client of a drained site.
+    if (here && view.holds(address, Purpose.HEALTH).isEmpty() && !world.clients().haveLeft()) {
       require(
           machine,
           world.clients().areServed(address, machine),

@@ -50,7 +50,7 @@ final class Forwarder {
     Entry entry = table.find(flow, now);
     if (entry != null && !isReusable(entry, segment)) {
       boolean stays = awaiting && !opens;
-      boolean leaving = !entry.server.removed && !stays && isLeaving(entry.server, opens);
+      boolean leaving = !entry.server.removed && !stays && isLeaving(entry.server, opens, datagram);
       if (!entry.server.removed && !leaving) {
         entry.follow(segment, now);
         onPacket.accept(entry);
@@ -121,10 +121,11 @@ final class Forwarder {
   }
 
   /** Whether a connection leaves a server that is in the table. */
-  private static boolean isLeaving(Server server, boolean opens) {
+  private static boolean isLeaving(Server server, boolean opens, boolean datagram) {
     return switch (server.real.lost()) {
       case NO -> false;
-      case DRAINED, DRAINED_WITH_FLOWS -> opens;
+      case DRAINED -> opens;
+      case DRAINED_WITH_FLOWS -> opens && !datagram;
       case ENDED -> true;
       case FAILED ->
           switch (server.service.applied.features().lostServer()) {

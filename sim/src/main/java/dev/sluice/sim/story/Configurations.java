@@ -120,9 +120,11 @@ public final class Configurations {
     if (layout.has(Option.SYNC_GROUP)) {
       text.append(block("vrrp_sync_group both", block("group", name(file, 0), name(file, 1))));
     }
-    if (layout.kind() == Layout.Kind.SITES) {
-      String network = "network 10." + (1 + file.director % 2) + ".0.0/16";
-      text.append(block("site " + Layout.site(file.director), network, "quorum 1"));
+    String site = layout.siteOf(file.director);
+    if (!site.isEmpty()) {
+      String network = "network 10." + (site.equals(Layout.site(0)) ? 1 : 2) + ".0.0/16";
+      String borrowing = layout.has(Option.EAGER_BORROWING) ? "borrow_below 100%" : "";
+      text.append(block("site " + site, network, "quorum 1", borrowing));
     }
     if (layout.has(Option.CONNECTION_SYNC)) {
       text.append(

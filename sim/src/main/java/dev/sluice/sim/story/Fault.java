@@ -50,8 +50,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     SERVER_DIES("X dies", "X is back"),
     /** The detail is the server, or {@link #ALL_SERVERS}. */
     BLIND("D no longer reaches X", "D reaches X again"),
-    /** On every director that runs; the detail is the server. */
+    /** In the first service, on every director or as a shared change; the detail is the server. */
     DRAIN_SERVER("X is drained", "X is undrained"),
+    /** The same with {@code maintenance}. */
+    MAINTAIN_SERVER("X goes into maintenance", "X is undrained"),
+    CLIENTS_LEAVE("name servers send new clients elsewhere", "new clients come again"),
     /** It goes on serving; the detail is the server. */
     SERVER_SHUTS_DOWN("X fails its checks", "X passes its checks"),
     /** The detail is the step in seconds. */
@@ -85,6 +88,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     /** Whether it is a runtime override. */
     public boolean isChange() {
       return this == SHARED_DRAIN || this == WEIGHT_SET || this == SERVER_TAKEN_OUT;
+    }
+
+    /** Whether an operator keeps new clients from a server that has some. */
+    public boolean drainsServer() {
+      return this == DRAIN_SERVER || this == MAINTAIN_SERVER;
     }
 
     /** Whether a new daemon starts at its end. */
@@ -148,6 +156,13 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
         || (is(Kind.BLIND, of) && (detail == server || detail == ALL_SERVERS));
   }
 
+  /** Whether the checks of a server fail on a director. */
+  public boolean failsChecks(int server, int of) {
+    return hides(server, of)
+        || (kind == Kind.SERVER_SHUTS_DOWN && detail == server)
+        || (kind.cutsOff() && director == of);
+  }
+
   /** Its beginning or its end, in words. */
   public String text(boolean begins, Layout layout) {
     String x =
@@ -156,7 +171,12 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
           case POWER_CUT -> losesDisk() ? " and its disk" : "";
           case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT ->
               Layout.managed(layout.servers().get(detail));
-          case SERVER_REMOVED, SERVER_DIES, BLIND, DRAIN_SERVER, SERVER_SHUTS_DOWN ->
+          case SERVER_REMOVED,
+              SERVER_DIES,
+              BLIND,
+              DRAIN_SERVER,
+              MAINTAIN_SERVER,
+              SERVER_SHUTS_DOWN ->
               detail == ALL_SERVERS ? "its servers" : Addresses.text(layout.servers().get(detail));
           case SWITCHOVER, DRAIN, DRAIN_SITE -> detail == FORCED ? " --force" : "";
           default -> String.valueOf(detail);

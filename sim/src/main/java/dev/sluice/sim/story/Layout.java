@@ -56,7 +56,11 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     /** A provider moves one more address, which follows the first instance. No client uses it. */
     FLOATING_ADDRESS,
     /** The first instance, or {@code announce}, carries the Services of a cluster. */
-    KUBERNETES
+    KUBERNETES,
+    /** Of {@link Kind#SITES}: a site borrows as soon as one of its own servers is down. */
+    EAGER_BORROWING,
+    /** Of {@link Kind#VRRP}: all directors are the site north, which name servers choose. */
+    SITE_BY_DNS
   }
 
   public Layout {
@@ -90,6 +94,11 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
   /** The site of a director, where there are sites. */
   public static String site(int director) {
     return director % 2 == 0 ? "north" : "south";
+  }
+
+  /** The site of a director in this layout; empty: it has none. */
+  public String siteOf(int director) {
+    return kind == Kind.SITES ? site(director) : has(Option.SITE_BY_DNS) ? site(0) : "";
   }
 
   /** A director's own address. */

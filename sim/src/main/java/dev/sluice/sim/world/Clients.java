@@ -44,6 +44,13 @@ public final class Clients implements Watcher {
     return Collections.unmodifiableList(open);
   }
 
+  /** Whether name servers send new clients elsewhere now. */
+  public boolean haveLeft() {
+    return world
+        .story()
+        .any(world.now(), world.now(), fault -> fault.kind() == Fault.Kind.CLIENTS_LEAVE);
+  }
+
   /** Each open connection sends a packet now. */
   public void speakAll() {
     List.copyOf(open).forEach(this::send);
@@ -125,7 +132,7 @@ public final class Clients implements Watcher {
   // -----------------------------------------------------------------------------
 
   private void connect() {
-    if (open.size() >= MOST_OPEN) {
+    if (open.size() >= MOST_OPEN || haveLeft()) {
       return;
     }
     var connection =
@@ -164,6 +171,7 @@ public final class Clients implements Watcher {
         connection.server == null
             ? Segment.SYN
             : world.now() >= connection.closesAt ? Segment.FIN : Segment.DATA;
+    connection.closing = segment == Segment.FIN;
     InetAddress address = connection.service().address();
     switch (connection.send(via, segment)) {
       case Verdict.Forwarded(var server)

@@ -2,6 +2,7 @@ package dev.sluice.sim.world;
 
 import dev.sluice.config.model.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
@@ -28,6 +29,7 @@ public final class Connection {
 
   long closesAt;
   long sendsAt;
+  boolean closing;
 
   /** The pause before the next retransmission; 0: the last packet was answered. */
   long backoffNanos;
@@ -72,6 +74,16 @@ public final class Connection {
     return plane != null
         && server != null
         && server.equals(plane.serverOf(service, client, port()));
+  }
+
+  /** The same, that server is in the plane's table, and the client has not sent its FIN. */
+  public boolean goesOnAt(Machine machine) {
+    MemoryPlane plane = machine.plane();
+    ServiceTable.Service table = plane == null ? null : plane.service(service);
+    return table != null
+        && !closing
+        && isKnownAt(machine)
+        && table.reals().stream().anyMatch(real -> real.key().equals(server));
   }
 
   /** When the packet that ends its handshake got through; {@link Time#NEVER}: none did yet. */

@@ -5,7 +5,6 @@ import dev.sluice.api.ServiceChange;
 import dev.sluice.api.ServiceChange.Operation;
 import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.director.port.Order;
-import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
@@ -20,6 +19,7 @@ final class FaultInjector {
   private final World world;
   private final Story story;
   private final Configurations files;
+  private final Deployment deployment;
   private int orders;
   private int weight = 1;
 
@@ -27,6 +27,7 @@ final class FaultInjector {
     this.world = world;
     this.story = world.story();
     this.files = files;
+    this.deployment = new Deployment(world);
   }
 
   void plan(SplittableRandom random) {
@@ -67,15 +68,8 @@ final class FaultInjector {
       case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
       case ISOLATION, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
-      case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN -> {}
-      case DRAIN_SERVER -> {
-        var change =
-            ServiceChange.of(
-                begins ? ServiceChange.Operation.DRAIN : ServiceChange.Operation.UNDRAIN,
-                null,
-                Addresses.text(story.layout().servers().get(fault.detail())));
-        world.machines().forEach(each -> each.change(change, true, _ -> {}));
-      }
+      case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN, CLIENTS_LEAVE -> {}
+      case DRAIN_SERVER, MAINTAIN_SERVER -> deployment.change(fault, begins);
     }
   }
 
@@ -138,7 +132,7 @@ final class FaultInjector {
             String instance = machine.setup().configuration().vrrpInstances().getFirst().name();
             yield new Order.Switchover(new SwitchoverOrder(instance, null, !begins, force), false);
           }
-          case DRAIN_SITE -> new Order.DrainSite(Layout.site(machine.index()), drain);
+          case DRAIN_SITE -> new Order.DrainSite(story.layout().siteOf(machine.index()), drain);
           default -> new Order.DrainDirector(drain);
         };
     int number = orders++;

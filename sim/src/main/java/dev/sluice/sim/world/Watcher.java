@@ -26,4 +26,7 @@ public interface Watcher extends Observer {
 
   /** A director has ended a connection; {@code how} is a sentence part. */
   default void broken(Connection connection, Machine by, String how) {}
+
+  /** An {@code undrain --wait} that began at {@code since} has succeeded. */
+  default void reportedUp(Machine machine, int server, long since) {}
 }

@@ -126,4 +126,18 @@ final class Watchers implements Watcher {
       watcher.called(machine, call, answer);
     }
   }
+
+  @Override
+  public void settled(Machine machine) {
+    for (Watcher watcher : all) {
+      watcher.settled(machine);
+    }
+  }
+
+  @Override
+  public void reportedUp(Machine machine, int server, long since) {
+    for (Watcher watcher : all) {
+      watcher.reportedUp(machine, server, since);
+    }
+  }
 }

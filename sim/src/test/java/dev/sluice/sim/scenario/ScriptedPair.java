@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.DirectorOrder;
+import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServiceChange;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.director.port.Order;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Cluster;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.MachineSpec;
@@ -14,6 +17,7 @@ import dev.sluice.sim.cluster.Observer;
 import dev.sluice.sim.cluster.Physics;
 import dev.sluice.sim.cluster.Reach;
 import dev.sluice.sim.cluster.Setup;
+import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.BareEnvironment;
@@ -22,9 +26,14 @@ import dev.sluice.sim.story.Time;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Two simulated directors with a test's own configurations, driven step by step. */
 final class ScriptedPair {
@@ -57,6 +66,9 @@ final class ScriptedPair {
   /** Whether the two hear each other. */
   boolean connected = true;
 
+  /** The servers that fail their checks, and go on serving. */
+  final Set<InetAddress> shuttingDown = new HashSet<>();
+
   /** The changes of state so far, as "a web MASTER: CAUSE". */
   final List<String> changes = new ArrayList<>();
 
@@ -80,6 +92,11 @@ final class ScriptedPair {
           @Override
           public boolean server(Machine from, InetAddress server) {
             return true;
+          }
+
+          @Override
+          public boolean isHealthy(InetAddress server) {
+            return !shuttingDown.contains(server);
           }
         };
     List<MachineSpec> specs = List.of(spec("a", 1, fileOfA), spec("b", 2, fileOfB));
@@ -171,10 +188,32 @@ final class ScriptedPair {
 
   /** Runs {@code drain director} or {@code undrain director}, and waits for its answer. */
   DirectorAnswer order(Machine on, DirectorOrder order) {
+    return order(on, new Order.DrainDirector(order));
+  }
+
+  /** The same for any drain of directors. */
+  DirectorAnswer order(Machine on, Order order) {
     List<Order.Outcome> answers = new ArrayList<>();
-    on.order(new Order.DrainDirector(order), answers::add);
+    on.order(order, answers::add);
     await("an answer to " + order, () -> !answers.isEmpty());
     return ((Order.Drained) answers.getFirst()).answer();
+  }
+
+  /** Makes a runtime override, and waits for the results of the peers. */
+  List<PeerResult> change(Machine on, ServiceChange change, boolean local) {
+    List<List<PeerResult>> answers = new ArrayList<>();
+    on.change(change, local, answers::add);
+    await("an answer to " + change, () -> !answers.isEmpty());
+    return answers.getFirst();
+  }
+
+  /** The weights in a director's plane, by the last byte of the servers' addresses. */
+  static Map<Integer, Integer> weights(Machine of) {
+    MemoryPlane plane = Objects.requireNonNull(of.plane(), "a plane");
+    return plane.table().services().getFirst().reals().stream()
+        .collect(
+            Collectors.toMap(
+                real -> (int) real.key().address().getAddress()[3], ServiceTable.Real::weight));
   }
 
   /** Establishes more connections to {@link #WEB} through a director. */
@@ -192,6 +231,20 @@ final class ScriptedPair {
       assertThat(send(via, i, Segment.DATA))
           .as("connection %d through %s at %s", i, via, now())
           .isEqualTo(firstVerdicts.get(i));
+    }
+  }
+
+  /** Each connection so far sends a packet; returns how many no longer reach their server. */
+  long broken(Machine via) {
+    return IntStream.range(0, firstVerdicts.size())
+        .filter(i -> !send(via, i, Segment.DATA).equals(firstVerdicts.get(i)))
+        .count();
+  }
+
+  /** Each connection so far ends. */
+  void close(Machine via) {
+    for (int i = 0; i < firstVerdicts.size(); i++) {
+      Verdict _ = send(via, i, Segment.FIN);
     }
   }
 

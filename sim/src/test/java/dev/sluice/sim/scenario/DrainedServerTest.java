@@ -1,0 +1,169 @@
+package dev.sluice.sim.scenario;
+
+import static dev.sluice.sim.scenario.ScriptedPair.SERVICE;
+import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
+import static dev.sluice.sim.scenario.ScriptedPair.WEB;
+import static dev.sluice.sim.scenario.ScriptedPair.web;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.PeerResult;
+import dev.sluice.api.ServerWait;
+import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.ServiceChange;
+import dev.sluice.api.ServiceChange.Operation;
+import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.VirtualServer;
+import dev.sluice.director.DirectorView;
+import dev.sluice.director.drain.LastServers;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.plane.Segment;
+import dev.sluice.sim.plane.Verdict;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sync.ServerUse;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.RepetitionInfo;
+
+/** Drains of real servers on a pair with {@code share_changes}. */
+class DrainedServerTest {
+  private static final VirtualServer.Key KEY = Layout.service(WEB);
+  private static final RealKey FIRST = new RealKey(InetAddress.ofLiteral("10.98.0.11"), 80);
+  private static final String CHECKED =
+      SERVICE
+          .replace("protocol TCP", "protocol TCP\nalpha\ndelay_loop 2")
+          .replaceAll("(real_server .*)", "$1\nTCP_CHECK {\nretry 0\n}");
+
+  private static ScriptedPair pair(RepetitionInfo seed, String service) {
+    String both = SYNC.replace("}", "share_changes\n}") + service;
+    return new ScriptedPair(seed.getCurrentRepetition(), both + web(150, ""), both + web(100, ""))
+        .start();
+  }
+
+  private static ServiceChange first(Operation operation) {
+    return ServiceChange.of(operation, null, FIRST.toString());
+  }
+
+  private static DirectorView view(Machine of) {
+    return Objects.requireNonNull(of.view());
+  }
+
+  private static String state(Machine on) {
+    return Objects.requireNonNull(view(on).drain(KEY, FIRST)).state();
+  }
+
+  private static ServerWaitAnswer ask(ScriptedPair pair, Machine on, ServerWait.Until until) {
+    List<ServerWaitAnswer> answers = new ArrayList<>();
+    on.await(until, new ServerUse.ServerId(KEY, FIRST), answers::add);
+    pair.pass(1);
+    return answers.getFirst();
+  }
+
+  @RepeatedTest(5)
+  void maintenanceAndItsEndResetNoConnection(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, CHECKED);
+    pair.connect(pair.a, 4);
+    pair.change(pair.b, first(Operation.MAINTENANCE), false);
+    pair.shuttingDown.add(FIRST.address());
+    pair.stays("all go on", 10, () -> pair.broken(pair.a) == 0);
+    assertThat(state(pair.a)).isEqualTo("maintenance");
+
+    pair.shuttingDown.clear();
+    pair.b.change(first(Operation.UNDRAIN), false, _ -> {});
+    pair.stays("all go on", 10, () -> pair.broken(pair.a) == 0);
+    assertThat(ScriptedPair.weights(pair.a)).containsEntry(11, 1);
+  }
+
+  @RepeatedTest(5)
+  void aDeadlineResetsTheConnectionsOnTheNextMasterToo(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, CHECKED);
+    pair.connect(pair.a, 4);
+    pair.change(
+        pair.a,
+        new ServiceChange(
+            Operation.DRAIN, null, FIRST.toString(), null, 20L, ServiceChange.Then.RESET, null),
+        false);
+    pair.pass(2);
+    pair.a.powerOff();
+    pair.pass(10);
+    assertThat(pair.broken(pair.b)).isZero();
+    assertThat(state(pair.b)).isEqualTo("draining");
+
+    pair.pass(15);
+    assertThat(pair.broken(pair.b)).isEqualTo(2);
+    assertThat(state(pair.b)).isEqualTo("drained");
+  }
+
+  @RepeatedTest(5)
+  void theBackupWaitsUntilTheMasterGivesTheServerClients(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, CHECKED);
+    pair.change(pair.a, first(Operation.DRAIN), false);
+    pair.change(pair.b, first(Operation.UNDRAIN), true);
+    for (int i = 0; i < 15; i++) {
+      assertThat(ask(pair, pair.b, ServerWait.Until.UP).done()).isFalse();
+    }
+    assertThat(ScriptedPair.weights(pair.a)).as("--local").containsEntry(11, 0);
+    assertThat(view(pair.a).peerDifferences()).hasSize(1);
+
+    pair.change(pair.b, first(Operation.UNDRAIN), false);
+    pair.await("the server to be up", () -> ask(pair, pair.b, ServerWait.Until.UP).done());
+    assertThat(ScriptedPair.weights(pair.a)).containsEntry(11, 1);
+  }
+
+  @RepeatedTest(5)
+  void aChangeMayBeRepeatedOnTheOtherDirector(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, CHECKED);
+    for (Operation operation :
+        List.of(Operation.DRAIN, Operation.UNDRAIN, Operation.REMOVE, Operation.RESET)) {
+      for (Machine on : List.of(pair.a, pair.b)) {
+        assertThat(pair.change(on, first(operation), false))
+            .map(PeerResult::state)
+            .containsExactly(PeerResult.State.APPLIED);
+      }
+    }
+  }
+
+  @RepeatedTest(3)
+  void theLastServerIsKnownAfterADrainOnTheOtherDirector(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, CHECKED);
+    DirectorView view = view(pair.a);
+    List<ServiceChange> keepingOne = List.of(first(Operation.DRAIN).keeping(1));
+    assertThat(LastServers.of(keepingOne, view.plan(), view::pool))
+        .isEqualTo(new LastServers(null, null));
+
+    pair.change(pair.b, ServiceChange.of(Operation.DRAIN, null, "10.98.0.12"), false);
+    assertThat(LastServers.of(keepingOne, view.plan(), view::pool).refusal())
+        .contains("0 healthy servers left");
+    assertThat(LastServers.of(List.of(first(Operation.DRAIN)), view.plan(), view::pool).warning())
+        .contains("the last healthy server");
+  }
+
+  @RepeatedTest(3)
+  void flowsOfUdpStayOnlyWithTheOption(RepetitionInfo seed) {
+    assertThat(flowsThatMove(pair(seed, SERVICE.replace("TCP", "UDP")))).isEqualTo(2);
+    assertThat(flowsThatMove(pair(seed, SERVICE.replace("TCP", "UDP\ndrain_udp")))).isZero();
+  }
+
+  /** Of four, by a drain on the backup. */
+  private static long flowsThatMove(ScriptedPair pair) {
+    datagrams(pair.a);
+    List<Verdict> before = datagrams(pair.a);
+    pair.change(pair.b, first(Operation.DRAIN), false);
+    pair.pass(2);
+    List<Verdict> after = datagrams(pair.a);
+    return IntStream.range(0, 4).filter(i -> !before.get(i).equals(after.get(i))).count();
+  }
+
+  private static List<Verdict> datagrams(Machine via) {
+    var key = new VirtualServer.Key(WEB, 80, Protocol.UDP);
+    InetAddress client = InetAddress.ofLiteral("10.98.0.9");
+    return IntStream.range(0, 4)
+        .mapToObj(
+            i -> Objects.requireNonNull(via.plane()).packet(key, client, 1024 + i, Segment.DATA))
+        .toList();
+  }
+}
