@@ -128,6 +128,10 @@ class ReloadTest {
     long begin = System.nanoTime();
     pair.preferred.configure(after.priority(150));
     pair.preferred.reload();
+    // A signal is not yet a reload, and whoever begins the new election first may win it.
+    pair.await(
+        "the preferred one to have reloaded",
+        () -> RouterPair.sluice(pair.preferred).ask("status").get("generation").text().equals("2"));
     pair.other.configure(after.priority(100));
     pair.other.reload();
     pair.await(
