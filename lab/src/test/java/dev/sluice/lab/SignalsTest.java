@@ -128,13 +128,12 @@ class SignalsTest {
     }
   }
 
+  /** 0 while the daemon does not answer. */
   private static long priority(Daemon daemon) {
-    return Director.ask(daemon.runtime(), "status")
-        .get("vrrp")
-        .items()
-        .getFirst()
-        .get("priority")
-        .number();
+    return Director.ask(daemon.runtime(), "status").get("vrrp").items().stream()
+        .mapToLong(instance -> instance.get("priority").number())
+        .findFirst()
+        .orElse(0);
   }
 
   private static Daemon start(Lab lab, String name, Way way) throws IOException {
