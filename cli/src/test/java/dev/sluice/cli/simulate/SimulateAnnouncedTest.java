@@ -219,7 +219,7 @@ class SimulateAnnouncedTest {
     write("", "real_server 192.0.2.23 80 {\n name web3\n" + CHECK + "\n}", CHECK);
     CommandLine byAddress = simulate("--kill 192.0.2.23@20s");
     assertThat(played("--kill web3@20s", byAddress.exitCode()))
-        .contains("web3 loses power", "a finds 192.0.2.23:80 down");
+        .contains("web3 loses power", "a finds web3 (192.0.2.23:80) down");
   }
 
   @Test

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,9 @@ final class ClientSymptoms {
   /** Whether a service's servers are the nodes or pods of Kubernetes. */
   private final Predicate<VirtualServer.Key> fromCluster;
 
+  /** Adds the names of services and servers to a sentence. */
+  private final UnaryOperator<String> named;
+
   /** When each of these services came into the table. */
   private final Map<VirtualServer.Key, Long> addedAt = new HashMap<>();
 
@@ -100,7 +104,9 @@ final class ClientSymptoms {
       Consumer<JournalEvent> journal,
       ServerInquiries inquiries,
       Predicate<Symptom.Scope> down,
-      Predicate<VirtualServer.Key> fromCluster) {
+      Predicate<VirtualServer.Key> fromCluster,
+      UnaryOperator<String> named) {
+    this.named = named;
     this.down = down;
     this.fromCluster = fromCluster;
     this.journal = journal;
@@ -243,10 +249,9 @@ final class ClientSymptoms {
         mentionedUdp = true;
         LOG.log(
             System.Logger.Level.WARNING,
-            "{0}: {1} sends ICMP packets for the virtual address back here. It keeps its clients,"
-                + " as it may take the port by a NAT rule; if not, run there: sluice realserver add {2}",
-            s.key(),
-            r.key(),
+            "{0} sends ICMP packets for the virtual address back here. It keeps its clients,"
+                + " as it may take the port by a NAT rule; if not, run there: sluice realserver add {1}",
+            named.apply(s.key() + ": " + r.key()),
             Addresses.text(s.key().address()));
       }
       if (looping) {

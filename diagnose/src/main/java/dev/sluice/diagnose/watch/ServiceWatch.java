@@ -60,7 +60,8 @@ public final class ServiceWatch {
             journal,
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
-            view::isFromCluster);
+            view::isFromCluster,
+            sentence -> view.sentences().in(sentence));
     this.links = new LinkWatch(core, this::around, freed);
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);

@@ -49,7 +49,8 @@ class ClientSymptomsTest {
           new ServerInquiries(
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
           _ -> false,
-          _ -> fromCluster);
+          _ -> fromCluster,
+          sentence -> sentence);
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;
   private long second;

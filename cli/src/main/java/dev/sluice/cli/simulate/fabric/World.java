@@ -9,6 +9,7 @@ import dev.sluice.cli.simulate.fabric.Fault.Kind;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.sim.cluster.Cluster;
 import dev.sluice.sim.cluster.Machine;
@@ -173,10 +174,10 @@ final class World implements Observer, Reach, Clients.Network {
   public void effect(Machine machine, Effect effect) {
     switch (effect) {
       case Effect.ApplyTable _ -> change();
-      case Effect.Event(JournalEvent.Pool(PoolEvent.RealUp up, var _)) ->
-          tell(machine.name() + " finds " + up.real() + " up");
-      case Effect.Event(JournalEvent.Pool(PoolEvent.RealDown down, var _)) ->
-          tell(machine.name() + " finds " + down.real() + " down");
+      case Effect.Event(JournalEvent.Pool(PoolEvent.RealUp up, var names)) ->
+          tell(machine.name() + " finds " + ObjectNames.label(names.real(), up.real()) + " up");
+      case Effect.Event(JournalEvent.Pool(PoolEvent.RealDown down, var names)) ->
+          tell(machine.name() + " finds " + ObjectNames.label(names.real(), down.real()) + " down");
       case Effect.Event(JournalEvent.Announce(AnnounceEvent.Changed to)) -> {
         String reason = to.cause().split("; remedy: ", -1)[0];
         lines.add(
