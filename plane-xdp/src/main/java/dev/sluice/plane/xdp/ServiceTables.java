@@ -161,7 +161,7 @@ final class ServiceTables {
   }
 
   /**
-   * Leaves out the services that are in force at their place in the table: mostly all but a few.
+   * Skips the services that are already active and have not moved: usually all but a few.
    *
    * @param wanted gets the table's other services
    * @return the plane's other services
