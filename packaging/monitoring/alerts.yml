@@ -13,7 +13,7 @@ groups:
           summary: No director is MASTER of {{ $labels.exported_instance }}, so nobody has its addresses.
           remedy: >-
             Run 'sluice why instance {{ $labels.exported_instance }}' on each director of
-            {{ $labels.job }}: it names each fault, such as an interface or a script. Mend one of them.
+            {{ $labels.job }}: it names each fault, such as an interface or a script. Fix one of them.
 
       - alert: SluiceTwoMasters
         expr: sum by (job, exported_instance) (sluice_vrrp_state{state="MASTER"}) > 1
@@ -23,7 +23,7 @@ groups:
         annotations:
           summary: "{{ $value }} directors are MASTER of {{ $labels.exported_instance }}, so clients reach one or the other."
           remedy: >-
-            The directors do not hear each other: look at the switch between them, and at firewalls
+            The directors do not receive each other's adverts: check the switch, and firewalls
             that drop VRRP (IP protocol 112). To serve clients meanwhile, run 'sluice stop' on one.
 
       - alert: SluiceAllDirectorsDown
@@ -51,7 +51,7 @@ groups:
           summary: "{{ $labels.service }} has too few servers that pass their checks, as {{ $labels.instance }} sees it."
           remedy: >-
             Run 'sluice status' on {{ $labels.instance }}: it lists the servers that are down, and
-            what each check got. Start the servers, or mend the way to them.
+            what each check got. Start the servers, or fix the path to them.
 
       - alert: SluiceClientsNotServed
         expr: >-
@@ -66,7 +66,7 @@ groups:
           summary: "Clients of {{ $labels.service }} get no answer although checks pass ({{ $labels.kind }})."
           remedy: >-
             Run 'sluice status' on {{ $labels.instance }}: under Trouble it has the probable cause
-            and the command that mends it.
+            and the command that fixes it.
 
       - alert: SluiceNotForwarding
         expr: count by (job, instance) (sluice_service_not_forwarded{clients="here"}) > 0

@@ -35,7 +35,7 @@ if [ -d /run/systemd/system ]; then
   elif refusal=$(/usr/bin/sluice reload 2>&1 | grep 'was refused'); then
     # The new daemon would have to start with a file that the running one does not take.
     echo "$refusal" >&2
-    echo "sluice: the daemon of the version before runs on. Mend this, then 'systemctl kill -s KILL --kill-who=main sluice; systemctl start sluice'" >&2
+    echo "sluice: the previous daemon keeps running. Fix this, then run 'systemctl kill -s KILL --kill-who=main sluice; systemctl start sluice'" >&2
   elif systemctl --quiet is-active sluice.service; then
     # Killed, not stopped: the new daemon takes over addresses, forwarding and connections.
     pid=$(systemctl show -p MainPID --value sluice.service)

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param directors this one first
  * @param warnings what needs a human, a sentence each; the first hundred
  * @param moreWarnings whether there are others
- * @param changes how many things hold over the configuration file
+ * @param changes the number of runtime overrides
  * @param services with what is in a row of a list; their servers have answers of their own
  * @param edition names this answer in the next question; null: only changes are numbered
  * @param since {@code services} has only those that changed since this edition; null: all

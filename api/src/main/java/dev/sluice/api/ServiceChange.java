@@ -4,7 +4,7 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of the running services, without a word in the configuration file. It holds over the
+ * A change of the running services, made without editing the configuration file. It overrides the
  * file until it is reset, or until the file drops its object.
  *
  * @param operation the kind of change, which says what of the rest counts

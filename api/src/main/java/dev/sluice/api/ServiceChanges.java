@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Changes that are made as a whole or not at all.
  *
  * @param dryRun only say what would change
- * @param generation of the status that the client has seen: where another one is in force by now,
- *     nothing is changed; null: whatever is in force
+ * @param generation of the status that the client has seen: where another one is active by now,
+ *     nothing is changed; null: whatever is active
  * @param by who changes it, for the log: a user; over HTTP always the token's name
  * @param local with {@code share_changes}: the other directors do not get them. False is kept as
  *     null, since an older daemon refuses the field

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What came of {@link ServiceChanges}.
  *
- * @param generation that is in force now
+ * @param generation that is active now
  * @param dryRun nothing was changed
  * @param refused why nothing was changed; null: it was, or would be
- * @param conflict refused, as another generation is in force than the client has seen
+ * @param conflict refused, as another generation is active than the one that the client has seen
  * @param changes in sentences; empty: everything was like that before
  * @param note what the operator has to know besides; null: nothing
  * @param peers the directors that the changes go to; null: they are not shared

@@ -4,7 +4,7 @@ import io.avaje.jsonb.Json;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was set while the daemon ran, and holds over the configuration file. The state directory has
+ * What was set while the daemon ran, and overrides the configuration file. The state directory has
  * these records, too.
  *
  * @param service its name: {@code 192.0.2.10:80/tcp}, {@code fwmark 7}

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param signs that clients are not served although checks pass, or will not be
  * @param bfdUnmatched packets of no BFD session, by why they were dropped
  * @param peers directors that connections are shared with
- * @param refusal why the newest configuration file is not, or not wholly, in force, in a sentence
+ * @param refusal why the newest configuration file is not, or not wholly, active, in a sentence
  *     that {@code warnings} have, too; null: it is
- * @param fileFaults what the file in force has and the daemon does not run, in sentences that
- *     {@code warnings} have, too
- * @param overrides what was changed while the daemon ran, and holds over the file
+ * @param fileFaults what the active file has and the daemon does not run, in sentences that {@code
+ *     warnings} have, too
+ * @param overrides what was changed while the daemon ran, and overrides the file
  * @param announce the addresses that are announced to routers; null: there are none
  * @param sources the names in DNS and the files that real servers come from
  * @param site of this director; null: it has none
@@ -149,7 +149,7 @@ public record StatusReport(
    * One direction.
    *
    * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code apart}
-   * @param reason why it is not in step; empty: it is
+   * @param reason why it is not in sync; empty: it is
    * @param connections sent since the daemon began, repetitions included
    * @param behindMs age of the newest news that was not confirmed; null: not known
    */
@@ -169,8 +169,8 @@ public record StatusReport(
    * @param fact what was seen
    * @param likely what it probably comes from
    * @param proof the command that shows it
-   * @param remedy the command that mends it
-   * @param otherwise what else may mend it; empty: nothing
+   * @param remedy the command that fixes it
+   * @param otherwise what else may fix it; empty: nothing
    * @param serviceName null: the service has none
    */
   @Json(naming = Json.Naming.LowerUnderscore)

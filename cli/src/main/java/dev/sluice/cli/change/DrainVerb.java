@@ -30,7 +30,7 @@ public final class DrainVerb implements Verb {
     ServiceChangeCall.declareWithDirector(
         spec,
         "Stops new connections to a real server, even from persistent clients;"
-            + " existing ones continue. 'sluice undrain' ends it.",
+            + " existing ones continue. It lasts until 'sluice undrain', even across restarts.",
         "With --wait: exit status 3 if connections are left at the deadline.",
         "",
         "'drain director' gives the addresses of all VRRP instances to the other"

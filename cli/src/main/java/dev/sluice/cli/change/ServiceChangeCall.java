@@ -30,6 +30,10 @@ public final class ServiceChangeCall {
 
   static final String LOCAL = "--local";
 
+  private static final String OVERRIDES =
+      "The change overrides the configuration file until 'sluice reset', even across restarts.";
+  private static final String REFUSED = "Exit status 1: it was refused, and nothing has changed.";
+
   private final ParseResult line;
   private final String verb;
 
@@ -41,6 +45,7 @@ public final class ServiceChangeCall {
   /** Declares KIND and NAME, and the options of every such verb. */
   static void declare(CommandSpec spec, String... description) {
     options(spec, description);
+    spec.usageMessage().footer("", OVERRIDES, REFUSED);
     word(spec, "0", "KIND", "real or service");
     word(spec, "1", "NAME", "a name, or an address with or without its port");
   }
@@ -51,8 +56,6 @@ public final class ServiceChangeCall {
     spec.usageMessage()
         .footer(
             "",
-            "For a server or service, the change overrides the configuration file until"
-                + " 'sluice reset', even across restarts.",
             "Exit status 1, or 3 for a director or site: it was refused, and nothing has changed.");
     word(spec, "0", "KIND", "real, service, director or site");
     spec.addPositional(
@@ -68,13 +71,7 @@ public final class ServiceChangeCall {
 
   /** Declares the options alone. */
   public static void options(CommandSpec spec, String... description) {
-    spec.usageMessage()
-        .description(description)
-        .footer(
-            "",
-            "The change overrides the configuration file until 'sluice reset', even across"
-                + " restarts.",
-            "Exit status 1: it was refused, and nothing has changed.");
+    spec.usageMessage().description(description).footer("", REFUSED);
     option(
         spec,
         "VIP:PORT",

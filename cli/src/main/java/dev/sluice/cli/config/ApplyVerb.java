@@ -50,7 +50,8 @@ public final class ApplyVerb implements Verb {
     spec.addOption(
         OptionSpec.builder("--force")
             .type(boolean.class)
-            .description("apply even if it removes everything that is running")
+            .description(
+                "apply even if an error removes something that runs, or nothing would remain")
             .build());
     Output.declare(spec);
   }

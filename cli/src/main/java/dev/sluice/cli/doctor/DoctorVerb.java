@@ -40,10 +40,10 @@ public final class DoctorVerb implements Verb {
     spec.usageMessage()
         .description(
             "Checks this machine as a director: kernel, devices, sysctls, permissions,"
-                + " conflicting daemons. Each line is ok, warn or",
-            "fail, with the command that fixes it. Changes nothing. Exit code 3 if"
-                + " anything fails. Without",
-            "a file it uses the running daemon's configuration, and checks that the"
+                + " conflicting daemons. Each line is ok, warn or"
+                + " fail, with the command that fixes it. Changes nothing. Exit code 3 if"
+                + " anything fails. Without"
+                + " a file it uses the running daemon's configuration, and checks that the"
                 + " installed service is running.");
     spec.addOption(
         OptionSpec.builder("-f", "--use-file")

@@ -24,8 +24,8 @@ public final class RealServerVerb implements Verb {
     spec.usageMessage()
         .description(
             "Sets this machine up to serve a VIP behind a director (direct routing or"
-                + " tunnel): the VIP is added to lo as a host",
-            "address and hidden from ARP. Needs no daemon. 'remove' undoes it.");
+                + " tunnel): the VIP is added to lo as a host"
+                + " address and hidden from ARP. Needs no daemon. 'remove' undoes it.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")

@@ -18,10 +18,10 @@ public final class DemoVerb implements Verb {
     spec.usageMessage()
         .description(
             "Builds a whole cluster on this machine out of network namespaces, with real daemons"
-                + " and real packets:",
-            "two directors share a VIP and balance over three web servers; a web server dies, the"
-                + " master dies, both",
-            "come back. Needs root; leaves nothing behind. Exit code 0 only if all of it happened.");
+                + " and real packets:"
+                + " two directors share a VIP and balance over three web servers; a web server dies, the"
+                + " master dies, both"
+                + " come back. Needs root; leaves nothing behind. Exit code 0 only if all of it happened.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")

@@ -47,7 +47,7 @@ public final class TokenVerb implements Verb {
             .required(true)
             .paramLabel("create|list|revoke")
             .type(String.class)
-            .description("add or remove")
+            .description("create a token, list all, or revoke one")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()

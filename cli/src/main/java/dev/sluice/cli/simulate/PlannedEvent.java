@@ -37,7 +37,7 @@ sealed interface PlannedEvent {
       case Kill(int r) -> group.name(r) + " is killed";
       case Freeze(int r, boolean begins) -> group.name(r) + (begins ? " freezes" : " goes on");
       case Cut(int from, int to, boolean begins) ->
-          (begins ? "%s no longer receives from %s" : "%s hears %s again")
+          (begins ? "%s no longer receives from %s" : "%s receives from %s again")
               .formatted(group.name(to), group.name(from));
       case Device(int r, String name, boolean up) ->
           group.name(r) + ": " + name + (up ? " works again" : " fails");

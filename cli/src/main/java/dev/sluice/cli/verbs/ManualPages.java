@@ -84,7 +84,7 @@ final class ManualPages {
     page.heading("FILES")
         .term("/etc/sluice/sluice.conf", "the service's configuration")
         .term("/run/sluice", "control sockets and pid file")
-        .term("/var/lib/sluice", "services added with ipvsadm, restored after a crash");
+        .term("/var/lib/sluice", "runtime overrides, API tokens, events, rollback state");
     return page.heading("SEE ALSO")
         .text(
             CONFIGURATION

@@ -88,8 +88,8 @@ class SimulateTest {
               20.000 s  *     b no longer receives from a
               20.000 s  *     a no longer receives from b
               23.026 s  VI_1  b BACKUP -> MASTER: master 192.0.2.1 fell silent for 3.6 s
-              25.000 s  *     b hears a again
-              25.000 s  *     a hears b again
+              25.000 s  *     b receives from a again
+              25.000 s  *     a receives from b again
               25.028 s  VI_1  b MASTER -> BACKUP: preempted by 192.0.2.1 (priority 150 over 100)
 
             VI_1 (vrid 51, eth0)

@@ -335,6 +335,6 @@ public final class Drift {
     }
     return digests(peer) == null
         ? "it does not report its services: its sluice is of another version, or runs VRRP only"
-        : "it has not answered in time: 'sluice get peers' there shows whether it hears this director";
+        : "it has not answered in time: 'sluice get peers' there shows whether it is connected";
   }
 }

@@ -74,7 +74,7 @@ record Backend(
       return Candidate.absent(
           name,
           pooled
-              ? "its address lies in a pool; take it out of the pool"
+              ? "its address is in a pool; take it out of the pool"
               : "it has no usable " + (family == 32 ? "IPv4" : "IPv6") + " address");
     }
     int ready = pods == null ? 1 : Collections.frequency(pods, State.READY);

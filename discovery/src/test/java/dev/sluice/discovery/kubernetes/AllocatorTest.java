@@ -71,7 +71,7 @@ class AllocatorTest {
     assertThat(new Explanations(cluster.plan()).ofServer("n00"))
         .singleElement()
         .asString()
-        .contains("lies in a pool");
+        .contains("is in a pool");
   }
 
   @Test

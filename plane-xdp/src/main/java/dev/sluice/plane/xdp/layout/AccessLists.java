@@ -71,7 +71,7 @@ public final class AccessLists {
             .filter(prefix -> !before.containsKey(prefix))
             .forEach(prefix -> trie.delete(key(arena, service, prefix)));
         throw new PlaneException(
-            "its lists of clients are not in force: a plane holds "
+            "its allow and deny lists are not active: a plane holds "
                 + trie.info().maxEntries()
                 + " prefixes of all services (allow, deny)",
             e);
