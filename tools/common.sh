@@ -179,7 +179,7 @@ package_modules() {
 build() {
   local log=$root/.build/build.log plugin name
   require_build_tools
-  say "building (the first time takes a minute or two, and fetches libraries) ..."
+  say "building (the first time takes about five minutes on two CPUs, and fetches libraries) ..."
   # The list is taken before the build: an edit during it makes the build stale.
   tracked_sources >"$root/.build/sources"
   # Else a library's old version stays with the new one.
