@@ -18,7 +18,6 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /** The holds that concern the whole director and end after {@code sync_wait}. */
@@ -79,7 +78,9 @@ public final class Waits {
       VrrpStatus.Instance was = before.get(is.name());
       if (was != null) {
         doubt |= is.recoveries() > was.recoveries();
-        retry |= is.state() != was.state() || !Objects.equals(is.master(), was.master());
+        // Not for each change of master: a backup between two masters would cancel its tries for
+        // ever.
+        retry |= is.state() != was.state() || (was.master() == null && is.master() != null);
       }
     }
     instances = next;

@@ -25,6 +25,7 @@ final class Orders implements Watcher {
     final Order order;
     final long at;
     long answeredAt = Time.NEVER;
+    boolean refused;
 
     Given(Machine machine, Order order, long at) {
       this.machine = machine;
@@ -69,16 +70,17 @@ final class Orders implements Watcher {
           case Order.Drained it -> it.answer().result();
           case Order.Failed _ -> "failed";
         };
+    given.refused = result.equals("refused");
     if (!given.isBack() && result.equals("done")) {
       findings.reach(Findings.Landmark.HANDOVER_DONE);
-    } else if (!given.isBack() && result.equals("refused")) {
+    } else if (!given.isBack() && given.refused) {
       findings.reach(Findings.Landmark.HANDOVER_REFUSED);
     }
   }
 
   private Stream<Given> underWay() {
     return all.stream()
-        .filter(given -> given.answeredAt > world.now() - AFTERMATH)
+        .filter(given -> !given.refused && given.answeredAt > world.now() - AFTERMATH)
         .filter(given -> given.answeredAt != Time.NEVER || !diedWithItsDaemon(given));
   }
 

@@ -163,4 +163,29 @@ class RegressionStoriesTest {
 
     var _ = Stories.assertHolds(Story.of(1, layout, Fault.of(Kind.POWER_CUT, A, 10, 11)));
   }
+
+  @Test
+  void aMasterThatWakesToOldAdvertsListensBeforeItTakesOverAgain() {
+    Story story =
+        Story.of(
+            1,
+            PAIR,
+            Fault.of(Kind.FREEZE, B, 12, 28.1),
+            Fault.of(Kind.CABLE, A, 0, 9),
+            Fault.of(Kind.SPLIT, A, 19, 28));
+
+    var _ = Stories.assertHolds(story);
+  }
+
+  @Test
+  void aBackupBetweenTwoMastersNoticesThatASlowServerIsBack() {
+    Story story =
+        Story.of(
+            1,
+            Layout.of(VRRP, 3, FAST_ADVERTS),
+            Fault.of(Kind.SERVER_DIES, A, 0, 8, 14),
+            Fault.of(Kind.ONE_WAY, A, 2, 10, 40));
+
+    var _ = Stories.assertHolds(story.withAnswers(1_800 * Time.MILLI));
+  }
 }

@@ -205,7 +205,7 @@ final class MasterRules {
           advert,
           false,
           Addresses.text(advert.source())
-              + " took over while this daemon stalled, and stays because of nopreempt",
+              + " took over while this director was stalled, and stays because of nopreempt",
           now,
           out);
     }
@@ -362,6 +362,12 @@ final class MasterRules {
         new Phase.Backup(now + transitions.downNanos(ours, interval), interval)
             .hearing(new Phase.MasterHeard(advert.source(), advert.priority(), now, null))
             .steppedDown(steppedDown);
+    if (state.phase() instanceof Phase.Master master
+        && (master.listening() || overslept(state, master, now))) {
+      // The adverts that wait behind this one count by their age, and the last may be old.
+      backup =
+          backup.with(new Phase.Punctuality(now + interval + interval / 2, VrrpTimers.NONE, 0));
+    }
     return transitions.leaveMaster(state, backup, cause, now, out);
   }
 

@@ -137,8 +137,8 @@ class StallNetnsTest {
       assertThat(other.state()).isEqualTo(VrrpState.MASTER);
       assertThat(master.instance().counters().get(VrrpCounter.OVERSLEPT)).isEqualTo(1);
       assertThat(master.instance().election().decisions())
-          .anySatisfy(
-              each -> assertThat(each.text()).contains("took over while this daemon stalled"));
+          .anySatisfy(each ->
+              assertThat(each.text()).contains("took over while this director was stalled"));
     }
   }
 }
