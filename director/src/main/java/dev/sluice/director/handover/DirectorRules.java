@@ -19,7 +19,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,11 +102,7 @@ final class DirectorRules {
   private boolean lacksMaster(Group group) {
     DirectorSummary.Router ours = group.routers().getFirst();
     return !group.hasMaster()
-        && now.peers().all().stream()
-            .flatMap(peer -> Stream.ofNullable(peer.summary()))
-            .flatMap(summary -> summary.routers().stream())
-            .noneMatch(
-                theirs -> theirs.state() == DirectorSummary.State.MASTER && theirs.isSame(ours));
+        && now.peers().all().stream().flatMap(Group::mastersAt).noneMatch(ours::isSame);
   }
 
   /** With --force an obstacle is only named. */

@@ -98,6 +98,24 @@ record Group(List<Instance> members) {
     return lacking;
   }
 
+  /** The addresses that a peer serves by its instances of these, and that these do not have. */
+  Set<InetAddress> onlyAt(Peer peer) {
+    List<DirectorSummary.Router> ours = routers();
+    Set<InetAddress> here = addresses();
+    return mastersAt(peer)
+        .filter(theirs -> ours.stream().anyMatch(theirs::isSame))
+        .flatMap(theirs -> theirs.addresses().stream())
+        .filter(address -> !here.contains(address))
+        .collect(Collectors.toSet());
+  }
+
+  /** The instances that a peer reports as MASTER. */
+  static Stream<DirectorSummary.Router> mastersAt(Peer peer) {
+    return Stream.ofNullable(peer.summary())
+        .flatMap(summary -> summary.routers().stream())
+        .filter(router -> router.state() == DirectorSummary.State.MASTER);
+  }
+
   boolean hasMaster() {
     return members.stream().anyMatch(i -> i.state() == VrrpState.MASTER);
   }

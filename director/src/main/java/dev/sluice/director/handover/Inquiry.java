@@ -104,18 +104,39 @@ final class Inquiry {
    * Compares the services of instances that leave, whose addresses the successor must have, too.
    */
   Findings compare(Group leaving, Peer taking) {
-    Findings services = compare(null, taking, leaving.addresses());
     Set<InetAddress> lacking = canTell(taking) ? leaving.lackingAt(taking) : Set.of();
-    ServiceIndex here = services(null);
-    if (lacking.isEmpty() || here == null) {
-      return services;
+    return Findings.of(
+        List.of(stranded(null, taking, lacking), compare(null, taking, leaving.addresses())));
+  }
+
+  /** The same for instances that come back from their present master. */
+  Findings compareReturn(Peer leaving, Group taking) {
+    return Findings.of(
+        List.of(
+            stranded(leaving, null, taking.onlyAt(leaving)),
+            compare(leaving, null, taking.addresses())));
+  }
+
+  /** Incomplete until a peer that can tell has answered. */
+  Findings awaitAnswer(Peer peer) {
+    return canTell(peer) && services(peer) == null
+        ? new Findings(List.of(), List.of(name(peer)))
+        : Findings.NONE;
+  }
+
+  /** The services at addresses that nobody would have after a move. */
+  private Findings stranded(
+      @Nullable Peer leaving, @Nullable Peer taking, Set<InetAddress> lacking) {
+    ServiceIndex served = lacking.isEmpty() ? null : services(leaving);
+    if (served == null) {
+      return Findings.NONE;
     }
     List<String> losses =
-        here.of(lacking, finder).stream()
+        served.of(lacking, finder).stream()
             .filter(service -> service.forwarded() && service.key().mark() == 0)
             .map(s -> name(taking) + " lacks the address of " + s.key() + " in virtual_ipaddress")
             .toList();
-    return Findings.of(List.of(new Findings(losses, List.of()), services));
+    return new Findings(losses, List.of());
   }
 
   /**

@@ -97,12 +97,12 @@ public record Situation(
     for (Group group : groups) {
       if (group.members().stream().allMatch(Situation::outranksMaster)) {
         DirectorSummary.Router ours = Routers.of(group.first());
-        for (Peer peer : peers.all()) {
-          if (peer.summary() != null
-              && peer.summary().routers().stream()
-                  .anyMatch(r -> r.state() == DirectorSummary.State.MASTER && r.isSame(ours))) {
-            found.add(inquiry.compare(peer, null, group.addresses()));
-          }
+        List<Peer> masters =
+            peers.all().stream().filter(p -> Group.mastersAt(p).anyMatch(ours::isSame)).toList();
+        masters.forEach(peer -> found.add(inquiry.compareReturn(peer, group)));
+        if (masters.isEmpty() && group.master() != null) {
+          // A peer that has only just taken over says so with its answer.
+          peers.all().forEach(peer -> found.add(inquiry.awaitAnswer(peer)));
         }
       }
     }

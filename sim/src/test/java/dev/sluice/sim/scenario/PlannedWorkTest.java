@@ -24,8 +24,12 @@ class PlannedWorkTest {
   private static final String B = SYNC + web(100, "");
 
   private static SwitchoverAnswer switchOver(ScriptedPair pair, Runnable meanwhile) {
+    return order(pair, new SwitchoverOrder("web", null, false, false), meanwhile);
+  }
+
+  private static SwitchoverAnswer order(
+      ScriptedPair pair, SwitchoverOrder order, Runnable meanwhile) {
     List<Order.Outcome> answers = new ArrayList<>();
-    var order = new SwitchoverOrder("web", null, false, false);
     pair.a.order(new Order.Switchover(order, false), answers::add);
     meanwhile.run();
     pair.await("an answer", () -> !answers.isEmpty());
@@ -67,6 +71,26 @@ class PlannedWorkTest {
     pair.b.reload(ScriptedPair.setup(B.replace(".100/24", twoAddresses) + services));
     assertThat(switchOver(pair, () -> {}).result()).isEqualTo("done");
     assertThat(pair.holders(MAIL)).containsExactly(pair.b);
+  }
+
+  @Test
+  void anAddressThatOnlyThePresentMasterHasStopsTheWayBack() {
+    String services = SERVICE + SERVICE.replace(".100 80", ".101 80");
+    String twoAddresses = ".100/24\n10.98.0.101/24";
+    var pair =
+        new ScriptedPair(1, A + SERVICE, B.replace(".100/24", twoAddresses) + services).start();
+    assertThat(switchOver(pair, () -> {}).result()).isEqualTo("done");
+
+    String reason = "this director lacks the address of 10.98.0.101:80/tcp in virtual_ipaddress";
+    var undrain = new DirectorOrder(true, false, true, false);
+    assertThat(pair.order(pair.a, undrain).reason()).startsWith(reason);
+    assertThat(order(pair, new SwitchoverOrder("web", null, true, false), () -> {}).reason())
+        .startsWith(reason);
+    assertThat(pair.holders(MAIL)).containsExactly(pair.b);
+
+    pair.a.reload(ScriptedPair.setup(A.replace(".100/24", twoAddresses) + services));
+    assertThat(pair.order(pair.a, undrain).result()).isEqualTo("done");
+    pair.await("a to have both", () -> pair.holders(MAIL).equals(List.of(pair.a)));
   }
 
   @RepeatedTest(10)
