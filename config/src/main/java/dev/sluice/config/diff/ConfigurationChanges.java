@@ -1,5 +1,6 @@
 package dev.sluice.config.diff;
 
+import dev.sluice.config.model.Authentication;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.Forwarding;
 import dev.sluice.config.model.ForwardingMethod;
@@ -12,6 +13,8 @@ import dev.sluice.config.model.VirtualServer;
 import dev.sluice.config.model.VrrpInstance;
 import dev.sluice.config.model.VrrpSyncGroup;
 import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -107,6 +110,9 @@ public final class ConfigurationChanges {
         if (earlier != null && later != null) {
           defaults(earlier, later).forEach(word -> lost.add(word + " of " + name));
         }
+        if (block instanceof VrrpInstance was && other instanceof VrrpInstance is) {
+          defaults(was, is).forEach(word -> lost.add(word + " of " + name));
+        }
       }
     });
     return lost;
@@ -121,6 +127,28 @@ public final class ConfigurationChanges {
     ClientAddress told = before.fullNat().tells();
     if (told != ClientAddress.HIDDEN && after.fullNat().tells() == ClientAddress.HIDDEN) {
       words.add(told == ClientAddress.TOA ? "toa" : "proxy_protocol");
+    }
+    return words;
+  }
+
+  /** The same for an instance: its peers would ignore its adverts, and both would be master. */
+  private static List<String> defaults(VrrpInstance before, VrrpInstance after) {
+    List<String> words = new ArrayList<>();
+    if (!(before.adverts().authentication() instanceof Authentication.None)
+        && after.adverts().authentication() instanceof Authentication.None) {
+      words.add("authentication");
+    }
+    if (before.adverts().version() != after.adverts().version()) {
+      words.add("version " + before.adverts().version());
+    }
+    Duration usual = Duration.ofSeconds(1);
+    if (!before.timing().advertInterval().equals(usual)
+        && after.timing().advertInterval().equals(usual)) {
+      words.add("advert_int");
+    }
+    InetAddress group = before.transport().multicastGroup();
+    if (!before.unicast() && !group.equals(after.transport().multicastGroup())) {
+      words.add("the multicast group " + Addresses.text(group));
     }
     return words;
   }

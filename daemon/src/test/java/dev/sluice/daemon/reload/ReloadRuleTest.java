@@ -225,6 +225,22 @@ class ReloadRuleTest {
     assertThat(loss(full, full.replace(good, bad))).contains(lost, "would be gone");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "'authentication {\nauth_type PASS\nauth_pass secret\n}', auth_pass, authentication",
+    "'authentication {\nauth_type PASS\nauth_pass secret\n}', authentication, authentication",
+    "version 3, version, version 3",
+    "advert_int 2, advert_int, advert_int",
+    "mcast_dst_ip 224.0.0.19, mcast_dst_ip, the multicast group 224.0.0.19"
+  })
+  void aTypingErrorDoesNotPartAnInstanceFromItsPeers(String lines, String keyword, String lost)
+      throws IOException {
+    String good = INSTANCE.replace("virtual_router_id", lines + "\nvirtual_router_id");
+    assertThat(loss(good, good.replace(keyword, keyword.substring(1))))
+        .contains(lost + " of vrrp_instance VI_1 would be gone");
+    assertThat(loss(good, INSTANCE)).isNull();
+  }
+
   @Test
   void whoeverTakesSomethingOutMeansIt() throws IOException {
     String less = WHOLE.replace("    10.0.0.9\n", "").replace("10.0.0.3 80", "10.0.0.5 80");
