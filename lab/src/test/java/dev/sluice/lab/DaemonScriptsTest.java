@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,7 +66,7 @@ class DaemonScriptsTest {
     Path pid = lab.folder("calls").resolve("pid");
     Director director = start(lab, "", service("notify_master", pid));
     try {
-      Await.until("the service", Lab.PATIENCE, () -> runs(pid), director.process()::log);
+      awaitServices(director, pid, 1);
       LabProcess killed = director.process();
       killed.signal("KILL"); // it alone
       Await.until("its end", Lab.PATIENCE, () -> !killed.alive());
@@ -73,8 +74,9 @@ class DaemonScriptsTest {
       Await.until(
           "MASTER again",
           Lab.PATIENCE,
-          () -> director.isMaster("web", VIP),
+          () -> director.isMaster("web", VIP) && director.process().log().contains("MASTER"),
           director.process()::log);
+      awaitServices(director, pid, director.process().log().contains("BACKUP -> MASTER") ? 2 : 1);
       assertThat(runs(pid)).isTrue();
       Duration _ = director.process().terminate(Lab.PATIENCE);
       Await.until("the service's end", Lab.PATIENCE, () -> !runs(pid), director.process()::log);
@@ -131,6 +133,16 @@ class DaemonScriptsTest {
 
   private static String service(String event, Path pid) {
     return event + " \"/bin/sh -c 'echo $$ >> " + pid + "; exec sleep 600'\"";
+  }
+
+  /** A script runs a moment before the daemon has recorded it for its successor. */
+  private static void awaitServices(Director director, Path pid, int count) {
+    File records = director.runtimeDirectory().resolve("scripts").toFile();
+    Await.until(
+        count + " recorded services",
+        Lab.PATIENCE,
+        () -> lines(pid).size() == count && records.isDirectory() && records.list().length == count,
+        director.process()::log);
   }
 
   private static boolean runs(Path pid) {
