@@ -30,6 +30,7 @@ final class InterfaceFaults {
       EnumSet.of(
           Kind.INTERFACE_MISSING,
           Kind.INTERFACE_DOWN,
+          Kind.INTERFACE_DELAYED,
           Kind.NO_ADDRESS,
           Kind.NO_ADDRESS_IPV6,
           Kind.SOURCE_ADDRESS_MISSING,

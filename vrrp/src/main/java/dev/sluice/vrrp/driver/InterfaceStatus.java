@@ -64,7 +64,8 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
       return new InterfaceStatus(0, null, Collections.unmodifiableSortedSet(faults));
     }
     if (config.link().trackPrimary() && !interfaces.running(link.name())) {
-      faults.add(new FaultReason(Kind.INTERFACE_DOWN, link.name()));
+      Kind kind = interfaces.isDelayed(link.name()) ? Kind.INTERFACE_DELAYED : Kind.INTERFACE_DOWN;
+      faults.add(new FaultReason(kind, link.name()));
     }
     InetAddress local;
     if (wanted != null) {

@@ -13,6 +13,7 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
   public enum Kind {
     INTERFACE_MISSING,
     INTERFACE_DOWN,
+    INTERFACE_DELAYED,
     NO_ADDRESS,
     NO_ADDRESS_IPV6,
     SOURCE_ADDRESS_MISSING,
@@ -46,6 +47,8 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
     return switch (kind) {
       case INTERFACE_MISSING -> "interface " + subject + " does not exist";
       case INTERFACE_DOWN -> "interface " + subject + " is down";
+      case INTERFACE_DELAYED ->
+          "interface " + subject + " is up, and waits for interface_up_down_delays";
       case NO_ADDRESS -> "interface " + subject + " has no IPv4 address";
       case NO_ADDRESS_IPV6 -> "interface " + subject + " has no usable IPv6 address of its own";
       case SOURCE_ADDRESS_MISSING -> "source address " + subject + " is not configured here";

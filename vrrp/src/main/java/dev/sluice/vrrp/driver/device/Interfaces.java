@@ -9,10 +9,12 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +30,9 @@ public final class Interfaces {
 
   /** Carriers that are judged by others: delayed, or polled. */
   private final Map<String, Boolean> judged = new HashMap<>();
+
+  /** Devices whose carrier is back, and does not count yet. */
+  private final Set<String> delayed = new HashSet<>();
 
   /** The identity of an address on its interface. */
   private record Place(InetAddress address, int prefixLength) {
@@ -171,9 +176,20 @@ public final class Interfaces {
   void judge(String name, @Nullable Boolean carrier) {
     if (carrier == null) {
       judged.remove(name);
+      delayed.remove(name);
     } else {
       judged.put(name, carrier);
     }
+  }
+
+  /** Whether a device has its carrier back, and waits for its up delay. */
+  public boolean isDelayed(String name) {
+    return delayed.contains(name);
+  }
+
+  /** Says whether it does; returns whether that is new. */
+  boolean delay(String name, boolean waits) {
+    return waits ? delayed.add(name) : delayed.remove(name);
   }
 
   /** The first address of an interface that passes, in the kernel's order. */

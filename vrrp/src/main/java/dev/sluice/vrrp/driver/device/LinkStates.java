@@ -163,17 +163,16 @@ public final class LinkStates implements AutoCloseable {
       boolean carrier = carrier(entry.getKey());
       if (carrier == gate.counts) {
         gate.dueNanos = VrrpTimers.NONE;
-        continue;
-      }
-      if (gate.dueNanos == VrrpTimers.NONE) {
+      } else if (gate.dueNanos == VrrpTimers.NONE) {
         gate.dueNanos = nowNanos + (carrier ? gate.up : gate.down).toNanos();
       }
-      if (gate.dueNanos <= nowNanos) {
+      if (carrier != gate.counts && gate.dueNanos <= nowNanos) {
         gate.counts = carrier;
         gate.dueNanos = VrrpTimers.NONE;
         interfaces.judge(entry.getKey(), carrier);
         changed = true;
       }
+      changed |= interfaces.delay(entry.getKey(), carrier && !gate.counts);
     }
     return changed;
   }

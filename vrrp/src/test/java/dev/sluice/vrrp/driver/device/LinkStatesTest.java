@@ -103,9 +103,11 @@ class LinkStatesTest {
     assertThat(carriers.look(SECOND)).isTrue();
     assertThat(interfaces.running("eth0")).isFalse();
     cable(true);
-    assertThat(carriers.look(10 * SECOND)).isFalse();
+    assertThat(carriers.look(10 * SECOND)).isTrue();
+    assertThat(interfaces.isDelayed("eth0")).isTrue();
     assertThat(interfaces.running("eth0")).isFalse();
     assertThat(carriers.look(12 * SECOND)).isTrue();
+    assertThat(interfaces.isDelayed("eth0")).isFalse();
     assertThat(interfaces.running("eth0")).isTrue();
   }
 
