@@ -220,12 +220,11 @@ public record Why(
       var text = new StringBuilder();
       text.append(i.effectivePriority()).append(" = ").append(String.join(" ", i.priorityTerms()));
       for (Tracker t : i.trackers()) {
-        if (t.term() != 0 && !t.evidence().isEmpty()) {
-          text.append(" (")
-              .append(t.name())
-              .append(": ")
-              .append(Remedy.cut(t.evidence()))
-              .append(')');
+        String evidence = t.evidence().isEmpty() ? "" : ": " + Remedy.cut(t.evidence());
+        if (t.term() == 0 && t.weight() > 0 && t.standing().equals("down")) {
+          text.append(" (+%d is missing, as %s fails%s)".formatted(t.weight(), t.name(), evidence));
+        } else if (t.term() != 0 && !evidence.isEmpty()) {
+          text.append(" (").append(t.name()).append(evidence).append(')');
         }
       }
       if (i.effectivePriority() == 255) {
@@ -245,12 +244,14 @@ public record Why(
           "election",
           true,
           last.text()
-              + (last.other() == null || last.otherPriority() == 0
+              + (last.other() == null
+                      || last.otherPriority() == 0
+                      || last.text().contains("(priority ")
                   ? ""
                   : " (" + last.otherPriority() + " against our " + last.priority() + ")")
               + (last.priority() == i.effectivePriority()
                   ? ""
-                  : ", and ours is " + i.effectivePriority() + " since"));
+                  : "; our priority is now " + i.effectivePriority()));
     }
 
     private void preempt() {

@@ -129,7 +129,7 @@ class WhyTest {
     it.masterPriority = 90;
     it.decided("10.0.0.2 has the lower priority: we take over when the timer expires");
     it.effective = 80;
-    assertThat(decisive(it.why()).text()).endsWith("(90 against our 100), and ours is 80 since");
+    assertThat(decisive(it.why()).text()).endsWith("(90 against our 100); our priority is now 80");
   }
 
   @Test
@@ -140,6 +140,14 @@ class WhyTest {
     it.trackers = List.of(new Tracker("script", "chk", -20, "down", "exit status 1", -20, false));
     assertThat(it.why().chain().get(1).text())
         .isEqualTo("80 = base 100 -20 script chk (chk: exit status 1)");
+  }
+
+  @Test
+  void aFailedScriptWhoseWeightIsMissingIsNamed() {
+    var it = new Specimen();
+    it.trackers = List.of(new Tracker("script", "chk", 50, "down", "exit status 1", 0, false));
+    assertThat(it.why().chain().get(1).text())
+        .endsWith("(+50 is missing, as chk fails: exit status 1)");
   }
 
   @Test

@@ -19,7 +19,7 @@ public final class PeerText {
           state == null || state.name() == null
               ? peer.address()
               : state.name() + " (" + peer.address() + ")",
-          state == null ? ways(peer) : state.text(),
+          state == null ? ways(peer) : state.text().replace(state.name() + " is down", "down"),
           state == null || state.version() == null ? "" : "sluice " + state.version(),
           state == null ? "" : services(state),
           wide ? some("received ", peer.taking().connections(), "") : "",

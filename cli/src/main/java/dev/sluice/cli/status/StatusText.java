@@ -641,18 +641,12 @@ public final class StatusText {
         c.evidence() + (c.at() == null ? "" : " (" + c.durationMs() + " ms)"));
   }
 
-  /** The hooks in use; the one that was asked for, only while the plane is attached nowhere. */
-  private static String hooks(Plane plane) {
-    List<String> hooks =
-        plane.interfaces().stream()
-            .map(Interface::hook)
-            .filter(h -> h != null)
-            .map(h -> h.startsWith("xdp") ? "XDP" : "tc")
-            .distinct()
-            .toList();
-    return hooks.isEmpty()
+  /** Names the mode that was asked for only while the plane is attached nowhere. */
+  private static String attachment(Plane plane) {
+    long attached = plane.interfaces().stream().filter(i -> i.hook() != null).count();
+    return attached == 0
         ? "not attached (mode " + plane.mode() + ")"
-        : "attached at " + String.join(" and ", hooks);
+        : "attached to " + attached + (attached == 1 ? " interface" : " interfaces");
   }
 
   private String plane() {
@@ -660,7 +654,7 @@ public final class StatusText {
     var table = new TextTable("  ");
     boolean bpf = plane.kind().equals("xdp");
     table.row(
-        (bpf ? "eBPF, " + hooks(plane) : plane.kind())
+        (bpf ? "eBPF, " + attachment(plane) : plane.kind())
             + (plane.reason() == null || (bpf && !wide) ? "" : ", as " + plane.reason())
             + (plane.adopted() ? ", adopted from the previous daemon" : "")
             + (plane.note() == null || plane.failed() ? "" : ": " + plane.note()));
@@ -669,7 +663,7 @@ public final class StatusText {
       table.rowWithin(
           wide || plane.failed() ? Integer.MAX_VALUE : COLUMNS,
           "  " + i.name(),
-          hook == null ? "not attached" : hook,
+          hook == null ? "not attached" : hook + " hook",
           wide || hook == null ? i.reason() : "");
     }
     ConnectionTable connections = plane.table();

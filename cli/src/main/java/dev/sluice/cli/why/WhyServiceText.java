@@ -97,7 +97,7 @@ final class WhyServiceText {
   private static String whereClientsGo(Service s) {
     return switch (s.serving()) {
       case "standby", "elsewhere" ->
-          "  its clients go to another director: the VRRP instance with "
+          "  this director does not serve it: the VRRP instance with "
               + s.vip()
               + " is not MASTER here\n";
       case "withdrawn" ->

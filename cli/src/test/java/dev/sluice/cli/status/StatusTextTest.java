@@ -248,8 +248,8 @@ public class StatusTextTest {
                   [2001:db8::53]:53  UNCHECKED  weight 1  active 0  not checked
 
             Forwarding
-              eBPF, attached at tc, adopted from the previous daemon
-                eth0  tcx
+              eBPF, attached to 1 interface, adopted from the previous daemon
+                eth0  tcx hook
                 eth1  not attached  belongs to br0
 
             Scripts

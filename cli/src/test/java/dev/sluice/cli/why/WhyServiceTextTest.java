@@ -72,7 +72,7 @@ class WhyServiceTextTest {
   @Test
   void whereItsClientsGoIsSaid() {
     assertThat(why("up", "standby"))
-        .contains("go to another director")
+        .contains("this director does not serve it")
         .contains("192.0.2.1 is not MASTER here");
     assertThat(why("up", "absent")).contains("neither a device nor a VRRP instance has 192.0.2.1");
     assertThat(why("up", "held")).doesNotContain("another director");
