@@ -54,6 +54,10 @@ final class Comparison {
     for (int turn = 0; turn < turns; turn++) {
       if (turn % 2 == 0) {
         before.add(measure(other, name));
+        if (before.getFirst().isEmpty()) {
+          run.text("%s has no such measurement; run it without --against.", other);
+          return;
+        }
         after.add(measure(run.root(), name));
       } else {
         after.add(measure(run.root(), name));
@@ -72,7 +76,7 @@ final class Comparison {
         });
   }
 
-  /** The lines that a build prints, each by the words in it. */
+  /** The lines that a build prints, each by the words in it; empty: it does not know the name. */
   private Map<String, String> measure(Path checkout, String name) {
     List<String> command =
         new ArrayList<>(
@@ -98,7 +102,11 @@ final class Comparison {
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (process.waitFor() != 0) {
+      int status = process.waitFor();
+      if (status == Main.USAGE) {
+        return Map.of();
+      }
+      if (status != 0) {
         throw new IllegalStateException(checkout + " cannot measure " + name + ": " + text);
       }
       return keyed(text);

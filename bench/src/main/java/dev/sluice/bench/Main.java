@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * rounds, {@code --against} measures another build in turn ({@link Comparison}).
  */
 public final class Main {
-  private static final int USAGE = 2;
+  static final int USAGE = 2;
   private static final List<String> USUAL = List.of("packet", "config", "start");
 
   /** What plane-packet prints, too. */
