@@ -4,6 +4,7 @@ import dev.sluice.linux.ObjectNames;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param editedFiles the configuration file and its includes, as far as they were edited and not
  *     reloaded
  * @param kubernetes the cluster whose Services are served; null: there is none
+ * @param flapping a sentence for each instance that has failed over repeatedly of late; unlike
+ *     {@code warnings}, which end with their cause, these stay for up to 15 minutes
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -56,7 +59,8 @@ public record StatusReport(
     @Nullable SiteReport site,
     List<String> editedFiles,
     List<FloatingReport> floatingAddresses,
-    @Nullable KubernetesReport kubernetes) {
+    @Nullable KubernetesReport kubernetes,
+    List<String> flapping) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -67,6 +71,12 @@ public record StatusReport(
     sources = sources == null ? List.of() : sources;
     editedFiles = editedFiles == null ? List.of() : editedFiles;
     floatingAddresses = floatingAddresses == null ? List.of() : floatingAddresses;
+    flapping = flapping == null ? List.of() : flapping;
+  }
+
+  /** All that is listed under Trouble. */
+  public Stream<String> trouble() {
+    return Stream.concat(warnings.stream(), flapping.stream());
   }
 
   /**
@@ -117,7 +127,8 @@ public record StatusReport(
         null,
         List.of(),
         List.of(),
-        null);
+        null,
+        List.of());
   }
 
   /**

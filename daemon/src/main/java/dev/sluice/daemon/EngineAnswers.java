@@ -110,7 +110,10 @@ final class EngineAnswers implements CommandTexts.Subject {
     this.comparison = new PeerComparison(parts.director, core);
     this.trouble =
         new TroubleSharing(
-            parts.sync, () -> status("").warnings(), parts.director::post, StateFile.thread());
+            parts.sync,
+            () -> status("").trouble().toList(),
+            parts.director::post,
+            StateFile.thread());
   }
 
   /** Once a second. */
@@ -322,7 +325,7 @@ final class EngineAnswers implements CommandTexts.Subject {
                     parts.http.faults(),
                     view.warnings(),
                     parts.orders.warnings(),
-                    parts.events.warnings(instances()),
+                    parts.events.warnings(),
                     parts.healthFile.warnings(),
                     parts.discovery.warnings(),
                     parts.overrides.faults(),
@@ -334,7 +337,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.discovery.reports(),
             view.site(),
             edited.paths(),
-            parts.kubernetes.reports());
+            parts.kubernetes.reports(),
+            parts.events.flapping(instances()));
   }
 
   private List<String> instances() {

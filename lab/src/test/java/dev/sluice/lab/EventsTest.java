@@ -127,7 +127,8 @@ class EventsTest {
     b.start();
     lab.await(
         "the flapping to be Trouble",
-        () -> b.ask("status").get("warnings").toString().contains("web is flapping"));
+        () -> b.ask("status").get("flapping").toString().contains("web is flapping"));
+    assertThat(b.verb("status").orThrow()).containsSubsequence("Trouble", "web is flapping");
 
     String[] night = {
       "web: BACKUP -> MASTER (priority 100): preempted 10.90.0.1 (priority 100 over 50)",

@@ -65,7 +65,8 @@ public final class TroubleText {
       told.add(sign.fact());
       remedies.add(sign.remedy());
     }
-    return report.warnings().stream()
+    return report
+        .trouble()
         .filter(warning -> {
           // "SUBJECT: FACT. Probably …"
           int fact = warning.indexOf(": ") + 2;

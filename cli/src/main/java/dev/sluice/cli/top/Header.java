@@ -105,7 +105,7 @@ final class Header {
   }
 
   private static Line warnings(StatusReport head, int columns) {
-    List<String> warnings = head.warnings();
+    List<String> warnings = head.trouble().toList();
     return warnings.isEmpty()
         ? Line.of("no warnings", Style.GOOD, columns)
         : Line.of(

@@ -235,7 +235,7 @@ final class Top {
   }
 
   private static String warnings(StatusReport head) {
-    String own = String.join("\n", head.warnings());
+    String own = String.join("\n", head.trouble().toList());
     return head.peers().isEmpty()
         ? own
         : (own + "\n\nPeers\n" + PeerText.of(head.peers(), false)).strip();

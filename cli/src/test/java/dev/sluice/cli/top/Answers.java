@@ -237,6 +237,7 @@ final class Answers {
         null,
         List.of(),
         List.of(),
-        null);
+        null,
+        List.of());
   }
 }

@@ -26,7 +26,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -225,23 +224,23 @@ public final class EventMemory implements Journal.Reader {
     }
   }
 
+  /** Says whether the disk refuses events. */
+  public List<String> warnings() {
+    return classes.values().stream()
+        .map(kept -> kept.writer.warning())
+        .filter(Objects::nonNull)
+        .limit(1)
+        .toList();
+  }
+
+  /** Says, without waiting, which of these instances flap. */
+  public List<String> flapping(List<String> instances) {
+    return failovers(Duration.ZERO).warnings(instances, System.nanoTime());
+  }
+
   /** Tries again what the disk has refused; once a second. */
   public void tick() {
     classes.values().forEach(kept -> kept.writer.retry());
-  }
-
-  /**
-   * For the status, without waiting: which of these instances flap, and whether the disk refuses
-   * events.
-   */
-  public List<String> warnings(List<String> instances) {
-    return Stream.concat(
-            failovers(Duration.ZERO).warnings(instances, System.nanoTime()).stream(),
-            classes.values().stream()
-                .map(kept -> kept.writer.warning())
-                .filter(Objects::nonNull)
-                .limit(1))
-        .toList();
   }
 
   /** Gives the disk a moment for the last events. */

@@ -156,7 +156,7 @@ class StoredEventsTest {
     daemon.tick();
 
     assertThat(all(daemon)).hasSize(1);
-    assertThat(daemon.warnings(List.of()))
+    assertThat(daemon.warnings())
         .singleElement()
         .asString()
         .contains("cannot write " + failovers());
@@ -165,7 +165,7 @@ class StoredEventsTest {
     Files.delete(failovers());
     daemon.tick();
 
-    assertThat(daemon.warnings(List.of())).isEmpty();
+    assertThat(daemon.warnings()).isEmpty();
     assertThat(all(daemon(MORNING))).extracting(Event::cause).containsExactly(SILENT);
   }
 
@@ -177,7 +177,8 @@ class StoredEventsTest {
     daemon.read(takeover("meanwhile"));
 
     assertThat(daemon.earlier(Duration.ZERO)).isEmpty();
-    assertThat(daemon.warnings(List.of("web"))).isEmpty();
+    assertThat(daemon.warnings()).isEmpty();
+    assertThat(daemon.flapping(List.of("web"))).isEmpty();
     daemon.close();
 
     while (!stuck.isEmpty()) {

@@ -92,7 +92,8 @@ public final class Metrics {
     gauge("start_time_seconds", "Start time of the daemon, in seconds since the epoch.")
         .add(Instant.parse(r.startedAt()).toEpochMilli() / 1e3);
     gauge("config_generation", "Configurations accepted since the start.").add(r.generation());
-    gauge("warnings", "Number of warnings; 'sluice status' lists them.").add(r.warnings().size());
+    gauge("warnings", "Number of warnings; 'sluice status' lists them.")
+        .add(r.warnings().size() + r.flapping().size());
   }
 
   private void vrrp(List<StatusReport.Vrrp> instances) throws IOException {

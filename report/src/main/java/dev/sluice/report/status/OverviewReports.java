@@ -63,7 +63,7 @@ public record OverviewReports(
 
   private Overview overview(
       List<Overview.Service> services, @Nullable Long edition, @Nullable Long since) {
-    List<String> warnings = status.warnings().stream().limit(MOST_WARNINGS + 1L).toList();
+    List<String> warnings = status.trouble().limit(MOST_WARNINGS + 1L).toList();
     return new Overview(
         Instant.now().truncatedTo(ChronoUnit.MILLIS).toString(),
         HostName.ofKernel(),

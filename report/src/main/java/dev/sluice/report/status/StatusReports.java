@@ -100,7 +100,8 @@ public final class StatusReports {
       List<SourceReport> sources,
       @Nullable SiteReport site,
       List<String> editedFiles,
-      @Nullable KubernetesReports kubernetes) {
+      @Nullable KubernetesReports kubernetes,
+      List<String> flapping) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
@@ -147,7 +148,8 @@ public final class StatusReports {
         site,
         editedFiles,
         services.view().floating(),
-        kubernetes == null ? null : kubernetes.report());
+        kubernetes == null ? null : kubernetes.report(),
+        flapping);
   }
 
   private static String edited(List<String> files) {
