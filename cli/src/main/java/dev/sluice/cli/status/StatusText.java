@@ -663,7 +663,7 @@ public final class StatusText {
       table.rowWithin(
           wide || plane.failed() ? Integer.MAX_VALUE : COLUMNS,
           "  " + i.name(),
-          hook == null ? "not attached" : hook + " hook",
+          hook == null ? "not attached" : hook + " (kernel hook for incoming packets)",
           wide || hook == null ? i.reason() : "");
     }
     ConnectionTable connections = plane.table();

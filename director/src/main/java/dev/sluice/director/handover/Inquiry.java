@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The question to the peers how their services are, and what the answers mean for a handover. */
 final class Inquiry {
+  private static final String NOT_LISTED = " in virtual_ipaddress";
+
   private final long question;
   private final ServiceSurvey survey;
   private final AddressServices finder;
@@ -48,8 +50,9 @@ final class Inquiry {
     /** Why the move is refused, with the remedy; null: it is not. */
     @Nullable String refusal() {
       if (!losses.isEmpty()) {
+        boolean addresses = losses.stream().allMatch(loss -> loss.endsWith(NOT_LISTED));
         return ServiceComparison.some(losses, "; ")
-            + "; 'sluice status' on that director says why"
+            + (addresses ? "; add it and reload" : "; 'sluice status' on that director says why")
             + SiteMove.FORCE;
       }
       return silent.isEmpty()
@@ -134,7 +137,7 @@ final class Inquiry {
     List<String> losses =
         served.of(lacking, finder).stream()
             .filter(service -> service.forwarded() && service.key().mark() == 0)
-            .map(s -> name(taking) + " lacks the address of " + s.key() + " in virtual_ipaddress")
+            .map(s -> name(taking) + " lacks the address of " + s.key() + NOT_LISTED)
             .toList();
     return new Findings(losses, List.of());
   }
