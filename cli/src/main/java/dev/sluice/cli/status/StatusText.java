@@ -663,8 +663,8 @@ public final class StatusText {
       table.rowWithin(
           wide || plane.failed() ? Integer.MAX_VALUE : COLUMNS,
           "  " + i.name(),
-          hook == null ? "not attached" : hook + " (kernel hook for incoming packets)",
-          wide || hook == null ? i.reason() : "");
+          hook == null ? "not attached" : hook,
+          wide || hook == null ? i.reason() : "(the kernel hook for incoming packets)");
     }
     ConnectionTable connections = plane.table();
     if (wide && connections != null && connections.entries() > 0) {

@@ -249,7 +249,7 @@ public class StatusTextTest {
 
             Forwarding
               eBPF, attached to 1 interface, adopted from the previous daemon
-                eth0  tcx (kernel hook for incoming packets)
+                eth0  tcx           (the kernel hook for incoming packets)
                 eth1  not attached  belongs to br0
 
             Scripts
