@@ -122,8 +122,8 @@ final class DirectorRules {
         passes |= refusal.passes();
         yield group.answer("refused", refusal.reason());
       }
-      case SuccessorChoice.Successor(Peer peer) -> {
-        String refusal = compare(List.of(peer), taker -> inquiry.compare(group, taker));
+      case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
+        String refusal = compare(possible, taker -> inquiry.compare(group, taker));
         yield refusal != null && !order.force()
             ? group.answer("refused", refusal)
             : new SwitchoverAnswer(

@@ -120,6 +120,11 @@ record Group(List<Instance> members) {
     return members.stream().anyMatch(i -> i.state() == VrrpState.MASTER);
   }
 
+  /** How often its members have become MASTER. */
+  long terms() {
+    return members.stream().mapToLong(Instance::terms).sum();
+  }
+
   boolean standsBack() {
     return members.stream().anyMatch(i -> i.standsBackSince() != null);
   }

@@ -245,8 +245,8 @@ public final class Handover {
     if (patient && !now.instances().isCurrent()) {
       return moving;
     }
-    Plan plan = moving.plan();
     var states = Group.byRouterId(now.instances().all());
+    Plan plan = moving.plan().withElected(states);
     Map<String, Long> decided = new HashMap<>(moving.decided());
     for (Group group : plan.reported()) {
       if (!group.in(states).isOffering()) {

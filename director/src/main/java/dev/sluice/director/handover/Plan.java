@@ -1,8 +1,11 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.DirectorAnswer.Announced;
+import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +65,19 @@ record Plan(
   static Plan of(Direction direction, Preparation preparation, Group group, @Nullable String fate) {
     return new Plan(
         direction, preparation, List.of(group), List.of(group), new NoDrain(), fate, List.of());
+  }
+
+  /**
+   * With the groups that were elected after the order was judged, and so have to hand over, too.
+   */
+  Plan withElected(Map<Integer, List<Instance>> states) {
+    if (direction != Direction.LEAVE) {
+      return this;
+    }
+    Set<Group> known = Set.copyOf(reported);
+    List<Group> serving =
+        groups.stream().filter(g -> known.contains(g) || g.in(states).terms() > g.terms()).toList();
+    return new Plan(direction, preparation, groups, serving, drain, connections, addresses);
   }
 
   boolean comesBack() {

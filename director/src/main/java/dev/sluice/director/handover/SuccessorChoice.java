@@ -21,8 +21,16 @@ import org.jspecify.annotations.Nullable;
  * highest priority, and nobody can choose another one. Pure.
  */
 sealed interface SuccessorChoice {
-  /** It will be this one, and it is ready. */
-  record Successor(Peer peer) implements SuccessorChoice {}
+  /**
+   * It will be this one, and it is ready.
+   *
+   * @param possible it and all with the same priority, whose timers end together
+   */
+  record Successor(Peer peer, List<Peer> possible) implements SuccessorChoice {
+    Successor(Peer peer) {
+      this(peer, List.of(peer));
+    }
+  }
 
   /**
    * Nobody should leave now.
@@ -149,7 +157,9 @@ sealed interface SuccessorChoice {
           all.stream().anyMatch(Candidate::passes));
     }
     Candidate winner = next.get();
-    return winner.obstacle() == null ? new Successor(winner.peer()) : winner.refusal();
+    List<Peer> possible =
+        all.stream().filter(c -> c.priority() == winner.priority()).map(Candidate::peer).toList();
+    return winner.obstacle() == null ? new Successor(winner.peer(), possible) : winner.refusal();
   }
 
   private static SuccessorChoice named(List<Candidate> all, String to) {

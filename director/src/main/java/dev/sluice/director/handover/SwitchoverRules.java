@@ -50,13 +50,16 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
         String fate = now.fate(service -> inquiry.isOf(service, addresses)).text(false);
         yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun);
       }
-      case SuccessorChoice.Successor(Peer peer) -> {
-        Inquiry.Findings found = inquiry.compare(group, peer);
+      case SuccessorChoice.Successor(Peer _, List<Peer> possible) -> {
+        Inquiry.Findings found =
+            Inquiry.Findings.of(
+                possible.stream().map(peer -> inquiry.compare(group, peer)).toList());
         String refusal = found.refusal();
         if (refusal != null && !order.force()) {
           yield new Verdict.Wait(refused(group, refusal));
         }
-        var preparation = new Plan.Followers(List.of(peer.address()), !order.force());
+        var preparation =
+            new Plan.Followers(possible.stream().map(Peer::address).toList(), !order.force());
         yield go(Direction.LEAVE, preparation, group, found.after(null), dryRun)
             .waitingIf(!found.isComplete());
       }
@@ -97,7 +100,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
   /** The backup that would take over, if it reports that it can forward; else null. */
   static @Nullable Peer ableBackup(Group group, Peers peers) {
     if (SuccessorChoice.of(group.routers(), peers.all(), null)
-        instanceof SuccessorChoice.Successor(Peer peer)) {
+        instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)) {
       ServiceHealth health = Inquiry.health(peer);
       if (health != null && Collections.disjoint(health.unforwarded(), group.addresses())) {
         return peer;

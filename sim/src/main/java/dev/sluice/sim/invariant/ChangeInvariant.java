@@ -251,7 +251,11 @@ final class ChangeInvariant implements Watcher {
                         && !fault.kind().isChange())
                     || (story.layout().directors() > 2
                         && fault.dropsSync(master.index(), machine.index())));
-    if (hindered) {
+    // Only silence tells that a link is dead, and a daemon that wakes first reads what has waited.
+    boolean unaware =
+        story.any(now - DELIVERY, now, fault -> fault.is(Kind.FREEZE, machine.index()))
+            && story.any(now, now, fault -> fault.dropsSync(master.index(), machine.index()));
+    if (hindered || unaware) {
       return;
     }
     of(master)

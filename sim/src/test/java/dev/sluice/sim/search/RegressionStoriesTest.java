@@ -7,6 +7,7 @@ import static dev.sluice.sim.story.Layout.Option.FAST_ADVERTS;
 import static dev.sluice.sim.story.Layout.Option.FAST_FAILOVER;
 import static dev.sluice.sim.story.Layout.Option.SLOPPY_TCP;
 import static dev.sluice.sim.story.Layout.Option.SYNC_GROUP;
+import static dev.sluice.sim.story.Layout.Option.TRACK_QUORUM;
 import static dev.sluice.sim.story.Layout.Option.UNICAST;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -187,5 +188,23 @@ class RegressionStoriesTest {
             Fault.of(Kind.ONE_WAY, A, 2, 10, 40));
 
     var _ = Stories.assertHolds(story.withAnswers(1_800 * Time.MILLI));
+  }
+
+  @Test
+  void aDirectorThatIsElectedDuringItsDrainHandsItsConnectionsOver() {
+    var _ = Stories.assertHolds(Story.of(1, PAIR, Fault.of(Kind.DRAIN, A, 3.4, 12)));
+  }
+
+  @Test
+  void aSwitchoverChecksEachBackupThatMayTakeOver() {
+    Story story =
+        Story.of(
+            1,
+            Layout.of(VRRP, 3, CONNECTION_SYNC, FAST_ADVERTS, TRACK_QUORUM),
+            Fault.of(Kind.BLIND, A, Fault.ALL_SERVERS, 6, 20),
+            Fault.of(Kind.HOOKS_REFUSED, 2, 18, 40),
+            Fault.of(Kind.SWITCHOVER, B, 27, 35));
+
+    var _ = Stories.assertHolds(story);
   }
 }
