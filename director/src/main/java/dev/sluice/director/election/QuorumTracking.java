@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * {@code track_quorum}: finds the services whose quorum is lost here while a peer has it.
  *
  * <pre>
- * it lacks here, and a peer has it ....... the instance does not preempt
+ * it lacks here, and a peer may have it .. the instance does not preempt
  * the same, lost for a round of checks ... confirmed: a master gives way to that peer
  * confirmed, and the peers lose it, too .. it still does not preempt, so nothing moves back
  * confirmed, and back here for the hold .. it preempts again
@@ -72,8 +72,8 @@ public final class QuorumTracking {
     /** Since when each peer has had the quorum that is lost here. */
     final Map<InetAddress, Long> peersSince = new HashMap<>();
 
-    /** Until a peer has reported, it may be better off. */
-    boolean barring = true;
+    /** The peers whose last word was that they lack it, too. Any other may be better off. */
+    final Set<InetAddress> lacking = new HashSet<>();
 
     boolean confirmed;
     long backSince = Moment.NEVER;
@@ -174,7 +174,7 @@ public final class QuorumTracking {
           better.computeIfAbsent(peer, _ -> new HashSet<>()).addAll(its);
         }
       }
-      if (concern.confirmed || concern.barring) {
+      if (concern.confirmed || !isShared(concern)) {
         its.forEach(address -> nextBars.putIfAbsent(address, reason(service, gap)));
       }
     }
@@ -202,6 +202,11 @@ public final class QuorumTracking {
     return among.stream().filter(address -> finder.isFor(service, address)).toList();
   }
 
+  private boolean isShared(Concern concern) {
+    return !concern.lacking.isEmpty()
+        && peers.all().stream().map(Peer::address).allMatch(concern.lacking::contains);
+  }
+
   private static boolean isHeld(Concern concern, long now) {
     concern.peersSince.clear();
     concern.backSince = Math.min(concern.backSince, now);
@@ -219,8 +224,10 @@ public final class QuorumTracking {
       }
     });
     concern.backSince = Moment.NEVER;
+
     // A master that dies must not slow the takeover of a backup that only shared its failure.
-    concern.barring = heard.isEmpty() ? concern.barring : !having.isEmpty();
+    concern.lacking.addAll(heard.keySet());
+    having.forEach(concern.lacking::remove);
     if (!gap.lost()) {
       having.clear();
     }

@@ -101,12 +101,18 @@ final class RecoveryInvariant implements Watcher {
 
   /**
    * A killed master that never saw a peer keeps its address (docs/concepts/restarts.md). A gateway
-   * that missed the successor's announcement in a split stays with it, and no director can tell.
+   * that missed the successor's announcement in a split, or asked while its port was blocked, stays
+   * with it, and no director can tell.
    */
   private boolean areServed(InetAddress address, List<Machine> living) {
     boolean stranded =
         world.layout().usesVrrp()
-            && world.story().any(0, world.now(), fault -> fault.kind() == Kind.SPLIT)
+            && world
+                .story()
+                .any(
+                    0,
+                    world.now(),
+                    fault -> fault.kind() == Kind.SPLIT || fault.kind() == Kind.ISOLATION)
             && world.machines().stream().anyMatch(one -> !one.runs() && one.holds(address));
     return stranded
         ? living.stream()

@@ -207,4 +207,19 @@ class RegressionStoriesTest {
 
     var _ = Stories.assertHolds(story);
   }
+
+  @Test
+  void aDirectorWithoutServersStaysBarredWhenOnlyItsLikeIsInReach() {
+    Story story =
+        Story.of(
+            1,
+            Layout.of(VRRP, 3, CONNECTION_SYNC, TRACK_QUORUM),
+            Fault.of(Kind.STOP, A, 8, 13),
+            Fault.of(Kind.BLIND, A, Fault.ALL_SERVERS, 9, 40),
+            Fault.of(Kind.STOP, B, 14.5, 16.8),
+            Fault.of(Kind.BLIND, B, Fault.ALL_SERVERS, 14.5, 40),
+            Fault.of(Kind.SYNC_FILTERED, B, 16.9, 40));
+
+    var _ = Stories.assertHolds(story);
+  }
 }
