@@ -224,7 +224,6 @@ public final class QuorumTracking {
       }
     });
     concern.backSince = Moment.NEVER;
-
     // A master that dies must not slow the takeover of a backup that only shared its failure.
     concern.lacking.addAll(heard.keySet());
     having.forEach(concern.lacking::remove);

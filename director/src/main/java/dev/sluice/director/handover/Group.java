@@ -98,10 +98,9 @@ record Group(List<Instance> members) {
     return lacking;
   }
 
-  /** The addresses that a peer serves by its instances of these, and that these do not have. */
-  Set<InetAddress> onlyAt(Peer peer) {
+  /** The addresses that a peer serves by its instances of these, and that are not {@code here}. */
+  Set<InetAddress> onlyAt(Peer peer, Set<InetAddress> here) {
     List<DirectorSummary.Router> ours = routers();
-    Set<InetAddress> here = addresses();
     return mastersAt(peer)
         .filter(theirs -> ours.stream().anyMatch(theirs::isSame))
         .flatMap(theirs -> theirs.addresses().stream())

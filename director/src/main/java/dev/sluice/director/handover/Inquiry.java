@@ -112,11 +112,15 @@ final class Inquiry {
         List.of(stranded(null, taking, lacking), compare(null, taking, leaving.addresses())));
   }
 
-  /** The same for instances that come back from their present master. */
-  Findings compareReturn(Peer leaving, Group taking) {
+  /**
+   * The same for instances that come back from their present master.
+   *
+   * @param listed the addresses of all instances of this director
+   */
+  Findings compareReturn(Peer leaving, Group taking, Set<InetAddress> listed) {
     return Findings.of(
         List.of(
-            stranded(leaving, null, taking.onlyAt(leaving)),
+            stranded(leaving, null, taking.onlyAt(leaving, listed)),
             compare(leaving, null, taking.addresses())));
   }
 

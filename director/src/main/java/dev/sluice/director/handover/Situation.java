@@ -94,12 +94,13 @@ public record Situation(
   /** What the clients of these groups would lose if they came back from their present masters. */
   Inquiry.Findings onReturn(List<Group> groups, Inquiry inquiry) {
     List<Inquiry.Findings> found = new ArrayList<>();
+    Set<InetAddress> listed = new Group(instances.all()).addresses();
     for (Group group : groups) {
       if (group.members().stream().allMatch(Situation::outranksMaster)) {
         DirectorSummary.Router ours = Routers.of(group.first());
         List<Peer> masters =
             peers.all().stream().filter(p -> Group.mastersAt(p).anyMatch(ours::isSame)).toList();
-        masters.forEach(peer -> found.add(inquiry.compareReturn(peer, group)));
+        masters.forEach(peer -> found.add(inquiry.compareReturn(peer, group, listed)));
         if (masters.isEmpty() && group.master() != null) {
           // A peer that has only just taken over says so with its answer.
           peers.all().forEach(peer -> found.add(inquiry.awaitAnswer(peer)));

@@ -157,9 +157,13 @@ sealed interface SuccessorChoice {
           all.stream().anyMatch(Candidate::passes));
     }
     Candidate winner = next.get();
-    List<Peer> possible =
-        all.stream().filter(c -> c.priority() == winner.priority()).map(Candidate::peer).toList();
-    return winner.obstacle() == null ? new Successor(winner.peer(), possible) : winner.refusal();
+    List<Candidate> possible = all.stream().filter(c -> c.priority() == winner.priority()).toList();
+    for (Candidate candidate : possible) {
+      if (candidate.obstacle() != null) {
+        return candidate.refusal();
+      }
+    }
+    return new Successor(winner.peer(), possible.stream().map(Candidate::peer).toList());
   }
 
   private static SuccessorChoice named(List<Candidate> all, String to) {

@@ -54,6 +54,16 @@ class SuccessorChoiceTest {
   }
 
   @Test
+  void ofEqualOnesEachMayFollowAndHasToBeReady() {
+    Peer one = peer(2, State.BACKUP, 100, Stage.IN_STEP);
+    Peer other = peer(3, State.BACKUP, 100, Stage.IN_STEP);
+    assertThat(choose(null, one, other)).isEqualTo(new Successor(one, List.of(one, other)));
+    refused(
+        choose(null, one, peer(3, State.BACKUP, 100, Stage.SNAPSHOT)),
+        "(192.0.2.3) does not know all connections");
+  }
+
+  @Test
   void oneThatIsNotReadyIsAReasonToStay() {
     refused(choose(null), "no other director is known here");
     refused(choose(null, peer(2, State.FAULT, 100, Stage.IN_STEP)), "is in FAULT");
