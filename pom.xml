@@ -13,34 +13,34 @@
     </license>
   </licenses>
 
-  <!-- The order is the order of the arrows (docs/architecture.md). -->
+  <!-- Each folder is a layer, the lowest first (docs/architecture.md). -->
   <modules>
-    <module>linux</module>
-    <module>config</module>
-    <module>vrrp</module>
-    <module>bfd</module>
-    <module>check</module>
-    <module>lvs</module>
-    <module>sync</module>
-    <module>plane-xdp</module>
-    <module>plane-ipvs</module>
-    <module>api</module>
-    <module>http</module>
-    <module>snmp</module>
-    <module>dbus</module>
-    <module>announce</module>
-    <module>floating</module>
-    <module>discovery</module>
-    <module>kubernetes</module>
-    <module>director</module>
-    <module>hooks</module>
-    <module>diagnose</module>
-    <module>report</module>
-    <module>daemon</module>
-    <module>sim</module>
-    <module>lab</module>
-    <module>cli</module>
-    <module>bench</module>
+    <module>base/linux</module>
+    <module>base/config</module>
+    <module>base/api</module>
+    <module>forwarding/lvs</module>
+    <module>forwarding/plane-xdp</module>
+    <module>forwarding/plane-ipvs</module>
+    <module>drivers/vrrp</module>
+    <module>drivers/bfd</module>
+    <module>drivers/check</module>
+    <module>drivers/sync</module>
+    <module>drivers/announce</module>
+    <module>drivers/discovery</module>
+    <module>drivers/floating</module>
+    <module>drivers/kubernetes</module>
+    <module>control/director</module>
+    <module>control/sim</module>
+    <module>management/hooks</module>
+    <module>management/diagnose</module>
+    <module>management/http</module>
+    <module>management/snmp</module>
+    <module>management/dbus</module>
+    <module>management/report</module>
+    <module>app/daemon</module>
+    <module>app/lab</module>
+    <module>app/cli</module>
+    <module>testing/bench</module>
   </modules>
 
   <properties>

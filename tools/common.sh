@@ -94,7 +94,7 @@ tracked_sources() {
   if [ -e "$root/.git" ] && command -v git >/dev/null; then
     git -c safe.directory='*' -C "$root" ls-files -- pom.xml '*/pom.xml' '*/src/main/*' .mvn
   else
-    (cd "$root" && find pom.xml .mvn ./*/pom.xml ./*/src/main -type f | LC_ALL=C sort)
+    (cd "$root" && find pom.xml .mvn ./*/*/pom.xml ./*/*/src/main -type f | LC_ALL=C sort)
   fi
 }
 
@@ -183,7 +183,7 @@ build() {
   # The list is taken before the build: an edit during it makes the build stale.
   tracked_sources >"$root/.build/sources"
   # Else a library's old version stays with the new one.
-  rm -rf "$root/cli/target/modules" "$root"/*/target/plugin
+  rm -rf "$root/app/cli/target/modules" "$root"/*/*/target/plugin
   # Two modules at a time. Maven 3.8 has no lock for its repository: where that fails, one at a time.
   if ! package_modules -T 2 >"$log" 2>&1 8<&- && ! package_modules >"$log" 2>&1 8<&-; then
     restore_ownership
@@ -193,14 +193,14 @@ build() {
   app=$root/.build/app-$(date +%s)
   rm -rf "$app"
   mkdir -p "$app"
-  cp -r "$root/cli/target/modules" "$app/modules"
-  cp "$root/cli/target/sluice-cli.jar" "$app/modules/"
-  for plugin in "$root"/*/target/plugin; do
+  cp -r "$root/app/cli/target/modules" "$app/modules"
+  cp "$root/app/cli/target/sluice-cli.jar" "$app/modules/"
+  for plugin in "$root"/*/*/target/plugin; do
     name=${plugin%/target/plugin}
     name=${name##*/}
     [ -d "$plugin" ] || continue
     mkdir -p "$app/plugins/$name"
-    cp "$plugin"/*.jar "$root/$name/target/sluice-$name.jar" "$app/plugins/$name/"
+    cp "$plugin"/*.jar "$plugin/../sluice-$name.jar" "$app/plugins/$name/"
   done
   # Its classes are of Java 5, which no start cache takes: every command would load them again.
   "$JAVA_HOME/bin/java" "$root/tools/UpdateClassFormat.java" "$app"/modules/picocli-*.jar >>"$log" 2>&1 8<&- || true

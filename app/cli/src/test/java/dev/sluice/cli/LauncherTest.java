@@ -1,0 +1,299 @@
+package dev.sluice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * {@code ./sluice} and {@code ./dev} as a shell runs them, in a small checkout whose JDK says what
+ * it was asked to do.
+ */
+class LauncherTest {
+  private static final Path REPOSITORY =
+      Path.of("../..").toAbsolutePath().normalize();
+  private static final Duration DEADLINE = Duration.ofMinutes(2);
+
+  private static final String JAVA =
+      """
+      #!/bin/sh
+      echo "java $*"
+      """;
+
+  private Path folder = Path.of("");
+  private Path checkout = Path.of("");
+  private String path = "";
+
+  /** The output of a command and its exit code. */
+  private record Said(int status, String out, String err) {}
+
+  @BeforeEach
+  void make() throws Exception {
+    // For other users' eyes, too, unlike JUnit's folders.
+    folder = Files.createTempDirectory("sluice-launcher").toRealPath();
+    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
+    program("jdk/bin/java", JAVA);
+    program("jdk/bin/javac", JAVA);
+    write("jdk/release", "JAVA_RUNTIME_VERSION=\"25.0.1+1\"\nJAVA_VERSION=\"25.0.1\"\n");
+    checkout = Files.createDirectories(folder.resolve("checkout"));
+    for (String file :
+        List.of("sluice", "dev", "tools/common.sh", "tools/start.sh", "tools/train")) {
+      Path copy = checkout.resolve(file);
+      Files.createDirectories(copy.getParent());
+      Files.copy(REPOSITORY.resolve(file), copy);
+      Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rwxr-xr-x"));
+    }
+    write("checkout/pom.xml", "");
+    write("checkout/.mvn/jvm.config", "");
+    write("checkout/app/daemon/pom.xml", "");
+    write("checkout/app/daemon/src/main/A.java", "");
+    Files.createDirectories(checkout.resolve(".build/app-1/modules"));
+    write("checkout/.build/app-1/commands.aot", "");
+    write("checkout/.build/app-1/daemon.aot", "");
+    write("checkout/.build/lock", "");
+    write("checkout/.build/app", checkout + "/.build/app-1\n" + folder + "/jdk\n\"25.0.1+1\"\n");
+    write(
+        "checkout/.build/stamp",
+        "./app/daemon/pom.xml\n./app/daemon/src/main/A.java\n.mvn/jvm.config\npom.xml\n");
+    path = folder + "/bin:" + tools();
+  }
+
+  /** The machine's programs but sudo, which each test has or lacks on purpose. */
+  private String tools() throws IOException {
+    Path tools = Files.createDirectories(folder.resolve("tools"));
+    for (String name :
+        List.of(
+            "bash",
+            "sh",
+            "env",
+            "cat",
+            "cmp",
+            "cut",
+            "date",
+            "dirname",
+            "find",
+            "flock",
+            "git",
+            "grep",
+            "head",
+            "id",
+            "mkdir",
+            "mktemp",
+            "mv",
+            "nice",
+            "readlink",
+            "rm",
+            "setsid",
+            "sleep",
+            "sort",
+            "stat",
+            "touch",
+            "true",
+            "chown",
+            "cp",
+            "runuser",
+            "getent")) {
+      for (String place : List.of("/usr/bin", "/bin", "/usr/sbin", "/sbin")) {
+        Path program = Path.of(place, name);
+        if (Files.isExecutable(program)) {
+          Files.createSymbolicLink(tools.resolve(name), program);
+          break;
+        }
+      }
+    }
+    return tools.toString();
+  }
+
+  @AfterEach
+  void remove() throws Exception {
+    var _ = new ProcessBuilder("rm", "-rf", folder.toString()).start().waitFor();
+  }
+
+  @Test
+  void eachKindOfStartHasItsCache() throws Exception {
+    Said status = run("./sluice", "status");
+    assertThat(status.err()).isEmpty();
+    assertThat(status.out()).contains("/app-1/commands.aot ").endsWith("Main status\n");
+    for (String line : List.of("run -f a.conf", "-n -l -D -f a.conf")) {
+      Said daemon = run(("./sluice " + line).split(" "));
+      assertThat(daemon.err()).isEmpty();
+      assertThat(daemon.out()).contains("/app-1/daemon.aot ").endsWith("Main " + line + "\n");
+    }
+  }
+
+  /** The list that authors of systemd units copy. */
+  @Test
+  void theManualSaysWhatEachRightOfTheDaemonIsFor() throws Exception {
+    Said list = run("bash", "-c", ". tools/start.sh; echo ${daemon_rights[@]%:*}");
+    String manual = Files.readString(REPOSITORY.resolve("docs/concepts/security.md"));
+    assertThat(
+            manual
+                .lines()
+                .filter(line -> line.startsWith("| `CAP_"))
+                .map(line -> line.split("\\|", 3)[1])
+                .flatMap(names -> Stream.of(names.replace("`", "").strip().split(", ")))
+                .map(name -> name.substring("CAP_".length()).toLowerCase(Locale.ROOT)))
+        .containsExactlyInAnyOrder(list.out().strip().split(" "));
+  }
+
+  /** After a pull on a director: the daemon must come back at once, not after a build. */
+  @Test
+  void aChangedCheckoutStartsWhatIsThereAndSaysSo() throws Exception {
+    Files.setLastModifiedTime(
+        checkout.resolve("app/daemon/src/main/A.java"), FileTime.from(Instant.now().plusSeconds(5)));
+    for (String verb : List.of("run", "status")) {
+      Said said = run("./sluice", verb);
+      assertThat(said.err())
+          .isEqualTo(
+              "sluice: the sources changed since this was built: '%s/dev build' builds them\n"
+                  .formatted(checkout));
+      assertThat(said.out()).endsWith("Main " + verb + "\n");
+    }
+  }
+
+  @Test
+  void aNewSourceIsNoticed() throws Exception {
+    write("checkout/app/daemon/src/main/B.java", "");
+    assertThat(run("./sluice", "status").err()).contains("the sources changed");
+  }
+
+  /** A build in a checkout that a director runs from must not take the last one away. */
+  @Test
+  void aBuildReplacesTheLastOneOnlyWhenItIsWhole() throws Exception {
+    program("bin/clang", JAVA);
+    program("bin/llvm-strip", JAVA);
+    program("bin/mvn", "#!/bin/sh\necho '[ERROR] no'\nexit 1\n");
+    write("checkout/app/daemon/src/main/B.java", "");
+    Said failed = run("./dev", "build");
+    assertThat(failed.status()).isEqualTo(1);
+    assertThat(failed.err()).contains("[ERROR] no", "the build failed");
+    assertThat(run("./sluice", "status").out()).contains("/app-1/commands.aot ");
+
+    program(
+        "bin/mvn",
+        "#!/bin/sh\nmkdir -p app/cli/target/modules && touch app/cli/target/modules/a.jar"
+            + " app/cli/target/sluice-cli.jar\n");
+    Said built = run("env", "JAVA_HOME=" + folder + "/jdk", "./dev", "build");
+    assertThat(built.err()).endsWith("sluice: built\n");
+    assertThat(built.status()).isZero();
+    Said after = run("./sluice", "status");
+    assertThat(after.err()).isEmpty();
+    assertThat(after.out()).endsWith("Main status\n").doesNotContain("/app-1/");
+    assertThat(checkout.resolve(".build/app-1/modules")).isDirectory();
+  }
+
+  /** The JVM takes a cache only where it was made; the move is noticed and the cache made again. */
+  @Test
+  void aMovedCheckoutRenewsItsCacheWithoutAWord() throws Exception {
+    Path moved = folder.resolve("moved");
+    Files.move(checkout, moved);
+    checkout = moved;
+    Said said = run("./sluice", "status");
+    assertThat(said.err()).isEmpty();
+    assertThat(said.out()).contains(moved + "/.build/app-1/modules");
+    Instant end = Instant.now().plus(DEADLINE);
+    while (!Files.readString(moved.resolve(".build/app")).startsWith(moved + "/")) {
+      assertThat(Instant.now()).as("time for the cache to be renewed").isBefore(end);
+      LockSupport.parkNanos(50_000_000);
+    }
+    // The renewal holds the lock until it has cleaned up behind itself.
+    assertThat(run("flock", ".build/lock", "true").status()).isZero();
+  }
+
+  @Test
+  void anotherUserIsToldWhatToDo() throws Exception {
+    needsRoot();
+    Files.setLastModifiedTime(
+        checkout.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(5)));
+    Said changed = runAsNobody("./sluice", "status");
+    assertThat(changed.err()).startsWith("sluice: the sources changed").hasLineCount(1);
+    assertThat(changed.out()).endsWith("Main status\n");
+
+    Files.delete(checkout.resolve(".build/app"));
+    Said unbuilt = runAsNobody("./sluice", "status");
+    assertThat(unbuilt.status()).isEqualTo(1);
+    assertThat(unbuilt.err())
+        .hasLineCount(1)
+        .contains("may not write to " + checkout, "let root run '" + checkout + "/dev build'");
+  }
+
+  @Test
+  void whatNeedsRootAsksSudo() throws Exception {
+    needsRoot();
+    for (String command : List.of("./sluice demo nginx", "./dev setup")) {
+      String[] words = command.split(" ");
+      Said without = runAsNobody(words);
+      assertThat(without.err()).as(command).contains("gets no sudo here").hasLineCount(1);
+      assertThat(without.out()).as(command).doesNotContain("java");
+    }
+    program("bin/sudo", "#!/bin/sh\necho \"sudo $*\"\n");
+    for (String command : List.of("sluice demo nginx", "dev test -X", "dev setup")) {
+      Said with = runAsNobody(("./" + command).split(" "));
+      assertThat(with.err()).as(command).contains("needs root: asking sudo").hasLineCount(1);
+      assertThat(with.out()).as(command).endsWith("/" + command + "\n");
+    }
+  }
+
+  private static void needsRoot() {
+    Assumptions.assumeTrue(
+        ProcessHandle.current().info().user().filter("root"::equals).isPresent(),
+        "needs root: ./dev test");
+  }
+
+  private Said runAsNobody(String... words) throws Exception {
+    List<String> command =
+        new ArrayList<>(
+            List.of("/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "--"));
+    command.addAll(List.of(words));
+    return run(command.toArray(String[]::new));
+  }
+
+  /** With an environment as empty as that of env -i. */
+  private Said run(String... words) throws Exception {
+    Path out = folder.resolve("out");
+    Path err = folder.resolve("err");
+    var builder =
+        new ProcessBuilder(words)
+            .directory(checkout.toFile())
+            .redirectInput(Path.of("/dev/null").toFile())
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    builder.environment().clear();
+    builder.environment().put("PATH", path);
+    Process process = builder.start();
+    assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    return new Said(
+        process.exitValue(),
+        Files.readString(out, StandardCharsets.UTF_8),
+        Files.readString(err, StandardCharsets.UTF_8));
+  }
+
+  private void program(String name, String text) throws IOException {
+    write(name, text);
+    Files.setPosixFilePermissions(
+        folder.resolve(name), PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  private void write(String name, String text) throws IOException {
+    Path file = folder.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+  }
+}

@@ -1,0 +1,167 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The dashboard: its logic in Node.js, and the page of a real daemon in a real browser. */
+@ExtendWith(LabExtension.class)
+class DashboardTest {
+  private static final Path HTTP = Path.of("../../management/http").toAbsolutePath().normalize();
+  private static final Path TESTS = HTTP.resolve("src/test/web");
+  private static final String VIP = "10.90.0.100";
+
+  private static final String CONFIGURATION =
+      """
+      api {
+        listen 127.0.0.1:9180
+      }
+      vrrp_instance <b>web</b> {
+        interface eth0
+        virtual_router_id 51
+        priority 150
+        advert_int 0.2
+        version 3
+        virtual_ipaddress {
+          10.90.0.100/24
+        }
+      }
+      virtual_server 10.90.0.100 80 {
+        delay_loop 1
+        lb_algo rr
+        lb_kind DR
+        protocol TCP
+        real_server 10.90.0.11 80 {
+          name web1
+          HTTP_GET {
+            url {
+              path /?token=hunter2
+            }
+          }
+        }
+        real_server 10.90.0.12 80 {
+          TCP_CHECK {
+          }
+        }
+      }
+      """;
+
+  @Test
+  void itsLogicDoesWhatItSays() {
+    Requirements.tool("node", "nodejs");
+    Command.Result result =
+        Command.run(
+            List.of("node", "--test", TESTS.resolve("pure.test.mjs").toString()), "", Lab.PATIENCE);
+    assertThat(result.status()).as(result.out() + result.err()).isZero();
+  }
+
+  @Test
+  @Tag("netns")
+  void aPersonSeesWhatHappens(Lab lab) {
+    needsBrowser();
+    Segment lan = lab.segment("lan");
+    Director director =
+        Director.of(
+            lan.join(lab.host("director"), "10.90.0.1/24"), Requirements.sluice(), CONFIGURATION);
+    Host living = lan.join(lab.host("living"), "10.90.0.11/24");
+    Host mortal = lan.join(lab.host("mortal"), "10.90.0.12/24");
+    WebServer.start(living, 80, 100);
+    LabProcess server = WebServer.start(mortal, 80, 100);
+    director.start();
+    director.awaitMaster("<b>web</b>", VIP);
+    LabProcess person = person(director, "browser.mjs");
+    await(person, "all is up");
+    server.kill();
+    await(person, "it fits on a telephone");
+    director.process().terminate(Lab.PATIENCE);
+    await(person, "the daemon is away");
+    director.start();
+    await(person, "the daemon is back");
+    director.configure(CONFIGURATION + services(10_000));
+    director.reload();
+    await(person, "ten thousand services are a list");
+  }
+
+  @Test
+  @Tag("netns")
+  @Tag("long")
+  void aPersonAtTheBackupSeesTheMasterDie(Lab lab) {
+    needsBrowser();
+    Segment lan = lab.segment("lan");
+    Path key = lab.folder("key").resolve("sync.key");
+    LabProcess _ = WebServer.start(lan.join(lab.host("web"), "10.90.0.11/24"), 80, 100);
+    Director master = pair(lan.join(lab.host("a"), "10.90.0.1/24"), 150, key);
+    Director backup = pair(lan.join(lab.host("b"), "10.90.0.2/24"), 100, key);
+    SyncKey.writeTo(key);
+    master.start();
+    master.awaitMaster("web", VIP);
+    backup.start();
+    backup.awaitInStep();
+    LabProcess person = person(backup, "failover.mjs");
+    await(person, "the line is broken");
+    master.process().kill();
+    await(person, "the other one is master");
+    master.start();
+    await(person, "all is as before");
+  }
+
+  private static Director pair(Host host, int priority, Path key) {
+    return Director.of(
+        host,
+        Requirements.sluice(),
+        "api {\n  listen 127.0.0.1:9180\n}\n"
+            + "site north {\n  network 10.90.0.0/24\n}\n"
+            + ConfigBlocks.connectionSync(key, "10.90.0.1", "10.90.0.2")
+                .replace("connection_sync {", "connection_sync {\n  share_changes")
+            + ConfigBlocks.instance(priority, "0.2", VIP + "/24")
+            + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n    }", "10.90.0.11"));
+  }
+
+  private static void needsBrowser() {
+    Requirements.tool("node", "nodejs");
+    Requirements.tool("chromium", "chromium");
+    Assumptions.assumeTrue(
+        Files.isDirectory(HTTP.resolve("target/web/node_modules/playwright-core")),
+        "needs the packages that build the dashboard: ./dev build, with npm and its registry");
+  }
+
+  /** Starts a scenario in a browser on the director. */
+  private static LabProcess person(Director director, String scenario) {
+    String token = director.verb("token", "make", "person", "--admin").orThrow().strip();
+    return director
+        .host()
+        .start(
+            "person",
+            List.of("node", TESTS.resolve(scenario).toString()),
+            Map.of("TOKEN", token, "CHROMIUM", Command.find("chromium").orElseThrow().toString()));
+  }
+
+  private static void await(LabProcess person, String what) {
+    person.awaitLog("seen: " + what, Lab.PATIENCE);
+  }
+
+  private static String services(int count) {
+    var text = new StringBuilder();
+    for (int i = 0; i < count; i++) {
+      text.append(
+          """
+          virtual_server 10.91.%d.%d 80 {
+            lb_algo rr
+            lb_kind DR
+            protocol TCP
+            real_server 10.90.0.11 80 {
+            }
+          }
+          """
+              .formatted(i / 256, i % 256));
+    }
+    return text.toString();
+  }
+}

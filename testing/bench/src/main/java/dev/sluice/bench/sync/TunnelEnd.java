@@ -1,0 +1,26 @@
+package dev.sluice.bench.sync;
+
+import dev.sluice.lab.Command;
+import dev.sluice.lab.Host;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Ends tunnels at a server by the scenarios' program, as not every kernel has devices for it. */
+final class TunnelEnd {
+  private static final String SOURCE = "app/lab/src/test/resources/dev/sluice/lab/unwrap.bpf.c";
+
+  private TunnelEnd() {}
+
+  /** Attaches it to the server's eth0. */
+  static void at(Host server, Path checkout) {
+    String object = server.lab().folder("bpf").resolve("unwrap.o").toString();
+    // The headers of asm/ lie in a folder named by the architecture.
+    String compile =
+        "clang -g -O2 -target bpf -I/usr/include/$(uname -m)-linux-gnu -c \"$0\" -o \"$1\"";
+    String source = checkout.resolve(SOURCE).toString();
+    String _ = Command.run(List.of("sh", "-c", compile, source, object)).orThrow();
+    server.exec("tc", "qdisc", "add", "dev", "eth0", "clsact");
+    server.exec(
+        "tc", "filter", "add", "dev", "eth0", "ingress", "bpf", "da", "obj", object, "sec", "tc");
+  }
+}
