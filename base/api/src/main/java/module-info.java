@@ -10,7 +10,16 @@ module dev.sluice.api {
       dev.sluice.api.jsonb.GeneratedJsonComponent;
 
   exports dev.sluice.api;
+  exports dev.sluice.api.config;
   exports dev.sluice.api.control;
+  exports dev.sluice.api.event;
   exports dev.sluice.api.input;
+  exports dev.sluice.api.ipvs;
+  exports dev.sluice.api.maintenance;
+  exports dev.sluice.api.override;
+  exports dev.sluice.api.request;
+  exports dev.sluice.api.status;
   exports dev.sluice.api.token;
+  exports dev.sluice.api.trace;
+  exports dev.sluice.api.why;
 }

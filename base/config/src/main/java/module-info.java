@@ -9,5 +9,13 @@ module dev.sluice.config {
   exports dev.sluice.config;
   exports dev.sluice.config.diff;
   exports dev.sluice.config.model;
+  exports dev.sluice.config.model.address;
+  exports dev.sluice.config.model.check;
+  exports dev.sluice.config.model.forwarding;
+  exports dev.sluice.config.model.global;
+  exports dev.sluice.config.model.script;
+  exports dev.sluice.config.model.service;
+  exports dev.sluice.config.model.track;
+  exports dev.sluice.config.model.vrrp;
   exports dev.sluice.config.pem;
 }

@@ -2,8 +2,8 @@ package dev.sluice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.TraceAnswer;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.config.ReloadVerb;
 import dev.sluice.cli.verbs.VerbLine;

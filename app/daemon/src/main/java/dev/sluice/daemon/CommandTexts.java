@@ -1,8 +1,8 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.status.StatusReport;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ public interface CommandTexts {
     /**
      * The state of the daemon.
      *
-     * @param name as {@link dev.sluice.api.Request.Status} has it
+     * @param name as {@link dev.sluice.api.request.Request.Status} has it
      */
     StatusReport status(@Nullable String name);
 

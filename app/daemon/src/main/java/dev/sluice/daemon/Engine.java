@@ -1,10 +1,10 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.request.DaemonApi;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.daemon.loop.BusyException;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.HeapReclaimer;

@@ -1,32 +1,32 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.ActiveConfiguration;
 import dev.sluice.api.Answer;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.DriftAnswer;
-import dev.sluice.api.EventList;
-import dev.sluice.api.EventQuestion;
 import dev.sluice.api.Failure;
-import dev.sluice.api.IpvsAnswer;
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.api.Overview;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.TraceQuestion;
-import dev.sluice.api.TrafficHistory;
-import dev.sluice.api.WhichQuestion;
-import dev.sluice.api.WhyAnswer;
+import dev.sluice.api.config.ActiveConfiguration;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.ipvs.IpvsAnswer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.token.Tokens;
+import dev.sluice.api.trace.TraceQuestion;
+import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerWaits;
@@ -240,7 +240,7 @@ final class EngineAnswers implements CommandTexts.Subject {
   /**
    * The cluster at one glance.
    *
-   * @param since as {@link dev.sluice.api.Request.Overview} has it
+   * @param since as {@link dev.sluice.api.request.Request.Overview} has it
    */
   Overview overview(@Nullable Long since) {
     if (since == null) {

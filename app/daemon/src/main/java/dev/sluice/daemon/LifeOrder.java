@@ -1,7 +1,7 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.Candidate;
-import dev.sluice.api.DiffAnswer;
+import dev.sluice.api.config.Candidate;
+import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.daemon.process.DaemonSignal;
 import dev.sluice.daemon.reload.ReloadResult;
 import dev.sluice.daemon.reload.Reloader;

@@ -1,6 +1,6 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.director.DirectorView;

@@ -1,12 +1,12 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.AddedBlocks;
 import dev.sluice.daemon.override.ChangeSharing;

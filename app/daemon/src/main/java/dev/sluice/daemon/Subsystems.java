@@ -1,7 +1,7 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.check.CheckEngine;
 import dev.sluice.check.CheckListener;

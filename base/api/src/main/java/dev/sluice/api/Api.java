@@ -8,7 +8,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.StringWriter;
 
-/** JSON of this package's records, and back: one line each. */
+/** JSON of this module's records, and back: one line each. */
 public final class Api {
   private static final Jsonb JSONB = Jsonb.builder().serializeNulls(true).build();
 
@@ -20,11 +20,11 @@ public final class Api {
   }
 
   /** The line of a request. Unused fields are left out: an older daemon refuses unknown ones. */
-  public static String requestJson(RequestLine request) {
+  public static String requestJson(Object request) {
     var text = new StringWriter();
     try (JsonWriter writer = JSONB.writer(text)) {
       writer.serializeNulls(false);
-      JSONB.type(RequestLine.class).toJson(request, writer);
+      JSONB.toJson(request, writer);
     }
     return text.toString();
   }

@@ -1,5 +1,6 @@
 package dev.sluice.api;
 
+import dev.sluice.api.config.Candidate;
 import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

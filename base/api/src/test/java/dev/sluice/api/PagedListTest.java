@@ -2,7 +2,9 @@ package dev.sluice.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.IpvsTable.Connection;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.IpvsTable.Connection;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package dev.sluice.config;
 
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.SslProblem;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.sluice.config;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.config;
 
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.Identity;
 import dev.sluice.config.pem.SslProblem;
 import dev.sluice.linux.process.ScriptDefect;

@@ -1,6 +1,6 @@
 package dev.sluice.config;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.Language;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.ClosestWord;

@@ -1,6 +1,6 @@
 package dev.sluice.config;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

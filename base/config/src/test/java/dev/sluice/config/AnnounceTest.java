@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;

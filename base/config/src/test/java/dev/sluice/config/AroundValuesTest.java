@@ -2,12 +2,12 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Authentication;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VirtualServerGroup;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.ByteText;
 import java.io.IOException;
 import java.nio.charset.Charset;

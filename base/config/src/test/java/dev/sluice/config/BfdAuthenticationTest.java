@@ -2,8 +2,8 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.BfdInstance;
-import dev.sluice.config.model.BfdInstance.Authentication;
+import dev.sluice.config.model.track.BfdInstance;
+import dev.sluice.config.model.track.BfdInstance.Authentication;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

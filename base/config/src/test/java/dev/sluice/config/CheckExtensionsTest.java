@@ -2,12 +2,12 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.BfdCheck;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ClientCertificate;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.BfdCheck;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

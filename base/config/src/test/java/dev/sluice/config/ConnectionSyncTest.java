@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.global.ConnectionSync;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,9 +3,9 @@ package dev.sluice.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpScript;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.track.VrrpScript;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.TrackedObject;
+import dev.sluice.config.model.track.TrackedObject;
 import org.junit.jupiter.api.Test;
 
 /** {@code track_bfd { NAME fused }}. */

@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.script.ScriptUser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package dev.sluice.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.KeywordDocs.Entry;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.VirtualServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

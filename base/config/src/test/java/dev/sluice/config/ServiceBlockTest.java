@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ServiceBlock.Accepted;
 import dev.sluice.config.ServiceBlock.Refused;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.Language;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Keyword;

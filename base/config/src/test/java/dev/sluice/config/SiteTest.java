@@ -2,8 +2,8 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Announce;
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.service.Site;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.GlobalDefs.SyncDaemon;
+import dev.sluice.config.model.global.GlobalDefs.SyncDaemon;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;

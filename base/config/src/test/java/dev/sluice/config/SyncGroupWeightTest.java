@@ -2,10 +2,10 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import org.junit.jupiter.api.Test;
 
 /**

@@ -2,8 +2,8 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.TrackProcess;
-import dev.sluice.config.model.TrackProcess.Match;
+import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.model.track.TrackProcess.Match;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

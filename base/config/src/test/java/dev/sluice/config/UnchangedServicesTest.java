@@ -2,7 +2,7 @@ package dev.sluice.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -125,7 +125,7 @@ final class UnchangedServicesTest {
     return file.read(Corpus.machine()).diagnostics().stream().map(Diagnostic::code).toList();
   }
 
-  private static dev.sluice.config.model.Checker firstCheck(ConfigFile file) {
+  private static dev.sluice.config.model.check.Checker firstCheck(ConfigFile file) {
     return file.read(Corpus.machine())
         .configuration()
         .virtualServers()

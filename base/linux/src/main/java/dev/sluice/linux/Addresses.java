@@ -99,6 +99,11 @@ public final class Addresses {
     return (text.indexOf(':') < 0 ? text : "[" + text + "]") + ":" + port;
   }
 
+  /** Address and port, for an address that is text already; IPv6 gets brackets. */
+  public static String endpoint(String address, int port) {
+    return (address.contains(":") ? "[" + address + "]" : address) + ":" + port;
+  }
+
   /**
    * With all eight groups, as Java writes it: {@code 2001:db8:0:0:0:0:0:1}. Only for names and keys
    * that are kept in this form on machines where sluice runs; all else has {@link #text}.

@@ -1,13 +1,13 @@
 package dev.sluice.director;
 
-import dev.sluice.api.DriftAnswer;
-import dev.sluice.api.FloatingReport;
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.ServerDrain;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.SiteReport;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.override.Overrides;

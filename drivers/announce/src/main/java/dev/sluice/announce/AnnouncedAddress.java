@@ -1,7 +1,7 @@
 package dev.sluice.announce;
 
 import dev.sluice.announce.Condition.Effect;
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

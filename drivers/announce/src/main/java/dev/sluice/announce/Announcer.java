@@ -2,7 +2,7 @@ package dev.sluice.announce;
 
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.announce.router.RouterWatch;
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ErrorText;
 import java.net.InetAddress;

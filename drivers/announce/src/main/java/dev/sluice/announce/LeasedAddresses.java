@@ -1,6 +1,6 @@
 package dev.sluice.announce;
 
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;

@@ -1,8 +1,8 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.CheckerPairing;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.CheckerPairing;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,6 +1,6 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.process.RealTime;
 import java.net.InetSocketAddress;

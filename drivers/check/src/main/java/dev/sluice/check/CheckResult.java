@@ -1,6 +1,6 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.ScriptUser;
 import org.jspecify.annotations.Nullable;
 
 /**

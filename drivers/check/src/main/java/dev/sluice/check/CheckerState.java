@@ -1,6 +1,6 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package dev.sluice.check;
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.protocol.ProxyHeader;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;

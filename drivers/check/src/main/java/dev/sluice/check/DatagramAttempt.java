@@ -2,7 +2,7 @@ package dev.sluice.check;
 
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Exchange;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;

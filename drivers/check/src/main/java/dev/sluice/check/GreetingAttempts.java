@@ -14,7 +14,7 @@ import dev.sluice.check.tls.TlsContexts;
 import dev.sluice.check.tls.TlsName;
 import dev.sluice.check.tls.TlsOptions;
 import dev.sluice.check.tls.TlsSession;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.loop.EventLoop;
 

@@ -4,7 +4,7 @@ import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.conversation.TlsConversation;
 import dev.sluice.check.http.HttpConversation;
 import dev.sluice.check.tls.TlsName;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.loop.EventLoop;
 import java.time.Duration;
 import java.util.BitSet;

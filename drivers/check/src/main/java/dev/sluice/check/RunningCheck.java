@@ -1,7 +1,7 @@
 package dev.sluice.check;
 
 import dev.sluice.check.tls.TlsSession;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.loop.EventLoop;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.sluice.check;
 
 import dev.sluice.config.EchoedSecrets;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;

@@ -10,7 +10,7 @@ import dev.sluice.check.tls.TlsOptions;
 import dev.sluice.check.tls.TlsSession;
 import dev.sluice.config.EchoedSecrets;
 import dev.sluice.config.SecretKeywords;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.loop.EventLoop;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;

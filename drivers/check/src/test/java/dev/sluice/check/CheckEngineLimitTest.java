@@ -2,7 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.File;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;

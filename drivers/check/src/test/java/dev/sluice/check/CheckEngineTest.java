@@ -3,7 +3,7 @@ package dev.sluice.check;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

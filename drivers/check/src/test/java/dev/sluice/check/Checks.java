@@ -1,9 +1,9 @@
 package dev.sluice.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.service.VirtualServer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.BitSet;

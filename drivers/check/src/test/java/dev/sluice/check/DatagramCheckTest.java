@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.check.conversation.DnsExchange;
 import dev.sluice.check.conversation.EchoExchange;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;

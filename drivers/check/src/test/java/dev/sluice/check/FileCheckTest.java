@@ -2,8 +2,8 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.FileNumber;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.track.FileNumber;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.sluice.check;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -2,8 +2,8 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.ClientCertificate;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.File;
 import java.io.IOException;
 import java.net.ServerSocket;

@@ -1,6 +1,6 @@
 package dev.sluice.discovery;
 
-import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.SourceAddress;

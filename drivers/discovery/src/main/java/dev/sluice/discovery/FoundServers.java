@@ -1,9 +1,9 @@
 package dev.sluice.discovery;
 
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.ServerSource.Origin;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.ServerSource.Origin;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.ServerHealth.Status;
 import dev.sluice.linux.Addresses;
 import java.net.InetSocketAddress;

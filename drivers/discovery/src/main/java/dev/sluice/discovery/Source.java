@@ -1,7 +1,7 @@
 package dev.sluice.discovery;
 
-import dev.sluice.config.model.ServerSource.Kind;
-import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.model.service.ServerSource.Kind;
+import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.linux.ErrorText;
 import java.net.InetAddress;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package dev.sluice.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.config.model.ServerSource.Kind;
-import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.model.service.ServerSource.Kind;
+import dev.sluice.config.model.service.ServerSource.Origin;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

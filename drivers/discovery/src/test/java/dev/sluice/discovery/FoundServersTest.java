@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.ServerHealth.Status;
 import dev.sluice.linux.Addresses;
 import java.net.InetSocketAddress;

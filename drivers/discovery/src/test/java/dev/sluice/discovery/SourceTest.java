@@ -2,8 +2,8 @@ package dev.sluice.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ServerSource.Kind;
-import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.model.service.ServerSource.Kind;
+import dev.sluice.config.model.service.ServerSource.Origin;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

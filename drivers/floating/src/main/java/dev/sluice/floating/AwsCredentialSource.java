@@ -1,7 +1,7 @@
 package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.linux.Addresses;
 import java.time.Duration;
 import java.util.List;

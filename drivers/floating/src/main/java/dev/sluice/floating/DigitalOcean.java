@@ -2,7 +2,7 @@ package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.linux.Addresses;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

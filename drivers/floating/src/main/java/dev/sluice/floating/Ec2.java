@@ -2,7 +2,7 @@ package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.Map;

@@ -2,7 +2,7 @@ package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderClient;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 
 /** Makes the client for each kind of address. The daemon finds this class by its name. */
 public final class Providers implements ProviderClient.Factory {

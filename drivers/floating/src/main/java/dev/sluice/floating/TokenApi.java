@@ -1,7 +1,7 @@
 package dev.sluice.floating;
 
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.io.InputStream;

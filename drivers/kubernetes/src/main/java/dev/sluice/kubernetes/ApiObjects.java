@@ -1,6 +1,6 @@
 package dev.sluice.kubernetes;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.discovery.kubernetes.ClusterNode;
 import dev.sluice.discovery.kubernetes.ClusterService;
 import dev.sluice.discovery.kubernetes.ClusterService.Ingress;

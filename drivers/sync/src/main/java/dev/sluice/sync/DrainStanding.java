@@ -1,6 +1,6 @@
 package dev.sluice.sync;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package dev.sluice.vrrp;
 
-import dev.sluice.config.model.GarpGroup;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.ProcessSettings;
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpScript;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.ProcessSettings;
+import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.config.model.vrrp.GarpGroup;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

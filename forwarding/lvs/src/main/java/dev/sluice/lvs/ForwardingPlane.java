@@ -1,6 +1,6 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.ApplyResult;
 import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.lvs.Plane.ServiceCounters;

@@ -1,6 +1,6 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.Plane.LocalPorts;
 import dev.sluice.lvs.Plane.Page;

@@ -1,7 +1,7 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

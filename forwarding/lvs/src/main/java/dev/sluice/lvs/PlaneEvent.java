@@ -1,6 +1,6 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 
 /** An event that a plane reports. */
 public sealed interface PlaneEvent {

@@ -1,6 +1,6 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.scheduler.SlotTable;
 import java.net.InetAddress;
 import java.util.List;

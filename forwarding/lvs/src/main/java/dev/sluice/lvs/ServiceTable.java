@@ -1,11 +1,11 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.lvs;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.dbus;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.sluice.dbus;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.dbus.Reply.Property;
 import java.util.List;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package dev.sluice.dbus;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.sluice.http;
 
-import dev.sluice.api.DaemonApi;
+import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.http.access.Exposure;
 import dev.sluice.http.answer.Desk;

@@ -1,4 +1,7 @@
-/** Serves {@link dev.sluice.api.DaemonApi} by HTTP, at the addresses that the daemon is told. */
+/**
+ * Serves {@link dev.sluice.api.request.DaemonApi} by HTTP, at the addresses that the daemon is
+ * told.
+ */
 @NullMarked
 package dev.sluice.http;
 

@@ -3,10 +3,10 @@ package dev.sluice.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
-import dev.sluice.api.EventQuestion;
-import dev.sluice.api.Request;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.request.Request;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.Tokens;
 import java.time.Instant;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.api.token.Token;
 import java.io.IOException;
 import java.net.ServerSocket;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.ReloadAnswer;
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.token.Token;
 import dev.sluice.http.access.Sessions;
 import java.time.Instant;

@@ -2,10 +2,10 @@ package dev.sluice.http;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
-import dev.sluice.api.DaemonApi;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.token.Tokens;
 import java.io.IOException;
 import java.io.InputStream;

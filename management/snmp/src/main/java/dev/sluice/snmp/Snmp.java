@@ -1,6 +1,6 @@
 package dev.sluice.snmp;
 
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.snmp.agentx.AgentAddress;
 import dev.sluice.snmp.agentx.AgentLink;
 import dev.sluice.snmp.agentx.Session;

@@ -1,11 +1,11 @@
 package dev.sluice.cli.change;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Then;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.DurationParser;

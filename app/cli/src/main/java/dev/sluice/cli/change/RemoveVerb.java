@@ -1,6 +1,6 @@
 package dev.sluice.cli.change;
 
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.Verb;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

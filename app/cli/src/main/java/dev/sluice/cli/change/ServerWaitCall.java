@@ -1,10 +1,10 @@
 package dev.sluice.cli.change;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Verb;
 import java.util.List;

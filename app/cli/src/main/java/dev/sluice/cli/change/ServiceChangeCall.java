@@ -2,11 +2,11 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

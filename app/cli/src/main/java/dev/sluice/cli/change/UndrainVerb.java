@@ -1,8 +1,8 @@
 package dev.sluice.cli.change;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Verb;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.ReloadAnswer;
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Output;

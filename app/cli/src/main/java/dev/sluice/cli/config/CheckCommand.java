@@ -10,7 +10,7 @@ import dev.sluice.config.Diagnostic;
 import dev.sluice.config.DiagnosticPrinter;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.SourcePosition;
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.NetworkNamespace;

@@ -1,10 +1,10 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.DiffAnswer;
-import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
+import dev.sluice.api.config.DiffAnswer;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

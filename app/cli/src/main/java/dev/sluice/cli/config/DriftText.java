@@ -1,7 +1,7 @@
 package dev.sluice.cli.config;
 
-import dev.sluice.api.DriftAnswer;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;

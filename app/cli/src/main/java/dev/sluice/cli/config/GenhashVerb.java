@@ -4,7 +4,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.check.PageDigest;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Verb;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.config;
 
-import dev.sluice.api.Candidate;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.config.Candidate;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.linux.FileError;

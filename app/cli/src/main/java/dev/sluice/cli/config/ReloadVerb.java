@@ -2,8 +2,8 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.Request;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

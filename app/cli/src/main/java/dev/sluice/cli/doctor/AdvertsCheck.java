@@ -1,9 +1,9 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.firewall.DroppingChain.Advert;
 import java.net.Inet4Address;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.config.Diagnostic;
-import dev.sluice.config.model.BfdInstance;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import java.util.ArrayList;
 import java.util.List;

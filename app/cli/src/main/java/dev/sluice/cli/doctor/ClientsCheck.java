@@ -1,8 +1,8 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;

@@ -6,7 +6,7 @@ import dev.sluice.cli.doctor.HostFacts.Subject;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.Diagnostic.Severity;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.IneffectiveRule;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;

@@ -1,13 +1,13 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.StatusReport;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.control.CurrentNetns;
 import dev.sluice.api.control.StuckDaemon;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;

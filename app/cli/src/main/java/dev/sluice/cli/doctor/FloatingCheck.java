@@ -3,7 +3,7 @@ package dev.sluice.cli.doctor;
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.daemon.floating.FloatingService;
 import dev.sluice.linux.Addresses;
 import java.util.ArrayList;

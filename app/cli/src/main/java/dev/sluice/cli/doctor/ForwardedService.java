@@ -1,13 +1,13 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.SelectedService.Selector;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.SelectedService.Selector;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,7 +94,7 @@ public record ForwardedService(
             s.reals().stream().map(r -> InetAddress.ofLiteral(r.address())).toList();
         all.add(
             new ForwardedService(
-                marked ? s.vip() : WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol(),
+                marked ? s.vip() : Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol(),
                 marked ? Long.parseLong(mark.group(1)) : 0,
                 !s.state().equals("never_reached"),
                 true,

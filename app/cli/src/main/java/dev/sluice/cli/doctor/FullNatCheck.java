@@ -2,12 +2,12 @@ package dev.sluice.cli.doctor;
 
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.plane.PlaneDecision;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;

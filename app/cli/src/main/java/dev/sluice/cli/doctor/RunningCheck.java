@@ -1,12 +1,12 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Plane;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Plane;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.linux.Addresses;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -126,7 +126,7 @@ public final class RunningCheck {
   private static String first(Service s) {
     for (Real r : s.reals()) {
       if (r.state().equals("down")) {
-        return "sluice why real " + WhyReal.endpoint(r.address(), r.port());
+        return "sluice why real " + Addresses.endpoint(r.address(), r.port());
       }
     }
     return "sluice why service " + s.vip();

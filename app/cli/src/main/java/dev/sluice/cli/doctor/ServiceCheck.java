@@ -1,9 +1,9 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.ConnectionTable;
 import dev.sluice.api.control.StuckDaemon;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.linux.process.ProgramOutput;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.IngressOrder;
 import dev.sluice.linux.bpf.IngressOrder.Program;

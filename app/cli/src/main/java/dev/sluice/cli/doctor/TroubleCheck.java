@@ -1,8 +1,8 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport.Service;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport.Service;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

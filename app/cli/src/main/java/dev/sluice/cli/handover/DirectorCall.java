@@ -1,13 +1,13 @@
 package dev.sluice.cli.handover;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

@@ -2,9 +2,9 @@ package dev.sluice.cli.handover;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

@@ -1,6 +1,6 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.linux.Addresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;

@@ -2,8 +2,8 @@ package dev.sluice.cli.ipvsadm;
 
 import static dev.sluice.cli.ipvsadm.CounterFormat.fill;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsTable.Connection;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsTable.Connection;
 import java.util.Locale;
 
 /** The entries as {@code ipvsadm -Lc} prints them. */

@@ -1,16 +1,16 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsAnswer;
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.control.CurrentNetns;
+import dev.sluice.api.ipvs.IpvsAnswer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import java.io.PrintStream;

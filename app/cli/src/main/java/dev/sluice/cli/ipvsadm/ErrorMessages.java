@@ -1,7 +1,7 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsOutcome;
 import java.util.Optional;
 
 /** Refusals in ipvsadm's words, which depend on the operation. */

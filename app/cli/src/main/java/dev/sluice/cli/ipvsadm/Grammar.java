@@ -14,10 +14,10 @@ import static dev.sluice.cli.ipvsadm.Option.THRESHOLDS;
 import static dev.sluice.cli.ipvsadm.Option.TIMEOUT;
 import static dev.sluice.cli.ipvsadm.Option.TUNNEL_INFO;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsKey;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.EnumSet;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

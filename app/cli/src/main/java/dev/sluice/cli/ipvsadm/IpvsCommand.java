@@ -1,8 +1,8 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsKey;
 import org.jspecify.annotations.Nullable;
 
 /** A parsed command line of ipvsadm. */

@@ -1,7 +1,7 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsService;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsService;
 import java.util.ArrayList;
 import java.util.List;
 

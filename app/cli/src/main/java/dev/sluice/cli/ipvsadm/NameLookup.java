@@ -1,6 +1,6 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsKey;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.OptionalInt;

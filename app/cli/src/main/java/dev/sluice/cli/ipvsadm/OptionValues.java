@@ -1,12 +1,12 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsServer.Checksum;
-import dev.sluice.api.IpvsServer.Method;
-import dev.sluice.api.IpvsServer.Tunnel;
-import dev.sluice.api.IpvsServer.TunnelType;
-import dev.sluice.api.IpvsService;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsServer.Checksum;
+import dev.sluice.api.ipvs.IpvsServer.Method;
+import dev.sluice.api.ipvs.IpvsServer.Tunnel;
+import dev.sluice.api.ipvs.IpvsServer.TunnelType;
+import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsOutcome;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.io.PrintStream;
 import java.util.List;
 

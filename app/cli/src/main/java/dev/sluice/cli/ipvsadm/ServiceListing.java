@@ -3,10 +3,10 @@ package dev.sluice.cli.ipvsadm;
 import static dev.sluice.cli.ipvsadm.CounterFormat.fill;
 import static dev.sluice.cli.ipvsadm.CounterFormat.pad;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;

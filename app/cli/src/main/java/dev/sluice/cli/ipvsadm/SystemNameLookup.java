@@ -1,6 +1,6 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsKey;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

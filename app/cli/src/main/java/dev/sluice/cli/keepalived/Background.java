@@ -1,12 +1,12 @@
 package dev.sluice.cli.keepalived;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.StatusReport;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.OwnCommandLine;
 import dev.sluice.cli.command.Terminal;

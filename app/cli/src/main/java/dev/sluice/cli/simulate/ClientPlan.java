@@ -1,8 +1,8 @@
 package dev.sluice.cli.simulate;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.simulate;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.readiness.AddressServices;

@@ -7,7 +7,7 @@ import dev.sluice.cli.simulate.fabric.FabricSimulation;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.sim.cluster.Physics;
 import java.io.PrintStream;
 import java.net.InetAddress;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.simulate;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.sim.cluster.MachineSpec;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.InstanceSettings;

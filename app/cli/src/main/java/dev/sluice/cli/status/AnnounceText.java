@@ -1,9 +1,9 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.AnnounceReport;
 import dev.sluice.api.Remedy;
-import dev.sluice.api.Why;
-import dev.sluice.api.WhyAnnounced;
+import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.why.Why;
+import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;

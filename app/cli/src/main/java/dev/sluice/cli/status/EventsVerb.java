@@ -1,11 +1,11 @@
 package dev.sluice.cli.status;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
-import dev.sluice.api.EventQuestion;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.DurationParser;

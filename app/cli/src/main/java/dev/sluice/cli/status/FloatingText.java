@@ -1,6 +1,6 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.FloatingReport;
+import dev.sluice.api.status.FloatingReport;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import java.time.Instant;

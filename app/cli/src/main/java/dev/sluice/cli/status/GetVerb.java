@@ -1,8 +1,8 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.Request;
-import dev.sluice.api.StatusReport;
 import dev.sluice.api.Suggestion;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;

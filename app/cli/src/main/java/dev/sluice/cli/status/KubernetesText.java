@@ -1,6 +1,6 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.KubernetesReport;
+import dev.sluice.api.status.KubernetesReport;
 import dev.sluice.cli.text.HumanUnits;
 import java.time.Instant;
 

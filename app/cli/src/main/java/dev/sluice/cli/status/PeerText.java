@@ -1,7 +1,7 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.PeerState;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.text.TextTable;
 import java.util.ArrayList;
 import java.util.List;

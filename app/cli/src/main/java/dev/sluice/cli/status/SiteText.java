@@ -1,6 +1,6 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.SiteReport;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.cli.text.TextTable;
 import java.util.List;
 import java.util.Locale;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.Request;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;

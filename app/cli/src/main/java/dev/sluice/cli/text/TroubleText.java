@@ -1,9 +1,9 @@
 package dev.sluice.cli.text;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Plane;
-import dev.sluice.api.StatusReport.Symptom;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Plane;
+import dev.sluice.api.status.StatusReport.Symptom;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.api.StatusReport.Check;
-import dev.sluice.api.StatusReport.Real;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.StatusReport.Check;
+import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.status.StatusText;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.top.Line.Span;

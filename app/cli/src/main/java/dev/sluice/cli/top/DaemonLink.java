@@ -1,7 +1,7 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.cli.command.CommandException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.api.StatusReport.Real;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.top.Listing.Row;
 import dev.sluice.cli.top.Traffic.Place;
 import java.util.ArrayList;

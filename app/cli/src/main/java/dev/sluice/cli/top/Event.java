@@ -1,7 +1,7 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChangesAnswer;
 
 /** Something happened to {@link Top}. */
 sealed interface Event {

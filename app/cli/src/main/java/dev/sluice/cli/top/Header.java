@@ -1,15 +1,15 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.AnnounceReport;
-import dev.sluice.api.PeerState;
 import dev.sluice.api.Remedy;
-import dev.sluice.api.SiteReport;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.ConnectionTable;
-import dev.sluice.api.StatusReport.Interface;
-import dev.sluice.api.StatusReport.Peer;
-import dev.sluice.api.StatusReport.Plane;
-import dev.sluice.api.StatusReport.Vrrp;
+import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.ConnectionTable;
+import dev.sluice.api.status.StatusReport.Interface;
+import dev.sluice.api.status.StatusReport.Peer;
+import dev.sluice.api.status.StatusReport.Plane;
+import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.top.Line.Span;
 import dev.sluice.cli.top.Line.Style;

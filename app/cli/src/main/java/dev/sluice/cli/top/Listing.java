@@ -1,6 +1,6 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.top.ServiceLine.Fault;
 import dev.sluice.cli.top.Traffic.Place;
 import java.util.ArrayList;

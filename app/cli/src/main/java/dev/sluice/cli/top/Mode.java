@@ -1,6 +1,6 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.override.ServiceChange;
 
 /** Who gets the keys. */
 sealed interface Mode {

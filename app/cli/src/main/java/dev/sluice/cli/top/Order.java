@@ -1,6 +1,6 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.top.Traffic.Place;
 import java.util.List;
 

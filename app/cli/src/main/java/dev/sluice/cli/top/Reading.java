@@ -2,12 +2,12 @@ package dev.sluice.cli.top;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.sluice.api.Request;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Real;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.cli.command.DaemonQuestion;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -1,13 +1,13 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.Remedy;
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.StatusReport.Symptom;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.status.StatusReport.Symptom;
+import dev.sluice.api.why.WhyService;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.io.PrintStream;
 import java.util.List;
@@ -99,7 +99,7 @@ public record ServiceLine(
         new Counts(s.connections(), s.inPackets(), s.inBytes(), s.outPackets(), s.outBytes()),
         fault == Fault.NONE ? "" : trouble(s, signs),
         s.reals().stream()
-            .map(r -> WhyReal.endpoint(r.address(), r.port()))
+            .map(r -> Addresses.endpoint(r.address(), r.port()))
             .collect(Collectors.joining(" ")),
         Objects.requireNonNullElse(s.name(), ""),
         s.reals().stream()
@@ -112,7 +112,7 @@ public record ServiceLine(
   static String name(Service s) {
     return s.vip().startsWith("fwmark ")
         ? s.vip()
-        : WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol();
+        : Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol();
   }
 
   private static Fault fault(String state, List<Symptom> signs) {

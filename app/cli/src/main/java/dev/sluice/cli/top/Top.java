@@ -1,8 +1,8 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.status.PeerText;
 import dev.sluice.cli.top.Listing.Row;
 import java.time.Duration;

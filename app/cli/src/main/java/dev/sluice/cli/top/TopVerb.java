@@ -1,11 +1,11 @@
 package dev.sluice.cli.top;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.request.Request;
 import dev.sluice.cli.change.ServiceChangeCall;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Verb;

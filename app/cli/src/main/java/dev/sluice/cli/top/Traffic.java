@@ -1,7 +1,7 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.linux.Addresses;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ final class Traffic {
     }
 
     static Place of(String service, Real server) {
-      return new Place(service, WhyReal.endpoint(server.address(), server.port()));
+      return new Place(service, Addresses.endpoint(server.address(), server.port()));
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.sluice.cli.verbs;
 
-import dev.sluice.api.WhyAnswer;
+import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.cli.change.ServiceChangeCall;
 import dev.sluice.cli.handover.DirectorCall;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;

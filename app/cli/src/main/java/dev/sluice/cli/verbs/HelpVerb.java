@@ -1,8 +1,8 @@
 package dev.sluice.cli.verbs;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.RunSettings;

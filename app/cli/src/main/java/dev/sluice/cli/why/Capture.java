@@ -1,9 +1,9 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.CaptureAnswer;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.TraceQuestion;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.trace.CaptureAnswer;
+import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Verb;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.CaptureAnswer;
-import dev.sluice.api.TraceAnswer;
+import dev.sluice.api.trace.CaptureAnswer;
+import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.linux.ObjectNames;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

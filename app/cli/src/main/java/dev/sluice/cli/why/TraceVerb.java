@@ -2,9 +2,9 @@ package dev.sluice.cli.why;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.TraceAnswer;
-import dev.sluice.api.TraceQuestion;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.trace.TraceAnswer;
+import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

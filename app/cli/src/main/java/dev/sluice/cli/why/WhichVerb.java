@@ -2,10 +2,10 @@ package dev.sluice.cli.why;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
-import dev.sluice.api.Request;
-import dev.sluice.api.WhichAnswer;
-import dev.sluice.api.WhichQuestion;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.trace.WhichAnswer;
+import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;

@@ -1,12 +1,13 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.StatusReport.CheckDetail;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyReal.Place;
+import dev.sluice.api.status.StatusReport.CheckDetail;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.why.WhyReal;
+import dev.sluice.api.why.WhyReal.Place;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.time.Instant;
 
@@ -45,7 +46,7 @@ final class WhyRealText {
         .append(" of ")
         .append(
             ObjectNames.label(
-                p.serviceName(), p.protocol() + " " + WhyReal.endpoint(p.vip(), p.port())))
+                p.serviceName(), p.protocol() + " " + Addresses.endpoint(p.vip(), p.port())))
         .append(" is ")
         .append(r.state())
         .append(", weight ")
@@ -72,7 +73,7 @@ final class WhyRealText {
                       + " connections are left;")
                   .formatted(r.active(), r.inactive())
               + " 'sluice undrain real "
-              + WhyReal.endpoint(r.address(), r.port())
+              + Addresses.endpoint(r.address(), r.port())
               + "' ends that\n");
     }
     if (r.reserve()) {

@@ -1,11 +1,11 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.StatusText;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.linux.Addresses;
 
 /** {@code sluice why service ADDRESS[:PORT]}: whether its clients are served. */
 final class WhyServiceText {
@@ -120,7 +120,7 @@ final class WhyServiceText {
             .findFirst()
             .map(r ->
                 "  history and details: sluice why real "
-                    + WhyReal.endpoint(r.address(), r.port())
+                    + Addresses.endpoint(r.address(), r.port())
                     + "\n")
             .orElse("");
   }

@@ -1,8 +1,8 @@
 package dev.sluice.cli.why;
 
-import dev.sluice.api.StatusReport.Decision;
-import dev.sluice.api.StatusReport.Transition;
-import dev.sluice.api.Why;
+import dev.sluice.api.status.StatusReport.Decision;
+import dev.sluice.api.status.StatusReport.Transition;
+import dev.sluice.api.why.Why;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.StatusReport;
 import dev.sluice.api.control.ControlServer;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.CommandLine;
 import dev.sluice.cli.Main;
 import dev.sluice.linux.process.WindowSize;

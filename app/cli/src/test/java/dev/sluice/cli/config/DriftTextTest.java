@@ -2,7 +2,7 @@ package dev.sluice.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DriftAnswer;
+import dev.sluice.api.config.DriftAnswer;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -2,9 +2,9 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Peer;
-import dev.sluice.api.StatusReport.Way;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Peer;
+import dev.sluice.api.status.StatusReport.Way;
 import dev.sluice.cli.doctor.Finding.Level;
 import java.util.List;
 import java.util.Map;

@@ -2,11 +2,11 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.StatusReport.Check;
-import dev.sluice.api.StatusReport.Plane;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.status.StatusReport.Check;
+import dev.sluice.api.status.StatusReport.Plane;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport.ConnectionTable;
 import dev.sluice.api.control.StuckDaemon;
+import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.cli.doctor.ServiceCheck.Daemon;
 import java.io.IOException;
 import java.nio.file.Files;

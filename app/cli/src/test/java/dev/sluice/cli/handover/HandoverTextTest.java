@@ -2,8 +2,8 @@ package dev.sluice.cli.handover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,8 +1,8 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.util.List;
 
 /** A table that does not change. */

@@ -2,10 +2,10 @@ package dev.sluice.cli.ipvsadm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.api.IpvsTable.Connection;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.ipvs.IpvsTable.Connection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -130,7 +130,7 @@ class LiveListingGoldenTest {
   }
 
   private static AddressAndPort place(String text) {
-    return AddressAndPort.parse(text, dev.sluice.api.IpvsKey.Kind.TCP, NameLookup.NUMERIC)
+    return AddressAndPort.parse(text, dev.sluice.api.ipvs.IpvsKey.Kind.TCP, NameLookup.NUMERIC)
         .orElseThrow();
   }
 }

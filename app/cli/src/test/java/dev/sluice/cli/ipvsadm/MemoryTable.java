@@ -1,10 +1,10 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsRules;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.director.manual.ManualRuleTable;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -2,16 +2,16 @@ package dev.sluice.cli.ipvsadm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsServer.Checksum;
-import dev.sluice.api.IpvsServer.Method;
-import dev.sluice.api.IpvsServer.TunnelType;
-import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsServer.Checksum;
+import dev.sluice.api.ipvs.IpvsServer.Method;
+import dev.sluice.api.ipvs.IpvsServer.TunnelType;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;

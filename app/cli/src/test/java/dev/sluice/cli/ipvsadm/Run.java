@@ -1,6 +1,6 @@
 package dev.sluice.cli.ipvsadm;
 
-import dev.sluice.api.IpvsKey;
+import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.cli.command.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

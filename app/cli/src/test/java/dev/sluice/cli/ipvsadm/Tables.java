@@ -38,13 +38,13 @@ final class Tables {
         java.util.Comparator.comparingInt(s -> {
           var alone =
               new FixedTable(
-                  new dev.sluice.api.IpvsTable(
+                  new dev.sluice.api.ipvs.IpvsTable(
                       0, table.services().timeouts(), List.of(s), List.of()));
           // Behind the version and two lines of titles.
           String name = Run.of(alone, List.of("-Ln")).out().lines().toList().get(3);
           return shown.indexOf(name);
         }));
     return new FixedTable(
-        new dev.sluice.api.IpvsTable(4096, table.services().timeouts(), services, List.of()));
+        new dev.sluice.api.ipvs.IpvsTable(4096, table.services().timeouts(), services, List.of()));
   }
 }

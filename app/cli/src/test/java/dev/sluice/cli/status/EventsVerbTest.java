@@ -2,8 +2,8 @@ package dev.sluice.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
 import dev.sluice.cli.command.Output;
 import java.time.Instant;
 import java.time.ZoneId;

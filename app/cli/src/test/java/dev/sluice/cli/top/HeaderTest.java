@@ -2,10 +2,10 @@ package dev.sluice.cli.top;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.AnnounceReport;
-import dev.sluice.api.PeerState;
-import dev.sluice.api.SiteReport;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.StatusReport;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

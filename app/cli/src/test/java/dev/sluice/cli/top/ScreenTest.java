@@ -3,8 +3,8 @@ package dev.sluice.cli.top;
 import static dev.sluice.cli.top.Answers.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

@@ -6,10 +6,10 @@ import static dev.sluice.cli.top.Answers.SHOP;
 import static dev.sluice.cli.top.Answers.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.StatusReport.Service;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.status.StatusReport.Service;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

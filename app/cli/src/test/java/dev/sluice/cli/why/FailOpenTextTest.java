@@ -2,13 +2,13 @@ package dev.sluice.cli.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport.Check;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.StatusReport.Symptom;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport.Check;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.status.StatusReport.Symptom;
+import dev.sluice.api.why.WhyReal;
+import dev.sluice.api.why.WhyService;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

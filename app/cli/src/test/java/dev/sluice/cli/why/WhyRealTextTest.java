@@ -2,10 +2,10 @@ package dev.sluice.cli.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport.CheckChange;
-import dev.sluice.api.StatusReport.CheckDetail;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.status.StatusReport.CheckChange;
+import dev.sluice.api.status.StatusReport.CheckDetail;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.why.WhyReal;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;

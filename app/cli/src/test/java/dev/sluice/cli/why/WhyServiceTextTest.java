@@ -3,9 +3,9 @@ package dev.sluice.cli.why;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.StatusReport.Real;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.StatusReport.Real;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.why.WhyService;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.Failure;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyAnswer;
 import dev.sluice.api.control.ControlServer;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.cli.CommandLine;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.sluice.daemon.announce;
 import dev.sluice.announce.Announcer;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.router.RouterView;
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Input;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.discovery;
 
-import dev.sluice.api.SourceReport;
+import dev.sluice.api.status.SourceReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.ServerSource.Origin;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.ServerSource.Origin;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.Coalescer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServicePlan;

@@ -1,7 +1,7 @@
 package dev.sluice.daemon.discovery;
 
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.discovery.ServerHealth;
 import dev.sluice.lvs.Plane;

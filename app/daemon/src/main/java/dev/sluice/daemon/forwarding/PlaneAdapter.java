@@ -1,6 +1,6 @@
 package dev.sluice.daemon.forwarding;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.director.event.JournalEvent;

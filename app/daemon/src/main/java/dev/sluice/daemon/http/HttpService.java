@@ -1,9 +1,9 @@
 package dev.sluice.daemon.http;
 
-import dev.sluice.api.DaemonApi;
+import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
-import dev.sluice.config.model.ApiSettings;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.http.HttpApi;
 import dev.sluice.http.Listener;
 import dev.sluice.linux.HostName;

@@ -1,6 +1,6 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.lvs.Plane.Counters;
 
 /**

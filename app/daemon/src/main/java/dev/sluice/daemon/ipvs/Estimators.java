@@ -1,7 +1,7 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsTable;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.HashMap;

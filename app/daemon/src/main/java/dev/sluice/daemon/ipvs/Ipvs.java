@@ -1,14 +1,14 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsAnswer;
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsRules;
-import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsAnswer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.ipvs.table.KernelRules;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneDecision;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsService;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.daemon.ipvs.table.KernelRules;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsRules;
-import dev.sluice.api.IpvsTable;
 import dev.sluice.api.PagedList;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.director.manual.ManualRuleTable;

@@ -1,9 +1,9 @@
 package dev.sluice.daemon.ipvs;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsRules;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.director.manual.ManualRuleTable;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.StateFile;

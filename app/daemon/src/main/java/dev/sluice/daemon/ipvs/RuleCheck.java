@@ -1,10 +1,10 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsRules;
-import dev.sluice.api.IpvsServer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;

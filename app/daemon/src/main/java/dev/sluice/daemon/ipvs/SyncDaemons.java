@@ -1,9 +1,9 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsDaemon.Role;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsDaemon.Role;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.director.DirectorView;

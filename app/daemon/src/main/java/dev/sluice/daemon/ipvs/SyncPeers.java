@@ -1,8 +1,8 @@
 package dev.sluice.daemon.ipvs;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.ipvs.SyncSettings;
 import dev.sluice.vrrp.VrrpEvent;

@@ -1,9 +1,9 @@
 package dev.sluice.daemon.ipvs;
 
-import dev.sluice.api.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.sync.ipvs.SyncSettings;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;

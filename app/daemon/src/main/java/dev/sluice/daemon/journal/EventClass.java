@@ -1,6 +1,6 @@
 package dev.sluice.daemon.journal;
 
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import java.util.Locale;
 
 /** Events are kept by class, each with its own limit, so that a flood displaces only its own. */

@@ -1,7 +1,7 @@
 package dev.sluice.daemon.journal;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.Checksum;

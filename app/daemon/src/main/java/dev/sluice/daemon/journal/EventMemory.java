@@ -1,7 +1,7 @@
 package dev.sluice.daemon.journal;
 
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.state.StateFile;

@@ -1,6 +1,6 @@
 package dev.sluice.daemon.journal;
 
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.order;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;

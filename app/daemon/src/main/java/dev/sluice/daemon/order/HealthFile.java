@@ -1,6 +1,6 @@
 package dev.sluice.daemon.order;
 
-import dev.sluice.api.SiteReport;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.director.site.AddressHealth;
 import dev.sluice.linux.state.StateFile;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package dev.sluice.daemon.override;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ServiceBlock;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ServerNotification;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.ServerNotification;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.override;
 
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.override.ChangeRecorder;

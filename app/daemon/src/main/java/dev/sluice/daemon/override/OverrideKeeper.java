@@ -1,13 +1,13 @@
 package dev.sluice.daemon.override;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.api.ServiceOverrides;
-import dev.sluice.api.StoredChange;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.override.ServiceOverrides;
+import dev.sluice.api.override.StoredChange;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.override;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.DirectorAnswer;
 import dev.sluice.api.Failure;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.override.ServerSelection;

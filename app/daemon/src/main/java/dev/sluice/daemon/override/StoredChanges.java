@@ -1,6 +1,6 @@
 package dev.sluice.daemon.override;
 
-import dev.sluice.api.StoredChange;
+import dev.sluice.api.override.StoredChange;
 import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;

@@ -3,7 +3,7 @@ package dev.sluice.daemon.plane;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.plane.PlaneDecision.Kind;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.director.readiness.Waits;

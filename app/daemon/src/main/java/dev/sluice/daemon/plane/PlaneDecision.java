@@ -1,6 +1,6 @@
 package dev.sluice.daemon.plane;
 
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.plane.ipvs.IpvsPlaneFactory;
 import dev.sluice.plane.xdp.growth.XdpPlaneFactory;
 import java.util.Locale;

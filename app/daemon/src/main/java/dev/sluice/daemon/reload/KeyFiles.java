@@ -1,10 +1,10 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.config.model.ClientCertificate;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.HmacAuthentication;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.pem.Identity;
 import dev.sluice.config.pem.KeyFile;
 import dev.sluice.config.pem.PemException;

@@ -1,8 +1,8 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.api.Candidate;
-import dev.sluice.api.DiffAnswer;
-import dev.sluice.api.ReloadAnswer;
+import dev.sluice.api.config.Candidate;
+import dev.sluice.api.config.DiffAnswer;
+import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;

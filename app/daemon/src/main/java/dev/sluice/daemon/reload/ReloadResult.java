@@ -1,6 +1,6 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.api.ReloadAnswer;
+import dev.sluice.api.config.ReloadAnswer;
 import java.util.List;
 
 /** The result of a reload, or of a trial. The log has it, and the command prints it. */

@@ -4,7 +4,7 @@ import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.StaticObjects;
+import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.pem.SslProblem;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,10 @@
 package dev.sluice.daemon.reload;
 
-import dev.sluice.api.Candidate;
-import dev.sluice.api.DaemonApi;
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.config.Candidate;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;

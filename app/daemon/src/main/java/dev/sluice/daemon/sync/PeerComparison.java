@@ -1,6 +1,6 @@
 package dev.sluice.daemon.sync;
 
-import dev.sluice.api.DriftAnswer;
+import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.port.Input;

@@ -1,6 +1,6 @@
 package dev.sluice.daemon.sync;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.peer.NoConnections;
 import dev.sluice.director.port.Sharing;
 import dev.sluice.lvs.Plane;

@@ -1,6 +1,6 @@
 package dev.sluice.daemon.sync;
 
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Input;

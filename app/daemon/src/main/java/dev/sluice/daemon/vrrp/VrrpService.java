@@ -1,9 +1,9 @@
 package dev.sluice.daemon.vrrp;
 
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.config.model.BfdInstance;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.StaticObjects;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.daemon.bfd.BfdService;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;

@@ -1,11 +1,11 @@
 package dev.sluice.daemon.vrrp;
 
-import dev.sluice.config.model.BfdInstance;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.TrackFile;
-import dev.sluice.config.model.TrackProcess;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.track.BfdInstance;
+import dev.sluice.config.model.track.TrackFile;
+import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.hooks.script.TrackScripts;
 import dev.sluice.hooks.track.Trackings;

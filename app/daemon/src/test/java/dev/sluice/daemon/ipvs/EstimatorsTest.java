@@ -2,7 +2,7 @@ package dev.sluice.daemon.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.director.testing.CountingPlane;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.daemon.ipvs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.sync.ipvs.SyncSettings;

@@ -3,8 +3,8 @@ package dev.sluice.daemon.journal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.AnnounceEvent;
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.event.FloatingEvent;

@@ -2,11 +2,11 @@ package dev.sluice.daemon.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.SentenceNames;

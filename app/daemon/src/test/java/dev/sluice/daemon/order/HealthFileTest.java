@@ -2,7 +2,7 @@ package dev.sluice.daemon.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.SiteReport;
+import dev.sluice.api.status.SiteReport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package dev.sluice.daemon.override;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.api.ServiceOverrides;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.override.ServiceOverrides;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.director.override.OverrideEditor;

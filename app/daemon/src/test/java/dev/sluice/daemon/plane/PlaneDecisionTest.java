@@ -3,7 +3,7 @@ package dev.sluice.daemon.plane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.daemon.plane.PlaneDecision.Kind;
 import dev.sluice.daemon.plane.PlaneDecision.Machine;
 import java.util.Optional;

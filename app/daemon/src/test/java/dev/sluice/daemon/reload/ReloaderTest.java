@@ -2,8 +2,8 @@ package dev.sluice.daemon.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Candidate;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.config.Candidate;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;

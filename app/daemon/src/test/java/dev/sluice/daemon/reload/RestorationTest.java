@@ -3,9 +3,9 @@ package dev.sluice.daemon.reload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

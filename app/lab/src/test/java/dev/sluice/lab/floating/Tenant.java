@@ -5,7 +5,7 @@ import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.announce.provider.ProviderClient;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.floating.Providers;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;

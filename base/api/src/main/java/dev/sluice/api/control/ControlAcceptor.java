@@ -1,9 +1,9 @@
 package dev.sluice.api.control;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.Failure;
-import dev.sluice.api.Request;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

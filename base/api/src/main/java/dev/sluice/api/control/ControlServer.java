@@ -1,10 +1,10 @@
 package dev.sluice.api.control;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.Failure;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.StandardProtocolFamily;

@@ -1,10 +1,10 @@
 package dev.sluice.api.input;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.ServiceChange.Then;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.override.ServiceChanges;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the commands that HTTP and the control socket have in common. */

@@ -1,16 +1,16 @@
 package dev.sluice.api.input;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsChange.Timeouts;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsServer.Checksum;
-import dev.sluice.api.IpvsServer.Method;
-import dev.sluice.api.IpvsServer.Tunnel;
-import dev.sluice.api.IpvsServer.TunnelType;
-import dev.sluice.api.IpvsService;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsChange.Timeouts;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsServer.Checksum;
+import dev.sluice.api.ipvs.IpvsServer.Method;
+import dev.sluice.api.ipvs.IpvsServer.Tunnel;
+import dev.sluice.api.ipvs.IpvsServer.TunnelType;
+import dev.sluice.api.ipvs.IpvsService;
 import java.util.Objects;
 
 /**

@@ -1,16 +1,16 @@
 package dev.sluice.api.input;
 
-import dev.sluice.api.Candidate;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.EventQuestion;
 import dev.sluice.api.Failure;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.Request;
-import dev.sluice.api.RequestLine;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.TraceQuestion;
-import dev.sluice.api.WhichQuestion;
-import dev.sluice.api.WhyAnswer;
+import dev.sluice.api.config.Candidate;
+import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.request.RequestLine;
+import dev.sluice.api.trace.TraceQuestion;
+import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.api.why.WhyAnswer;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

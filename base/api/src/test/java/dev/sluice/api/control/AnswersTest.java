@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.DaemonApi;
 import dev.sluice.api.Failure;
 import dev.sluice.api.MetricsText;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.api.StopAnswer;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.maintenance.StopAnswer;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
-import dev.sluice.api.DaemonApi;
-import dev.sluice.api.Request;
-import dev.sluice.api.RequestLine;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.request.RequestLine;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.Failure;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

@@ -1,10 +1,10 @@
 package dev.sluice.api.control;
 
 import dev.sluice.api.Answer;
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
+import dev.sluice.api.request.Request;
 import java.nio.charset.StandardCharsets;
 
 /** Answers of a daemon as lines of JSON. */

@@ -3,9 +3,9 @@ package dev.sluice.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.Request;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
+import dev.sluice.api.request.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import dev.sluice.api.Api;
 import dev.sluice.api.Failure;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.request.Request;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -1,5 +1,9 @@
 package dev.sluice.config.model;
 
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;

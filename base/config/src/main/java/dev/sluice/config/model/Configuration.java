@@ -1,5 +1,21 @@
 package dev.sluice.config.model;
 
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.address.FloatingAddress;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.global.ApiSettings;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.ProcessSettings;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.LvsDefs;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.track.TrackerDefs;
+import dev.sluice.config.model.vrrp.GarpGroup;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.config.pem;
 
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.ClientCertificate;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

@@ -1,7 +1,7 @@
 package dev.sluice.config.pem;
 
 import dev.sluice.config.Diagnostic.Severity;
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.ClientCertificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

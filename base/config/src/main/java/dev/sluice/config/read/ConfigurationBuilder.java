@@ -1,14 +1,14 @@
 package dev.sluice.config.read;
 
-import dev.sluice.config.model.ClientCertificate;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.ProcessSettings.CarrierDelay;
-import dev.sluice.config.model.ProcessSettings.PolledInterface;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.TrackGroup;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.global.ProcessSettings.CarrierDelay;
+import dev.sluice.config.model.global.ProcessSettings.PolledInterface;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
 import dev.sluice.config.read.floating.FloatingBuilder;

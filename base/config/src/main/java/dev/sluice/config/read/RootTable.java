@@ -1,8 +1,8 @@
 package dev.sluice.config.read;
 
-import dev.sluice.config.model.ProcessSettings.CarrierDelay;
-import dev.sluice.config.model.ProcessSettings.PolledInterface;
-import dev.sluice.config.model.TrackGroup;
+import dev.sluice.config.model.global.ProcessSettings.CarrierDelay;
+import dev.sluice.config.model.global.ProcessSettings.PolledInterface;
+import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;

@@ -1,7 +1,7 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.SourcePosition;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.text.BlockLines;
 import dev.sluice.config.text.BlockLines.Place;
 import dev.sluice.config.text.Diagnostics;

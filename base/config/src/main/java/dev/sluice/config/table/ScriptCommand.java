@@ -1,7 +1,7 @@
 package dev.sluice.config.table;
 
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.text.Word;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

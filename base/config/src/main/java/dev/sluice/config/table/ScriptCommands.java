@@ -1,8 +1,8 @@
 package dev.sluice.config.table;
 
 import dev.sluice.config.Diagnostic.Severity;
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.text.Diagnostics.Effect;
 import dev.sluice.config.text.Tokenizer;
 import dev.sluice.config.text.Word;

@@ -1,6 +1,6 @@
 package dev.sluice.config.table;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.Tokenizer;
 import dev.sluice.config.text.Word;

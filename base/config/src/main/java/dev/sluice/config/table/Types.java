@@ -1,6 +1,6 @@
 package dev.sluice.config.table;
 
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.text.Word;
 import java.net.InetAddress;
 import java.time.Duration;

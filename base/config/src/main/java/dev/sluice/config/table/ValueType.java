@@ -1,6 +1,6 @@
 package dev.sluice.config.table;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

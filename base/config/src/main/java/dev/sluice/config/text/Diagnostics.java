@@ -5,7 +5,7 @@ import dev.sluice.config.Diagnostic.Note;
 import dev.sluice.config.Diagnostic.Severity;
 import dev.sluice.config.LoadVerdict;
 import dev.sluice.config.SourcePosition;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;

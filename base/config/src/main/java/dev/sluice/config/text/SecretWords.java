@@ -1,7 +1,7 @@
 package dev.sluice.config.text;
 
 import dev.sluice.config.SecretKeywords;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.sluice.config.text;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;

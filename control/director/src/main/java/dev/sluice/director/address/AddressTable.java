@@ -1,7 +1,7 @@
 package dev.sluice.director.address;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.Serving;

@@ -6,7 +6,7 @@ import dev.sluice.announce.Announcement;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.router.RouterView;
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;

@@ -1,8 +1,8 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.config.model.BfdCheck;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.BfdCheck;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,10 +2,10 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.config.model.CarriedAddresses;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Input;

@@ -1,7 +1,7 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;

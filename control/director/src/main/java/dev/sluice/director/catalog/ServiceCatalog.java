@@ -1,7 +1,7 @@
 package dev.sluice.director.catalog;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;

@@ -2,8 +2,8 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;

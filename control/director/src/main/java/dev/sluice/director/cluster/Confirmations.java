@@ -1,8 +1,8 @@
 package dev.sluice.director.cluster;
 
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.PeerResult.State;
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.PeerResult.State;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.override.OverrideValues;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Moment;

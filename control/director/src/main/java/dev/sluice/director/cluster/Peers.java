@@ -1,6 +1,6 @@
 package dev.sluice.director.cluster;
 
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.peer.ConnectionGate;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

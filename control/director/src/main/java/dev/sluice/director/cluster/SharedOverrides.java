@@ -1,9 +1,9 @@
 package dev.sluice.director.cluster;
 
-import dev.sluice.api.PeerResult;
+import dev.sluice.api.override.PeerResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.ChangeApplier;

@@ -1,6 +1,6 @@
 package dev.sluice.director.cluster;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.plane.PlaneLoader;

@@ -1,7 +1,7 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.ServerSelection;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.ServiceTable.RealKey;

@@ -1,6 +1,6 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;

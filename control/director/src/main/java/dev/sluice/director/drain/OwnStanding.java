@@ -1,6 +1,6 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.readiness.Drains;

@@ -1,14 +1,14 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.api.ServerDrain;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.ServiceOverride;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.check.CheckId;
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceSources;

@@ -1,7 +1,7 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.cluster.Peers;

@@ -1,6 +1,6 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.sync.ServerUse.Admission;
 import dev.sluice.sync.ServerUse.Row;
 import dev.sluice.sync.ServerUse.ServerId;

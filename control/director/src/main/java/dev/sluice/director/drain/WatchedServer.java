@@ -1,7 +1,7 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.director.port.Moment;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.RealState;

@@ -1,11 +1,11 @@
 package dev.sluice.director.drift;
 
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;

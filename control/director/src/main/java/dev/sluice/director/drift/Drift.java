@@ -1,7 +1,7 @@
 package dev.sluice.director.drift;
 
-import dev.sluice.api.DriftAnswer;
-import dev.sluice.api.DriftAnswer.Difference;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.config.DriftAnswer.Difference;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;

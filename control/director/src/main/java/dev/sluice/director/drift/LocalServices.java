@@ -1,8 +1,8 @@
 package dev.sluice.director.drift;
 
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Moment;

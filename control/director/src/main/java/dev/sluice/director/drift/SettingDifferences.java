@@ -1,6 +1,6 @@
 package dev.sluice.director.drift;
 
-import dev.sluice.api.DriftAnswer.Difference;
+import dev.sluice.api.config.DriftAnswer.Difference;
 import dev.sluice.sync.ServiceDigests.Setting;
 import java.util.ArrayList;
 import java.util.Comparator;

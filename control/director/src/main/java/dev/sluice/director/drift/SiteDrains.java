@@ -1,8 +1,8 @@
 package dev.sluice.director.drift;
 
-import dev.sluice.api.DriftAnswer.Difference;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.config.DriftAnswer.Difference;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.ServiceDigests.Setting;

@@ -1,8 +1,8 @@
 package dev.sluice.director.election;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.port.Moment;

@@ -1,9 +1,9 @@
 package dev.sluice.director.election;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;

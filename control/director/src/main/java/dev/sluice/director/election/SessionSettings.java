@@ -2,7 +2,7 @@ package dev.sluice.director.election;
 
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.codec.BfdAuthentication;
-import dev.sluice.config.model.BfdInstance;
+import dev.sluice.config.model.track.BfdInstance;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;

@@ -2,7 +2,7 @@ package dev.sluice.director.event;
 
 import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.bfd.BfdEvent;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PassiveCheck;

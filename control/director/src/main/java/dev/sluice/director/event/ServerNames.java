@@ -1,7 +1,7 @@
 package dev.sluice.director.event;
 
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import org.jspecify.annotations.Nullable;
 

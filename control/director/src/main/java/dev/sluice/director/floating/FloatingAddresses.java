@@ -1,9 +1,9 @@
 package dev.sluice.director.floating;
 
-import dev.sluice.api.FloatingReport;
+import dev.sluice.api.status.FloatingReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.FloatingAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.FloatingAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;

@@ -3,7 +3,7 @@ package dev.sluice.director.floating;
 import dev.sluice.announce.provider.ProviderAnswer.Holder;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.director.port.Moment;
 import java.util.EnumMap;
 import java.util.Map;

@@ -2,10 +2,10 @@ package dev.sluice.director.handover;
 
 import dev.sluice.announce.Announcement;
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorAnswer.Announced;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;

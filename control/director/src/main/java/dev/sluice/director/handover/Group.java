@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;

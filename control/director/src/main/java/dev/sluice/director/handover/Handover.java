@@ -1,8 +1,8 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.Failure;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.handover.Stage.Confirming;

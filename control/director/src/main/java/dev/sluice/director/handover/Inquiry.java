@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.linux.Addresses;

@@ -1,9 +1,9 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.announce.router.RouterView;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Moment;

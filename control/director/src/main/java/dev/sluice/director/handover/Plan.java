@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.api.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.List;

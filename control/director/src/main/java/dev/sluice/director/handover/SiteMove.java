@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.api.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.SiteOrders;
 import java.net.InetAddress;

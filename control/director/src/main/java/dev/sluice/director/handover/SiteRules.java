@@ -4,11 +4,11 @@ import static dev.sluice.director.handover.DirectorRules.end;
 import static dev.sluice.director.handover.DirectorRules.refused;
 
 import dev.sluice.announce.Announcement;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorAnswer.Announced;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Site;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.linux.Addresses;

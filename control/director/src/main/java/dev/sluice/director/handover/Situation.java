@@ -2,9 +2,9 @@ package dev.sluice.director.handover;
 
 import dev.sluice.announce.Announcement;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.announce.Announcements;
 import dev.sluice.director.catalog.ServiceFlow;

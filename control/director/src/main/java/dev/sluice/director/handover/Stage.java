@@ -1,6 +1,6 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import java.util.List;
 import java.util.Map;
 

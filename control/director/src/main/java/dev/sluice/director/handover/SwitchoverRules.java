@@ -1,7 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.Failure;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;

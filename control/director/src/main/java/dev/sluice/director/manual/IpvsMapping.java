@@ -1,15 +1,15 @@
 package dev.sluice.director.manual;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsRules;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsService;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;

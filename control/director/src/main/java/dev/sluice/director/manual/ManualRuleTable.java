@@ -1,12 +1,12 @@
 package dev.sluice.director.manual;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsOutcome.Result;
-import dev.sluice.api.IpvsRules.Rule;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsService;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsOutcome.Result;
+import dev.sluice.api.ipvs.IpvsRules.Rule;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceOverride;
+import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.ServiceBlock;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;

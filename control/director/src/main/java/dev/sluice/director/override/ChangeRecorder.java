@@ -1,9 +1,9 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;

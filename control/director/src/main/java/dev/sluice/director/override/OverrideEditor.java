@@ -1,10 +1,10 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.ServiceChange.Then;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetSocketAddress;
 import java.time.Instant;

@@ -1,10 +1,10 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceChange.Then;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,9 +1,9 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceChange.Then;
-import dev.sluice.api.ServiceOverride;
 import dev.sluice.api.input.Names;
-import dev.sluice.config.model.Site;
+import dev.sluice.api.override.ServiceChange.Then;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.sync.SharedChange;

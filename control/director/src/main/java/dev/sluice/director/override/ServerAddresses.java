@@ -1,9 +1,9 @@
 package dev.sluice.director.override;
 
 import dev.sluice.api.input.Names;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.net.Inet4Address;

@@ -1,6 +1,6 @@
 package dev.sluice.director.override;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServerUse;
 import java.util.ArrayList;

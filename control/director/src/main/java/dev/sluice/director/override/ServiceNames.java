@@ -1,9 +1,9 @@
 package dev.sluice.director.override;
 
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;

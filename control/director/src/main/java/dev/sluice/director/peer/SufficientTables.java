@@ -1,12 +1,12 @@
 package dev.sluice.director.peer;
 
-import dev.sluice.config.model.Announce;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;

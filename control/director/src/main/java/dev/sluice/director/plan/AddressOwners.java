@@ -1,8 +1,8 @@
 package dev.sluice.director.plan;
 
-import dev.sluice.config.model.Announce;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.PlaneNeed;
 import java.net.InetAddress;
 import java.util.HashMap;

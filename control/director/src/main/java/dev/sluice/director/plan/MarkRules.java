@@ -1,6 +1,6 @@
 package dev.sluice.director.plan;
 
-import dev.sluice.config.model.MarkMatch;
+import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;

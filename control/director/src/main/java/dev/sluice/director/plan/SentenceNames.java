@@ -1,8 +1,8 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.linux.ObjectNames;

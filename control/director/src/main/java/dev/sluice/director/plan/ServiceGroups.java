@@ -1,11 +1,11 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VirtualServerGroup;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;

@@ -1,13 +1,13 @@
 package dev.sluice.director.plan;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;

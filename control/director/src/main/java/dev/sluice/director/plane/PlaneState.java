@@ -2,7 +2,7 @@ package dev.sluice.director.plane;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.Shortage;
 import dev.sluice.director.plan.TableResult;

@@ -4,7 +4,7 @@ import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;

@@ -1,10 +1,10 @@
 package dev.sluice.director.port;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
 import dev.sluice.api.Failure;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 
 /** An operator's order to move addresses. */
 public sealed interface Order {

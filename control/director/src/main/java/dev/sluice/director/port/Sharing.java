@@ -1,6 +1,6 @@
 package dev.sluice.director.port;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.peer.ServedConnections;
 import dev.sluice.lvs.connection.ConnectionStore;
 import java.util.Set;

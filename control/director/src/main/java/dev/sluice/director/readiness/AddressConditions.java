@@ -2,8 +2,8 @@ package dev.sluice.director.readiness;
 
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Remedies;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.lvs.Plane;

@@ -1,6 +1,6 @@
 package dev.sluice.director.readiness;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.readiness.AddressConditions.Fallback;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;

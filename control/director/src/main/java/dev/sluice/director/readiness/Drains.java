@@ -1,6 +1,6 @@
 package dev.sluice.director.readiness;
 
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

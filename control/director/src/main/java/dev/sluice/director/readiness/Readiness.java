@@ -3,7 +3,7 @@ package dev.sluice.director.readiness;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;

@@ -2,7 +2,7 @@ package dev.sluice.director.readiness;
 
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Remedies;
 import dev.sluice.lvs.pool.OwnServers;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.sluice.director.site;
 
-import dev.sluice.api.SiteReport;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.OwnServers;

@@ -1,8 +1,8 @@
 package dev.sluice.director.site;
 
-import dev.sluice.api.SiteReport;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.cluster.Peers;

@@ -1,6 +1,6 @@
 package dev.sluice.director.site;
 
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DrainStanding;
 import java.net.InetAddress;

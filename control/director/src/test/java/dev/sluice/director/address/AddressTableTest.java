@@ -8,7 +8,7 @@ import static dev.sluice.director.testing.Blocks.key;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.director.port.Effect;

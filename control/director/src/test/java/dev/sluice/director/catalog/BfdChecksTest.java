@@ -3,7 +3,7 @@ package dev.sluice.director.catalog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.testing.EveryInterface;
 import org.junit.jupiter.api.Test;
 

@@ -9,8 +9,8 @@ import static dev.sluice.director.testing.Blocks.key;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.HostAddresses;

@@ -1,12 +1,12 @@
 package dev.sluice.director.cluster;
 
-import static dev.sluice.api.ServiceChange.Operation.ADD;
-import static dev.sluice.api.ServiceChange.Operation.DRAIN;
-import static dev.sluice.api.ServiceChange.Operation.MAINTENANCE;
-import static dev.sluice.api.ServiceChange.Operation.REMOVE;
-import static dev.sluice.api.ServiceChange.Operation.RESET;
-import static dev.sluice.api.ServiceChange.Operation.SET;
-import static dev.sluice.api.ServiceChange.Operation.UNDRAIN;
+import static dev.sluice.api.override.ServiceChange.Operation.ADD;
+import static dev.sluice.api.override.ServiceChange.Operation.DRAIN;
+import static dev.sluice.api.override.ServiceChange.Operation.MAINTENANCE;
+import static dev.sluice.api.override.ServiceChange.Operation.REMOVE;
+import static dev.sluice.api.override.ServiceChange.Operation.RESET;
+import static dev.sluice.api.override.ServiceChange.Operation.SET;
+import static dev.sluice.api.override.ServiceChange.Operation.UNDRAIN;
 import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.SYNC;
 import static dev.sluice.director.testing.Blocks.TWO;
@@ -16,11 +16,11 @@ import static dev.sluice.director.testing.Blocks.site;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.PeerResult.State;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.PeerResult.State;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;

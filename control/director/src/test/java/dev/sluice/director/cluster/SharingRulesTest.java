@@ -10,7 +10,7 @@ import static dev.sluice.sync.SyncSnapshot.Stage.IN_STEP;
 import static dev.sluice.sync.SyncSnapshot.Stage.SNAPSHOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.port.Sharing;

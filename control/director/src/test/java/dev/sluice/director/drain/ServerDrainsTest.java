@@ -2,11 +2,11 @@ package dev.sluice.director.drain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;

@@ -2,8 +2,8 @@ package dev.sluice.director.drain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;

@@ -2,10 +2,10 @@ package dev.sluice.director.drift;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DriftAnswer;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.config.DriftAnswer;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;

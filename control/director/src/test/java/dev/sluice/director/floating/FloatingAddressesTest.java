@@ -9,7 +9,7 @@ import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderAnswer.Reason;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;

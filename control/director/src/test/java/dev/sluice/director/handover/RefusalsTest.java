@@ -10,10 +10,10 @@ import static dev.sluice.director.testing.Blocks.site;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.TestDirector;

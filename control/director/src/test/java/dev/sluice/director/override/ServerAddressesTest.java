@@ -3,8 +3,8 @@ package dev.sluice.director.override;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.director.testing.EveryInterface;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.LostServer;

@@ -7,8 +7,8 @@ import static dev.sluice.announce.Condition.Effect.WAITS;
 import static dev.sluice.announce.Condition.Effect.WEAKENS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.readiness.AddressConditions.Service;
 import dev.sluice.lvs.Plane;
 import java.net.InetAddress;

@@ -16,8 +16,8 @@ import static dev.sluice.sync.SyncSnapshot.Stage.SNAPSHOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

@@ -2,9 +2,9 @@ package dev.sluice.director.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.SiteReport;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.director.site.AddressHealth.Order;
 import dev.sluice.director.site.AddressHealth.Service;

@@ -2,9 +2,9 @@ package dev.sluice.director.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy.Share;
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.config.model.service.Site;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;

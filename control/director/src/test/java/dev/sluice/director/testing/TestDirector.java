@@ -6,7 +6,7 @@ import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.HostAddresses;

@@ -9,7 +9,7 @@ import dev.sluice.check.CheckerAction;
 import dev.sluice.check.CheckerEvent;
 import dev.sluice.check.CheckerState;
 import dev.sluice.check.Recheck;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.director.port.Input;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;

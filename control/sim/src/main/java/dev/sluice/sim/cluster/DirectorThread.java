@@ -1,9 +1,9 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.override.ChangeRecorder;

@@ -1,11 +1,11 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

@@ -1,8 +1,8 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.director.port.Effect;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.machine.InstanceFacts;

@@ -1,6 +1,6 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.config.model.ConnectionSync;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.peer.NoConnections;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Sharing;

@@ -1,7 +1,7 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.api.PeerResult;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

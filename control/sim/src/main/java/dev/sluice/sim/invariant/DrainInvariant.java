@@ -1,8 +1,8 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.api.ServerDrain;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;

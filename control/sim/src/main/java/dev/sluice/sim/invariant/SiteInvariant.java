@@ -1,6 +1,6 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.api.ServerWaitAnswer;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;

@@ -1,7 +1,7 @@
 package dev.sluice.sim.plane;
 
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ForwardingPlane;
 import dev.sluice.lvs.Plane.ApplyResult;
 import dev.sluice.lvs.Plane.Attachment;

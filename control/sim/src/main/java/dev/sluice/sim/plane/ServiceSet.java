@@ -1,6 +1,6 @@
 package dev.sluice.sim.plane;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.ApplyResult;
 import dev.sluice.lvs.Plane.Unsupported;
 import dev.sluice.lvs.ServiceTable;

@@ -1,8 +1,8 @@
 package dev.sluice.sim.search;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.check.CheckResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;

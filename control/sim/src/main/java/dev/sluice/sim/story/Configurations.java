@@ -2,7 +2,7 @@ package dev.sluice.sim.story;
 
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.story.Layout.Option;

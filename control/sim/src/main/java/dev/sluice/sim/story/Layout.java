@@ -1,7 +1,7 @@
 package dev.sluice.sim.story;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.Collections;

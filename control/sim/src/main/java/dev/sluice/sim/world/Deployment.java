@@ -1,8 +1,8 @@
 package dev.sluice.sim.world;
 
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;

@@ -1,9 +1,9 @@
 package dev.sluice.sim.world;
 
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Configurations;

@@ -1,6 +1,6 @@
 package dev.sluice.sim.world;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sim.cluster.Cluster;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.MachineSpec;

@@ -3,10 +3,10 @@ package dev.sluice.sim.plane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;

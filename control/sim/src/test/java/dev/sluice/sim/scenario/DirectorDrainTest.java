@@ -8,9 +8,9 @@ import static dev.sluice.sim.scenario.ScriptedPair.mail;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverAnswer;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.sim.cluster.Machine;
 import java.util.List;
 import org.junit.jupiter.api.RepeatedTest;

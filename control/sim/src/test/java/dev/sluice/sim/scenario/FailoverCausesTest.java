@@ -7,8 +7,8 @@ import static dev.sluice.sim.scenario.ScriptedPair.mail;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Physics;
 import java.util.List;

@@ -7,10 +7,10 @@ import static dev.sluice.sim.scenario.ScriptedPair.WEB;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.Order;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.sluice.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.PeerResult;
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.director.port.Order;

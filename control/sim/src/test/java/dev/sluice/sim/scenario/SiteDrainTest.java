@@ -5,9 +5,9 @@ import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChange.Operation;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;

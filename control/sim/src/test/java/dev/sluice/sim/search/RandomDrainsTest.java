@@ -3,7 +3,7 @@ package dev.sluice.sim.search;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.sluice.api.ServerDrain;
+import dev.sluice.api.override.ServerDrain;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;

@@ -4,7 +4,7 @@ import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static dev.sluice.sim.story.Layout.Option.SHARE_CHANGES;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.ServiceChange;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.invariant.Invariant;

@@ -1,6 +1,6 @@
 package dev.sluice.announce.provider;
 
-import dev.sluice.config.model.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress;
 
 /** The provider of one floating address. Its calls block, and come one at a time. */
 public interface ProviderClient {

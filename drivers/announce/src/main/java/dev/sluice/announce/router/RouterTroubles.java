@@ -1,8 +1,8 @@
 package dev.sluice.announce.router;
 
 import dev.sluice.announce.router.RouterView.Session;
-import dev.sluice.config.model.Announce;
-import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import dev.sluice.linux.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.announce.router;
 
-import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;

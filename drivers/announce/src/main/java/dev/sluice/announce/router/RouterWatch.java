@@ -3,7 +3,7 @@ package dev.sluice.announce.router;
 import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.announce.router.RouterTroubles.Trouble;
 import dev.sluice.announce.router.RouterView.Session;
-import dev.sluice.config.model.Announce;
+import dev.sluice.config.model.address.Announce;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

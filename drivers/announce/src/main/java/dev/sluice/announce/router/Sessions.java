@@ -2,7 +2,7 @@ package dev.sluice.announce.router;
 
 import dev.sluice.announce.router.RouterView.Protocol;
 import dev.sluice.announce.router.RouterView.Session;
-import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;

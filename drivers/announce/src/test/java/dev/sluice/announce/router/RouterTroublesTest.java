@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.router.RouterView.Protocol;
 import dev.sluice.announce.router.RouterView.Session;
-import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.announce.router.RouterView.Protocol;
 import dev.sluice.announce.router.RouterView.Session;
-import dev.sluice.config.model.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;

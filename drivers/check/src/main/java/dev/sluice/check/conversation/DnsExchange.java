@@ -1,6 +1,6 @@
 package dev.sluice.check.conversation;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

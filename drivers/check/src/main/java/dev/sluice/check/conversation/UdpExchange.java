@@ -1,7 +1,7 @@
 package dev.sluice.check.conversation;
 
 import dev.sluice.config.EchoedSecrets;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;

@@ -18,7 +18,7 @@ public interface BodyJudge {
   AnswerVerdict verdict();
 
   /** The conditions that a URL has for the body; null: none. */
-  static @Nullable BodyJudge of(dev.sluice.config.model.Checker.Url url) {
+  static @Nullable BodyJudge of(dev.sluice.config.model.check.Checker.Url url) {
     var all = new ArrayList<BodyJudge>();
     if (url.regex() != null) {
       all.add(new BodyMatch(url.regex()));

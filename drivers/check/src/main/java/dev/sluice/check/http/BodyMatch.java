@@ -1,7 +1,7 @@
 package dev.sluice.check.http;
 
 import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.config.model.Regex;
+import dev.sluice.config.model.check.Regex;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;

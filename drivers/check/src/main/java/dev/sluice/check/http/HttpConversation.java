@@ -2,7 +2,7 @@ package dev.sluice.check.http;
 
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package dev.sluice.check.http;
 
 import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.util.BitSet;
 
 /** Compares a response with the URL's conditions. */

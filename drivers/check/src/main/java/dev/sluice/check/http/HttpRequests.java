@@ -1,6 +1,6 @@
 package dev.sluice.check.http;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ByteText;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.sluice.check.http.HttpJudge;
 import dev.sluice.check.http.HttpRequests;
 import dev.sluice.check.http.HttpResponse;
 import dev.sluice.check.protocol.Hpack.Header;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.check.protocol;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.linux.ByteText;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.sluice.check.tls;
 
-import dev.sluice.config.model.ClientCertificate;
+import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.Identity;
 import dev.sluice.config.pem.PemException;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.sluice.check.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.check.conversation.AnswerVerdict;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.http.HttpResponse;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;

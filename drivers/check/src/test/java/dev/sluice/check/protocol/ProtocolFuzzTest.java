@@ -6,7 +6,7 @@ import dev.sluice.check.conversation.AnswerVerdict;
 import dev.sluice.check.conversation.Conversation;
 import dev.sluice.check.conversation.DnsExchange;
 import dev.sluice.check.http.HttpConversation;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.Kubernetes.Pool;
-import dev.sluice.config.model.Kubernetes.Range;
+import dev.sluice.config.model.service.Kubernetes.Pool;
+import dev.sluice.config.model.service.Kubernetes.Range;
 import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;

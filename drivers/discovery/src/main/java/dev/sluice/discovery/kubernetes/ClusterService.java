@@ -1,7 +1,7 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.Kubernetes;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.Kubernetes.Method;
+import dev.sluice.config.model.service.Kubernetes.Method;
 import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;

@@ -1,9 +1,9 @@
 package dev.sluice.discovery.kubernetes;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.Set;

@@ -1,10 +1,10 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.FullNat.ClientAddress;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.Kubernetes.Method;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.Kubernetes.Method;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
 import dev.sluice.discovery.kubernetes.ClusterService.Port;
 import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;

@@ -4,9 +4,9 @@ import static dev.sluice.discovery.kubernetes.TestCluster.SCOPE;
 import static dev.sluice.discovery.kubernetes.TestCluster.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
 import dev.sluice.linux.Addresses;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.sluice.discovery.kubernetes;
 
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.Kubernetes;
 import dev.sluice.discovery.kubernetes.ClusterService.Ingress;
 import dev.sluice.discovery.kubernetes.ClusterService.Port;
 import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;

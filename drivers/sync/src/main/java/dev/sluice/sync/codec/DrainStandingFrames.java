@@ -1,6 +1,6 @@
 package dev.sluice.sync.codec;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.ServerUse;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.sluice.sync.codec;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.sync.DirectorSummary;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.sluice.sync.ipvs;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.ipvs.SyncEntry.Offsets;
 import dev.sluice.sync.ipvs.SyncEntry.Persistence;

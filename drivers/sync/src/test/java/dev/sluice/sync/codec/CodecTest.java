@@ -127,7 +127,7 @@ class CodecTest {
   private static SharedConnection numbered(int number) {
     var server =
         new SharedConnection.Server(
-            new dev.sluice.config.model.VirtualServer.Key(
+            new dev.sluice.config.model.service.VirtualServer.Key(
                 Samples.WEB.service().address(),
                 1 + number / 65_536,
                 Samples.WEB.service().protocol()),

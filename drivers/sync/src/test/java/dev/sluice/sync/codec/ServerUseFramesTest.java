@@ -2,9 +2,9 @@ package dev.sluice.sync.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStanding;

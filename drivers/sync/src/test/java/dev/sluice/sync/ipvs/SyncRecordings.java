@@ -1,6 +1,6 @@
 package dev.sluice.sync.ipvs;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.Json;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;

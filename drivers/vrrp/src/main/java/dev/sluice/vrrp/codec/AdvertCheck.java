@@ -6,7 +6,7 @@ import static dev.sluice.vrrp.codec.InternetChecksum.INT;
 import static dev.sluice.vrrp.codec.InternetChecksum.LONG;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.vrrp.VrrpCounter;
 import org.jspecify.annotations.Nullable;
 

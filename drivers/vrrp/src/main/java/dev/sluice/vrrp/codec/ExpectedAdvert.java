@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.codec;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.HmacAuthentication;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualMac;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.GarpGroup;
+import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.socket.PacketSocket;

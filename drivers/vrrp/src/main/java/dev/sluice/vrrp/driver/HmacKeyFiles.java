@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.HmacAuthentication;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.codec.HmacKey;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashSet;

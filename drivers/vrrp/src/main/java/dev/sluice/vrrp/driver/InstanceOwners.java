@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpState;

@@ -1,10 +1,10 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.HmacAuthentication;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.socket.PacketDestination;
 import dev.sluice.vrrp.codec.Advert;
 import dev.sluice.vrrp.codec.AdvertAuthentication;

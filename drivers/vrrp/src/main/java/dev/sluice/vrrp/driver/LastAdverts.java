@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Clock;
 import dev.sluice.linux.FileError;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.KernelMirror;

@@ -1,9 +1,9 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpDefs;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpDefs;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpDesired;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.driver.kernel.KernelRequestBuilder;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.GlobalDefs.ChildProcess;
+import dev.sluice.config.model.global.GlobalDefs.ChildProcess;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.process.RealTime;
 import dev.sluice.vrrp.VrrpEvent;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VrrpScript;
+import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.util.Optional;
 
 /** Options that are not built; an instance that needs one stays in FAULT. */

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VirtualMac;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VirtualMac;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.netlink.Link;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualMac;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VirtualMac;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;

@@ -1,8 +1,8 @@
 package dev.sluice.vrrp.driver;
 
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VrrpDefs;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.vrrp.VrrpDefs;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.RouteNetlink;

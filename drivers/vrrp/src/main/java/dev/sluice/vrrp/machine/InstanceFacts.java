@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.time.Duration;

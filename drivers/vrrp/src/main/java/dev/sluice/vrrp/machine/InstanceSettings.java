@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 
 /**
  * The settings of an instance that its machine needs.

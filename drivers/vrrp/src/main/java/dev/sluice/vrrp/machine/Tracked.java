@@ -1,8 +1,8 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.TrackedScript;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.TrackedScript;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 

@@ -1,9 +1,9 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

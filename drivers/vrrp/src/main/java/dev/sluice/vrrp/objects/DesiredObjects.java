@@ -1,10 +1,10 @@
 package dev.sluice.vrrp.objects;
 
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.net.Inet6Address;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.objects;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import java.net.Inet6Address;
 import java.time.Duration;
 

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.objects;
 
-import dev.sluice.config.model.RouteSpec;
+import dev.sluice.config.model.address.RouteSpec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;

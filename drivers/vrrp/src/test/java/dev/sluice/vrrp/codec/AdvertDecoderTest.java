@@ -3,7 +3,7 @@ package dev.sluice.vrrp.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.vrrp.VrrpCounter;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;

@@ -3,7 +3,7 @@ package dev.sluice.vrrp.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.codec.AdvertEncoder.Envelope;
 import java.lang.foreign.MemorySegment;

@@ -2,7 +2,7 @@ package dev.sluice.vrrp.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
 import java.net.Inet6Address;

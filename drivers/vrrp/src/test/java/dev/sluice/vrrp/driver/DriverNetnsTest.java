@@ -2,15 +2,15 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.Notification;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.Tracking;
-import dev.sluice.config.model.VrrpScript;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.track.Tracking;
+import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.Notification;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.VrrpCounter;

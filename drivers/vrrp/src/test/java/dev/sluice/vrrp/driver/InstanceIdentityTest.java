@@ -2,7 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.driver.InstanceIdentity.Known;
 import dev.sluice.vrrp.driver.TestRouter.Conf;
 import java.net.InetAddress;

@@ -2,8 +2,8 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.codec.AdvertCheck;
 import dev.sluice.vrrp.codec.AdvertDecoder;

@@ -2,7 +2,7 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Authentication;
+import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;

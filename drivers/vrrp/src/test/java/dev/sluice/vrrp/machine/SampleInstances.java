@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.machine;
 
-import dev.sluice.config.model.GarpSettings;
+import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.vrrp.VrrpState;
 import java.net.Inet4Address;
 import java.util.List;

@@ -12,7 +12,7 @@ import static dev.sluice.vrrp.machine.SampleInstances.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.sluice.config.model.GarpSettings;
+import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.machine.SampleInstances.Bench;
 import java.time.Duration;

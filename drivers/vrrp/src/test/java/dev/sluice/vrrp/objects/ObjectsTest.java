@@ -2,10 +2,10 @@ package dev.sluice.vrrp.objects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.VirtualAddress;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashMap;

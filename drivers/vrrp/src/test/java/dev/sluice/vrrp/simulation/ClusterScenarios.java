@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.simulation;
 
-import dev.sluice.config.model.GarpSettings;
+import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;

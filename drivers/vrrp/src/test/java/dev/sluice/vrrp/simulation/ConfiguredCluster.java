@@ -1,10 +1,10 @@
 package dev.sluice.vrrp.simulation;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.Trackers;
 import dev.sluice.vrrp.machine.VrrpRouter.GroupSpec;

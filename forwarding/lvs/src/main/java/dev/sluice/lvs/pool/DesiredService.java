@@ -1,9 +1,9 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Real;

@@ -1,9 +1,9 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.CheckerPairing;
-import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.CheckerPairing;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

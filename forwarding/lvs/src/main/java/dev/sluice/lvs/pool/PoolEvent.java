@@ -1,7 +1,7 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.AdminState;
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.AdminState;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;

@@ -1,7 +1,7 @@
 package dev.sluice.lvs.symptom;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.util.List;

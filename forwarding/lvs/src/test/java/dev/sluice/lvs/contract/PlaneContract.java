@@ -2,10 +2,10 @@ package dev.sluice.lvs.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ForwardingPlane;
 import dev.sluice.lvs.InspectedPlane;
 import dev.sluice.lvs.Plane;

@@ -10,7 +10,7 @@ import static dev.sluice.lvs.contract.PlaneContract.real;
 import static dev.sluice.lvs.contract.PlaneContract.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;

@@ -1,9 +1,9 @@
 package dev.sluice.lvs.golden;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;

@@ -2,10 +2,10 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.PoolPolicy.Share;
-import dev.sluice.config.model.Site;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.config.model.service.Site;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,15 +1,15 @@
 package dev.sluice.lvs.pool;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.ServerNotification;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.ServerNotification;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;

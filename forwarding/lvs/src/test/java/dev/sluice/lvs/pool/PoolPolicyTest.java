@@ -2,7 +2,7 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.PoolPolicy;
+import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;
 import java.util.Map;

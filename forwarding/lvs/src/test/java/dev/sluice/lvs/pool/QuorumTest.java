@@ -2,7 +2,7 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import org.junit.jupiter.api.Test;
 
 /** The quorum, and the sorry server that replaces what is left. */

@@ -2,9 +2,9 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.PoolPolicy.FailOpen;
-import dev.sluice.config.model.PoolPolicy.Share;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.PoolPolicy.FailOpen;
+import dev.sluice.config.model.service.PoolPolicy.Share;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package dev.sluice.lvs.pool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.ServerNotification;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.ServerNotification;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -47,9 +47,9 @@ import static dev.sluice.plane.ipvs.IpvsAttribute.TIMEOUT_TCP_FIN;
 import static dev.sluice.plane.ipvs.IpvsAttribute.TIMEOUT_UDP;
 import static dev.sluice.plane.ipvs.IpvsAttribute.TUNNELS;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.netlink.NetlinkReader;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.Tunnel;
 import java.util.List;
 
 /** The numbers of the netlink family IPVS: linux/ip_vs.h, without the prefix IPVS_. */

@@ -40,7 +40,7 @@ import static dev.sluice.plane.ipvs.IpvsAttribute.TIMEOUT_TCP_FIN;
 import static dev.sluice.plane.ipvs.IpvsAttribute.TIMEOUT_UDP;
 import static dev.sluice.plane.ipvs.IpvsAttribute.TUNNELS;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.GenericNetlink.Request;
 import dev.sluice.linux.netlink.NetlinkWriter;

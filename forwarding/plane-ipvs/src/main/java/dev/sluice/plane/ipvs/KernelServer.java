@@ -1,6 +1,6 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 

@@ -1,6 +1,6 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.TemporarySysctls;

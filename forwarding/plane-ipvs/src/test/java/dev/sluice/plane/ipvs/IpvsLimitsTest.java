@@ -2,7 +2,7 @@ package dev.sluice.plane.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.linux.KernelVersion;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.ipvs;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.LabException;

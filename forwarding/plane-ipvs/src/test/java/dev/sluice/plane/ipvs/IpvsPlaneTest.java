@@ -3,8 +3,8 @@ package dev.sluice.plane.ipvs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;

@@ -3,9 +3,9 @@ package dev.sluice.plane.ipvs;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.Json;
 import dev.sluice.linux.netlink.GenericNetlink;
 import dev.sluice.linux.netlink.GenericNetlink.Request;

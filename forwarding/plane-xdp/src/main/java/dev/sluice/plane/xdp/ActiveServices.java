@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.plane.xdp.ServiceSnapshot.RealView;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import java.net.InetAddress;
 import java.util.Collection;

@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Destination;

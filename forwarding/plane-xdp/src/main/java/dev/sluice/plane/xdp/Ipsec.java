@@ -1,7 +1,7 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.lvs.PlaneException;

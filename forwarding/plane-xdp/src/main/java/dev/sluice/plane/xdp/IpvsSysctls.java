@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import java.util.HashSet;

@@ -3,8 +3,8 @@ package dev.sluice.plane.xdp;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;

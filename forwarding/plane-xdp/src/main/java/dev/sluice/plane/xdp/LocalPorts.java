@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.connection.SharedConnection.Destination;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Server;

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;

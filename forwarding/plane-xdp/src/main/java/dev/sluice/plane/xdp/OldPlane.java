@@ -5,9 +5,9 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.lvs.ServiceTable.RealKey;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.Service.Real;

@@ -1,7 +1,7 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.lvs.ServiceTable.Real;
 import java.net.Inet4Address;
 import java.net.InetAddress;

@@ -4,7 +4,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;

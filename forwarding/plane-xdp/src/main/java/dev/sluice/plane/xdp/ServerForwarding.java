@@ -1,9 +1,9 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.config.PortRange;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;

@@ -1,8 +1,8 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.config.PortRange;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.ApplyResult;

@@ -1,8 +1,8 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;

@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.Plane.Counters;
 import dev.sluice.lvs.Plane.Handshakes;

@@ -1,7 +1,7 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.bpf.BpfException;

@@ -3,8 +3,8 @@ package dev.sluice.plane.xdp;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Command;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.ServiceTable;

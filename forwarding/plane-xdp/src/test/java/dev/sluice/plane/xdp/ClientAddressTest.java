@@ -2,12 +2,12 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.FullNat.ClientAddress;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.lab.Command;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Lost;

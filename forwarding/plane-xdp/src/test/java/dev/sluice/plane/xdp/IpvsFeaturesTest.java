@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
@@ -35,7 +35,7 @@ class IpvsFeaturesTest {
     try (Rig rig = Rig.open()) {
       rig.apply(
           Rig.table(
-              Rig.key(dev.sluice.config.model.Protocol.UDP, "192.0.2.10", 500),
+              Rig.key(dev.sluice.config.model.forwarding.Protocol.UDP, "192.0.2.10", 500),
               "rr",
               Rig.reals(1, 1)));
       Frame esp = Frame.tcp().protocol(ESP).payload(32);
@@ -59,7 +59,7 @@ class IpvsFeaturesTest {
   @ParameterizedTest
   @EnumSource
   void bypassSendsAMarksPacketsOnWhenNoServerIsUsable(Hook hook) {
-    var mark = dev.sluice.config.model.VirtualServer.Key.ofMark(9, 4);
+    var mark = dev.sluice.config.model.service.VirtualServer.Key.ofMark(9, 4);
     MarkRule rule =
         new MarkRule(
             9, 4, "", null, new Prefix(Rig.ip("203.0.113.0"), 24), null, Ports.ALL, Ports.ALL);

@@ -2,8 +2,8 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;

@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.lab.Command;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;

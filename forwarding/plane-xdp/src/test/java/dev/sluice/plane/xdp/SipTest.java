@@ -2,8 +2,8 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -134,7 +134,7 @@ class SipTest {
             new ServiceTable.Real(
                 new ServiceTable.RealKey(Rig.ip("2001:db8:2::" + i), 5060),
                 1,
-                dev.sluice.config.model.ForwardingMethod.DR));
+                dev.sluice.config.model.forwarding.ForwardingMethod.DR));
       }
       rig.apply(
           new ServiceTable(

@@ -2,8 +2,8 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;

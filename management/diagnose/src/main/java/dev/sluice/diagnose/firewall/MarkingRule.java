@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.firewall;
 
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.otherdaemons;
 
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,7 +6,7 @@ import static dev.sluice.diagnose.symptom.SymptomText.text;
 import static dev.sluice.diagnose.symptom.SymptomText.vip;
 import static dev.sluice.diagnose.symptom.SymptomText.whose;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.symptom.Symptom.Scope;
 

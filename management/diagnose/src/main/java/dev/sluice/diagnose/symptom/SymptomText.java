@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.symptom;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.symptom.Symptom;

@@ -1,7 +1,7 @@
 package dev.sluice.diagnose.watch;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane.LocalPorts;

@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.watch;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ForwardingRemedy;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.lvs.ServiceTable;

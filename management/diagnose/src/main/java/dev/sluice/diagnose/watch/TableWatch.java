@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.watch;
 
-import dev.sluice.api.StatusReport.ConnectionTable;
+import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.lvs.Plane.TableUse;
 import java.util.function.Consumer;

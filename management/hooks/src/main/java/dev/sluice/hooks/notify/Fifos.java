@@ -1,8 +1,8 @@
 package dev.sluice.hooks.notify;
 
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.GlobalDefs.Fifo;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs.Fifo;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.linux.FileError;

@@ -1,6 +1,6 @@
 package dev.sluice.hooks.notify;
 
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.linux.HostName;
 import java.time.Duration;
 import java.util.List;

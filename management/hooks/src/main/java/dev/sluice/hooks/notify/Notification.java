@@ -1,6 +1,6 @@
 package dev.sluice.hooks.notify;
 
-import dev.sluice.config.model.Script;
+import dev.sluice.config.model.script.Script;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,13 +1,13 @@
 package dev.sluice.hooks.notify;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.NotifyScripts;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.NotifyScripts;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.hooks.notify.Notification.Call;
 import dev.sluice.hooks.notify.Notification.Pipes;

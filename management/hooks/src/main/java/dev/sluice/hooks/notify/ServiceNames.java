@@ -1,9 +1,9 @@
 package dev.sluice.hooks.notify;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;

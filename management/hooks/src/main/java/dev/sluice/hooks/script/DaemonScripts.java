@@ -1,7 +1,7 @@
 package dev.sluice.hooks.script;
 
-import dev.sluice.config.model.GlobalDefs.ScriptSettings;
-import dev.sluice.config.model.Script;
+import dev.sluice.config.model.global.GlobalDefs.ScriptSettings;
+import dev.sluice.config.model.script.Script;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.hooks.script.ScriptRunner.Outcome;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package dev.sluice.hooks.script;
 
 import dev.sluice.config.EchoedSecrets;
 import dev.sluice.config.PlainText;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.linux.process.ScriptDefect;
 import dev.sluice.linux.process.ScriptEnvironment;
 import dev.sluice.linux.process.Subprocess;

@@ -1,7 +1,7 @@
 package dev.sluice.hooks.script;
 
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.linux.Accounts;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;

@@ -1,6 +1,6 @@
 package dev.sluice.hooks.script;
 
-import dev.sluice.config.model.VrrpScript;
+import dev.sluice.config.model.track.VrrpScript;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;

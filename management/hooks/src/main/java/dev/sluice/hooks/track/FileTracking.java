@@ -1,7 +1,7 @@
 package dev.sluice.hooks.track;
 
-import dev.sluice.config.model.FileNumber;
-import dev.sluice.config.model.TrackFile;
+import dev.sluice.config.model.track.FileNumber;
+import dev.sluice.config.model.track.TrackFile;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.loop.FileWatch;
 import dev.sluice.linux.state.AtomicFile;

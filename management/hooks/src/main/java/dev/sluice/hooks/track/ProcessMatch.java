@@ -1,6 +1,6 @@
 package dev.sluice.hooks.track;
 
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.linux.process.Processes;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package dev.sluice.hooks.track;
 
-import dev.sluice.config.model.GlobalDefs.Buffer;
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.global.GlobalDefs.Buffer;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.loop.EventLoop;

@@ -1,6 +1,6 @@
 package dev.sluice.hooks.track;
 
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.track.TrackProcess;
 
 /**
  * Judges the number of processes: up while {@code quorum <= count <= quorum_max}. A change counts

@@ -1,8 +1,8 @@
 package dev.sluice.hooks.track;
 
-import dev.sluice.config.model.GlobalDefs.Buffer;
-import dev.sluice.config.model.TrackFile;
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.global.GlobalDefs.Buffer;
+import dev.sluice.config.model.track.TrackFile;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.linux.loop.EventLoop;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.config.model.GlobalDefs.Fifo;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.global.GlobalDefs.Fifo;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.testing.Eventually;
 import dev.sluice.hooks.script.ScriptRunner;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.GlobalDefs.ScriptSettings;
+import dev.sluice.config.model.global.GlobalDefs.ScriptSettings;
 import dev.sluice.director.event.JournalEvent;
 import java.nio.file.Files;
 import java.nio.file.Path;

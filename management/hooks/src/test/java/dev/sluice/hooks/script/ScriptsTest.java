@@ -2,8 +2,8 @@ package dev.sluice.hooks.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VrrpScript;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.director.testing.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package dev.sluice.hooks.track;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.sluice.config.model.GlobalDefs.Buffer;
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.global.GlobalDefs.Buffer;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
 import dev.sluice.linux.loop.EventLoop;

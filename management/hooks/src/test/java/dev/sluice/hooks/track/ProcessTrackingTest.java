@@ -2,8 +2,8 @@ package dev.sluice.hooks.track;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.TrackProcess;
-import dev.sluice.config.model.TrackProcess.Match;
+import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.model.track.TrackProcess.Match;
 import dev.sluice.linux.process.Processes;
 import java.time.Duration;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.sluice.hooks.track;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.TrackFile;
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.track.TrackFile;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.director.testing.Eventually;
 import dev.sluice.linux.process.Subprocess;
 import java.io.IOException;

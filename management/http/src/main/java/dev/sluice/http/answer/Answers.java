@@ -2,27 +2,27 @@ package dev.sluice.http.answer;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.Api;
-import dev.sluice.api.DaemonApi;
-import dev.sluice.api.DirectorAnswer;
-import dev.sluice.api.EventList;
-import dev.sluice.api.EventQuestion;
 import dev.sluice.api.Failure;
-import dev.sluice.api.IpvsTable;
 import dev.sluice.api.LongText;
-import dev.sluice.api.ReloadAnswer;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.ServerWaitAnswer;
-import dev.sluice.api.ServiceChangesAnswer;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.SwitchoverAnswer;
-import dev.sluice.api.TraceAnswer;
-import dev.sluice.api.TraceQuestion;
-import dev.sluice.api.WhichQuestion;
-import dev.sluice.api.WhyAnswer;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.trace.TraceAnswer;
+import dev.sluice.api.trace.TraceQuestion;
+import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.api.why.WhyAnswer;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.http.access.Refusal;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -220,7 +220,7 @@ record Answers(DaemonApi daemon) {
                   + " has "
                   + found.size()
                   + " services: give address, port and protocol, as "
-                  + WhyReal.endpoint(
+                  + Addresses.endpoint(
                       found.getFirst().service().vip(), found.getFirst().service().port())
                   + "/"
                   + found.getFirst().service().protocol());

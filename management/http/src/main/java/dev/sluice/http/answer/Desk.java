@@ -2,8 +2,8 @@ package dev.sluice.http.answer;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
-import dev.sluice.api.DaemonApi;
-import dev.sluice.api.Request;
+import dev.sluice.api.request.DaemonApi;
+import dev.sluice.api.request.Request;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.http.access.Access;

@@ -1,9 +1,9 @@
 package dev.sluice.http.answer;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.Event;
-import dev.sluice.api.EventList;
-import dev.sluice.api.EventQuestion;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.event.EventList;
+import dev.sluice.api.event.EventQuestion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.sluice.http.answer;
 
-import dev.sluice.api.AnnounceReport;
-import dev.sluice.api.SiteReport;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.http.access.Refusal;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;

@@ -1,12 +1,12 @@
 package dev.sluice.http.answer;
 
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.Request;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.SiteOrder;
-import dev.sluice.api.SwitchoverOrder;
 import dev.sluice.api.input.ChangeReader;
 import dev.sluice.api.input.Fields;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SiteOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.request.Request;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,8 @@
 package dev.sluice.http.answer;
 
-import dev.sluice.api.ServerWait;
-import dev.sluice.api.TraceQuestion;
-import dev.sluice.api.WhyAnswer;
+import dev.sluice.api.maintenance.ServerWait;
+import dev.sluice.api.trace.TraceQuestion;
+import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.http.access.Right;
 import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
@@ -23,7 +23,7 @@ sealed interface Resource {
   /**
    * {@code /api/v1/overview}.
    *
-   * @param since as {@link dev.sluice.api.Request.Overview} has it
+   * @param since as {@link dev.sluice.api.request.Request.Overview} has it
    */
   record Overview(@Nullable Long since) implements Resource {}
 

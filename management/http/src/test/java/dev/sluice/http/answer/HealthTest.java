@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.http.access.Refusal;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;

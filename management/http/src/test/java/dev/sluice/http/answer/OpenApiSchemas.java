@@ -3,12 +3,12 @@ package dev.sluice.http.answer;
 import static dev.sluice.http.answer.OpenApiDocument.map;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.DirectorOrder;
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.SiteOrder;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.SwitchoverOrder;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SiteOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.token.SignIn;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.ParameterizedType;

@@ -1,7 +1,7 @@
 package dev.sluice.report.dump;
 
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.ProcessSettings;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.ProcessSettings;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Path;

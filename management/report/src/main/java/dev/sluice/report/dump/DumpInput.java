@@ -3,7 +3,7 @@ package dev.sluice.report.dump;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.VrrpSnapshot;

@@ -1,11 +1,11 @@
 package dev.sluice.report.dump;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Accounts;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpState;

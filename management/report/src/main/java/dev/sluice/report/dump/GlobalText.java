@@ -1,11 +1,11 @@
 package dev.sluice.report.dump;
 
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.GlobalDefs.ChildProcess;
-import dev.sluice.config.model.GlobalDefs.FlushOnStop;
-import dev.sluice.config.model.ProcessSettings;
-import dev.sluice.config.model.VrrpDefs;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs.ChildProcess;
+import dev.sluice.config.model.global.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.global.ProcessSettings;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.VrrpDefs;
 import dev.sluice.linux.Addresses;
 import org.jspecify.annotations.Nullable;
 

@@ -1,14 +1,14 @@
 package dev.sluice.report.dump;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.NotifyScripts;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualMac;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.NotifyScripts;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VirtualMac;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;

@@ -3,7 +3,7 @@ package dev.sluice.report.dump;
 import dev.sluice.bfd.BfdDiagnostic;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdSnapshot;
-import dev.sluice.config.model.BfdInstance;
+import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package dev.sluice.report.dump;
 
 import dev.sluice.bfd.BfdState;
-import dev.sluice.config.model.BfdInstance;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.TrackFile;
-import dev.sluice.config.model.TrackProcess;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpScript;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.track.BfdInstance;
+import dev.sluice.config.model.track.TrackFile;
+import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,12 @@
 package dev.sluice.report.history;
 
-import dev.sluice.api.Event;
-import dev.sluice.api.Why;
-import dev.sluice.api.WhyAnnounced;
-import dev.sluice.api.WhyAnswer;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.event.Event;
+import dev.sluice.api.why.Why;
+import dev.sluice.api.why.WhyAnnounced;
+import dev.sluice.api.why.WhyAnswer;
+import dev.sluice.api.why.WhyReal;
+import dev.sluice.api.why.WhyService;
+import dev.sluice.linux.Addresses;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -52,7 +53,7 @@ public final class EarlierEvents {
       case WhyReal why -> {
         Set<String> servers =
             why.places().stream()
-                .map(p -> WhyReal.endpoint(p.real().address(), p.real().port()))
+                .map(p -> Addresses.endpoint(p.real().address(), p.real().port()))
                 .collect(Collectors.toCollection(HashSet::new));
         yield why.after(
             newest(stored, e -> OF_SERVER.contains(e.type()) && servers.contains(e.subject())));
@@ -61,7 +62,7 @@ public final class EarlierEvents {
         Set<String> services =
             why.services().stream()
                 .map(WhyService.Place::service)
-                .map(s -> WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol())
+                .map(s -> Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol())
                 .collect(Collectors.toCollection(HashSet::new));
         yield why.after(
             newest(stored, e -> OF_SERVICE.contains(e.type()) && services.contains(e.service())));

@@ -1,6 +1,6 @@
 package dev.sluice.report.history;
 
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import dev.sluice.vrrp.PlannedMove;
 import dev.sluice.vrrp.VrrpEvent;
 import java.time.Duration;

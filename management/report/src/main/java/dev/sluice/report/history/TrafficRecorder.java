@@ -1,7 +1,7 @@
 package dev.sluice.report.history;
 
-import dev.sluice.api.TrafficHistory;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.TrafficHistory;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.Counters;
 import java.time.Instant;

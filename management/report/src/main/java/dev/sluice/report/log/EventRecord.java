@@ -2,9 +2,9 @@ package dev.sluice.report.log;
 
 import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import dev.sluice.bfd.BfdEvent;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.discovery.DiscoveryEvent;

@@ -1,7 +1,7 @@
 package dev.sluice.report.log;
 
 import dev.sluice.bfd.BfdEvent;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.SentenceNames;

@@ -1,6 +1,6 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.ServerDrain;
+import dev.sluice.api.override.ServerDrain;
 import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.report.dump.DumpPhrases;
 import dev.sluice.vrrp.VrrpCounter;

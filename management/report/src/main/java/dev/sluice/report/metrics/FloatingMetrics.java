@@ -1,6 +1,6 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.FloatingReport;
+import dev.sluice.api.status.FloatingReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;

@@ -1,8 +1,8 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsTable;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsTable;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.util.List;

@@ -1,15 +1,14 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.AnnounceReport;
-import dev.sluice.api.KubernetesReport;
-import dev.sluice.api.SiteReport;
-import dev.sluice.api.SourceReport;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.KubernetesReport;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SourceReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.check.DurationHistogram;
 import dev.sluice.check.EngineLoad;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.report.status.CheckLabels;
 import dev.sluice.report.status.ServiceSnapshot;
@@ -284,7 +283,7 @@ public final class Metrics {
 
   private static void real(
       Labels labels, ServiceSnapshot.Real r, SampleTable ofReals, SampleTable ofChecks) {
-    labels.add("real", WhyReal.endpoint(Addresses.text(r.place().address()), r.place().port()));
+    labels.add("real", Addresses.endpoint(Addresses.text(r.place().address()), r.place().port()));
     ofReals.add(
         labels,
         alive(r.state()),

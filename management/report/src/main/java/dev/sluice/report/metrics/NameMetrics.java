@@ -1,6 +1,5 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.WhyReal;
 import dev.sluice.linux.Addresses;
 import dev.sluice.report.status.ServiceSnapshot;
 import java.io.IOException;
@@ -31,7 +30,7 @@ final class NameMetrics {
         String address = Addresses.text(real.place().address());
         reals.add(
             labels(service)
-                .add("real", WhyReal.endpoint(address, real.place().port()))
+                .add("real", Addresses.endpoint(address, real.place().port()))
                 .add("name", own),
             1);
       }

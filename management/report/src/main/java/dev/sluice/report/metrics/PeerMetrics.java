@@ -1,7 +1,7 @@
 package dev.sluice.report.metrics;
 
-import dev.sluice.api.PeerState;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.StatusReport;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;

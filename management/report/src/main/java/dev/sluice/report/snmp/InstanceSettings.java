@@ -1,9 +1,9 @@
 package dev.sluice.report.snmp;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpInstance.Election;
-import dev.sluice.config.model.VrrpInstance.Held;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpInstance.Election;
+import dev.sluice.config.model.vrrp.VrrpInstance.Held;
 import dev.sluice.snmp.subject.Setting;
 
 /** A configuration as if its file had what SNMP has set. */

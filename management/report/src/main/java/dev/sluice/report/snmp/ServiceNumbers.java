@@ -1,9 +1,9 @@
 package dev.sluice.report.snmp;
 
-import dev.sluice.api.IpvsTable.Statistics;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;

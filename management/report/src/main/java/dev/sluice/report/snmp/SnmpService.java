@@ -1,7 +1,7 @@
 package dev.sluice.report.snmp;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.diagnose.otherdaemons.SnmpOption;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.lvs.pool.ServicePool;

@@ -1,11 +1,11 @@
 package dev.sluice.report.snmp;
 
-import dev.sluice.api.ServiceChange;
-import dev.sluice.api.ServiceChanges;
-import dev.sluice.api.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.SelectedService;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.otherdaemons.SnmpOption;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;

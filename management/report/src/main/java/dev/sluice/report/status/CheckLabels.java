@@ -1,7 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.config.SecretKeywords;
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
 
 /** Says in a word what kind of check one is, and in a line what it asks. */

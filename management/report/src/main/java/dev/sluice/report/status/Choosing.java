@@ -1,8 +1,8 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.WhichQuestion;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServerChoice;

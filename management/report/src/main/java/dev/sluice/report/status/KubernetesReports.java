@@ -1,9 +1,9 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.KubernetesReport;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
-import dev.sluice.config.model.Kubernetes;
+import dev.sluice.api.status.KubernetesReport;
+import dev.sluice.api.why.WhyReal;
+import dev.sluice.api.why.WhyService;
+import dev.sluice.config.model.service.Kubernetes;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
 import dev.sluice.discovery.kubernetes.Allocation;
 import dev.sluice.discovery.kubernetes.ClusterPlan;

@@ -1,8 +1,8 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.Overview;
-import dev.sluice.api.PeerState;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;

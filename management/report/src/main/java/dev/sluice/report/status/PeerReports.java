@@ -1,7 +1,7 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.PeerState;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.connection.SharedConnection.Server;

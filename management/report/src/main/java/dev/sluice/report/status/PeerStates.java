@@ -1,6 +1,6 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.PeerState;
+import dev.sluice.api.status.PeerState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.linux.Addresses;

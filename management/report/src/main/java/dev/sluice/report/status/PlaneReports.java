@@ -1,6 +1,6 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.lvs.Plane;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.ServerDrain;
+import dev.sluice.api.override.ServerDrain;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.BfdChecks;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.lvs.Plane;

@@ -1,7 +1,7 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.Overview;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.Overview;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.lvs.Plane;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckHistory;
 import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckSnapshot;

@@ -1,9 +1,8 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.ServerDrain;
-import dev.sluice.api.WhyReal;
+import dev.sluice.api.override.ServerDrain;
 import dev.sluice.check.CheckSnapshot;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
@@ -89,6 +88,6 @@ public record ServiceSnapshot(
 
   /** {@code 192.0.2.10:80/tcp}. */
   public String name() {
-    return WhyReal.endpoint(vip(), key.port()) + "/" + protocol();
+    return Addresses.endpoint(vip(), key.port()) + "/" + protocol();
   }
 }

@@ -1,9 +1,9 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.PagedList;
-import dev.sluice.api.StatusReport;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;

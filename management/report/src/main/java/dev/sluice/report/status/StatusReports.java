@@ -1,11 +1,11 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.PagedList;
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.ServiceOverride;
-import dev.sluice.api.SiteReport;
-import dev.sluice.api.SourceReport;
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SourceReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.IneffectiveRule;

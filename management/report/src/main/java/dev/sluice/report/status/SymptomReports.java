@@ -1,8 +1,7 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhyReal;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.director.event.Explanation;
@@ -102,13 +101,13 @@ final class SymptomReports {
   private static Set<String> withoutServers(List<StatusReport.Service> services) {
     return services.stream()
         .filter(s -> !s.sorryServerActive() && s.reals().stream().allMatch(r -> r.weight() == 0))
-        .map(s -> WhyReal.endpoint(s.vip(), s.port()) + "/" + s.protocol())
+        .map(s -> Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol())
         .collect(Collectors.toSet());
   }
 
   private static String name(VirtualServer.Key key) {
     String vip = key.mark() == 0 ? Addresses.text(key.address()) : "fwmark " + key.mark();
-    return WhyReal.endpoint(vip, key.port()) + "/" + StatusReports.word(key.protocol());
+    return Addresses.endpoint(vip, key.port()) + "/" + StatusReports.word(key.protocol());
   }
 
   private static StatusReport.Symptom of(
@@ -120,7 +119,7 @@ final class SymptomReports {
         key.mark() == 0 ? Addresses.text(key.address()) : null,
         name(key),
         scope.servers().stream()
-            .map(r -> WhyReal.endpoint(Addresses.text(r.address()), r.port()))
+            .map(r -> Addresses.endpoint(Addresses.text(r.address()), r.port()))
             .toList(),
         nobody,
         standing.since().toString(),

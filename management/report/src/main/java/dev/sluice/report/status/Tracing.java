@@ -1,9 +1,9 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.CaptureAnswer;
-import dev.sluice.api.TraceAnswer;
-import dev.sluice.api.TraceQuestion;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.api.trace.CaptureAnswer;
+import dev.sluice.api.trace.TraceAnswer;
+import dev.sluice.api.trace.TraceQuestion;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;

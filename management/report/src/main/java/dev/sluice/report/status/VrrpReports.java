@@ -1,6 +1,6 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.linux.Addresses;
 import dev.sluice.report.source.VrrpSource;

@@ -1,10 +1,10 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.ServerTrouble;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhichAnswer;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.trace.WhichAnswer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.ServerChoice;

@@ -1,14 +1,14 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.Failure;
-import dev.sluice.api.FloatingReport;
-import dev.sluice.api.StatusReport.Service;
-import dev.sluice.api.StatusReport.Symptom;
-import dev.sluice.api.Why;
-import dev.sluice.api.WhyAnnounced;
-import dev.sluice.api.WhyAnswer;
-import dev.sluice.api.WhyReal;
-import dev.sluice.api.WhyService;
+import dev.sluice.api.status.FloatingReport;
+import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.status.StatusReport.Symptom;
+import dev.sluice.api.why.Why;
+import dev.sluice.api.why.WhyAnnounced;
+import dev.sluice.api.why.WhyAnswer;
+import dev.sluice.api.why.WhyReal;
+import dev.sluice.api.why.WhyService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.plan.SentenceNames;

@@ -2,7 +2,7 @@ package dev.sluice.report.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Event;
+import dev.sluice.api.event.Event;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.report.log.EventRecord;
 import dev.sluice.report.log.LogText;

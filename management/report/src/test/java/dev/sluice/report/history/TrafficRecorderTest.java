@@ -2,7 +2,7 @@ package dev.sluice.report.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.TrafficHistory;
+import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.director.testing.CountingPlane;
 import java.time.Instant;
 import java.util.List;

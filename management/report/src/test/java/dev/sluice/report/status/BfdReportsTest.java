@@ -2,7 +2,7 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdDiagnostic;
 import dev.sluice.bfd.BfdEvent;

@@ -8,7 +8,7 @@ import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.director.testing.EveryInterface;
 import dev.sluice.lvs.Plane;

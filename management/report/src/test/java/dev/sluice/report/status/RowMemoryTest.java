@@ -2,9 +2,9 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.Overview;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.Overview;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.report.status.RowMemory.Basis;
 import dev.sluice.report.status.RowMemory.Changes;

@@ -7,8 +7,8 @@ import static dev.sluice.director.testing.Blocks.key;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.report.source.CoreTurns;

@@ -2,11 +2,11 @@ package dev.sluice.report.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.StatusReport;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.director.plan.SentenceNames;

@@ -3,11 +3,11 @@ package dev.sluice.report.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Api;
-import dev.sluice.api.StatusReport;
-import dev.sluice.api.WhichAnswer;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.api.trace.WhichAnswer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServerChoice.Reason;
 import dev.sluice.lvs.ServiceTable;

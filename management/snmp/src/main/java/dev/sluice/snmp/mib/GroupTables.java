@@ -1,8 +1,8 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.VirtualServerGroup;
-import dev.sluice.config.model.VirtualServerGroup.Entry;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.config.model.service.VirtualServerGroup.Entry;
 import dev.sluice.snmp.agentx.Value;
 import java.time.Duration;
 import java.util.List;

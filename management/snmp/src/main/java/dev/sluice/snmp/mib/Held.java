@@ -1,7 +1,7 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.snmp.agentx.Oid;
 import java.util.LinkedHashMap;
 import java.util.List;

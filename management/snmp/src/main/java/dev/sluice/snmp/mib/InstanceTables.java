@@ -1,11 +1,11 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.NotifyScripts;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.NotifyScripts;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.snmp.subject.Setting;
 import dev.sluice.vrrp.VrrpSnapshot;

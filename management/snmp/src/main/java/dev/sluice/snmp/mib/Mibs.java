@@ -1,6 +1,6 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.snmp.agentx.Oid;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.VirtualServer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.snmp.agentx.Oid;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.snmp.agentx.VarBind;

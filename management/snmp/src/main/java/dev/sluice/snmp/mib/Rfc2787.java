@@ -1,6 +1,6 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Authentication;
+import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.snmp.agentx.Oid;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.vrrp.VrrpCounter;

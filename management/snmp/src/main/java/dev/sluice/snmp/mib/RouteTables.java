@@ -1,10 +1,10 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RouteSpec.NextHop;
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RouteSpec.NextHop;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.snmp.agentx.Oid;
 import dev.sluice.snmp.agentx.Value;

@@ -1,7 +1,7 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.snmp.agentx.Oid;

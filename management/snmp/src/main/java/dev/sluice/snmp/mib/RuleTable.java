@@ -1,11 +1,11 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.RuleSpec.Action;
-import dev.sluice.config.model.RuleSpec.Mark;
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.RuleSpec.Action;
+import dev.sluice.config.model.address.RuleSpec.Mark;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.snmp.agentx.Value;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

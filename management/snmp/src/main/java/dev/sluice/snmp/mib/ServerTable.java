@@ -1,10 +1,10 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.api.IpvsTable.Statistics;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer.SorryServer;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer.SorryServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.snmp.agentx.Oid;

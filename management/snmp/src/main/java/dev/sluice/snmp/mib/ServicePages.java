@@ -1,6 +1,6 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.snmp.subject.Subject;
 import dev.sluice.snmp.subject.Subject.Service;

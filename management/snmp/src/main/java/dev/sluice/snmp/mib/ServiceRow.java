@@ -1,9 +1,9 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.api.IpvsTable.Statistics;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.snmp.subject.Subject.Service;
 import dev.sluice.snmp.subject.Subject.ServiceState;
 import java.time.Duration;

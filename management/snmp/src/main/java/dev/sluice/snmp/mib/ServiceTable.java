@@ -1,9 +1,9 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.snmp.agentx.Oid;
 import dev.sluice.snmp.agentx.Value;

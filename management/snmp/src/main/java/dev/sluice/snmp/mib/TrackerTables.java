@@ -1,15 +1,15 @@
 package dev.sluice.snmp.mib;
 
 import dev.sluice.bfd.BfdState;
-import dev.sluice.config.model.BfdInstance;
-import dev.sluice.config.model.TrackFile;
-import dev.sluice.config.model.TrackProcess;
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.Tracking;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpScript;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.track.BfdInstance;
+import dev.sluice.config.model.track.TrackFile;
+import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.Tracking;
+import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.snmp.agentx.Value;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.api.IpvsTable.Statistics;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
 import dev.sluice.snmp.agentx.Value;
 import java.util.List;
 import java.util.function.Function;

@@ -1,8 +1,8 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Tunnel;
 import java.util.function.Function;
 
 /** How packets get to a server. */

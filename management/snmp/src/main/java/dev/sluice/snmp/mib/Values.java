@@ -1,6 +1,6 @@
 package dev.sluice.snmp.mib;
 
-import dev.sluice.config.model.Script;
+import dev.sluice.config.model.script.Script;
 import dev.sluice.snmp.agentx.Value;
 import java.net.Inet4Address;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package dev.sluice.snmp.subject;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 

@@ -1,10 +1,10 @@
 package dev.sluice.snmp.subject;
 
-import dev.sluice.api.IpvsTable.Statistics;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.lvs.ServiceTable.RealKey;

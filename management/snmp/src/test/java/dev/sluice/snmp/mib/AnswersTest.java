@@ -2,12 +2,12 @@ package dev.sluice.snmp.mib;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.api.IpvsTable.Statistics;
+import dev.sluice.api.ipvs.IpvsTable.Statistics;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.snmp.agentx.Oid;

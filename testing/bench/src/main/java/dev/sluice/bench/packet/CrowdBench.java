@@ -2,7 +2,7 @@ package dev.sluice.bench.packet;
 
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Crowd;

@@ -6,7 +6,7 @@ import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.DetachedPlane;

@@ -1,7 +1,7 @@
 package dev.sluice.bench.sync;
 
 import dev.sluice.bench.packet.Frames;
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.Segment;

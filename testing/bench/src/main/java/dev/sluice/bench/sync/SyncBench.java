@@ -6,7 +6,7 @@ import dev.sluice.bench.rig.Lan;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.ConfigBlocks;
 import dev.sluice.lab.Director;

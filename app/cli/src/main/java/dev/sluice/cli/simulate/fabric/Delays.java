@@ -1,10 +1,10 @@
 package dev.sluice.cli.simulate.fabric;
 
-import dev.sluice.config.model.Announce;
-import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.service.VirtualServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

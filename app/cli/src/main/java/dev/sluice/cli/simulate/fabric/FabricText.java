@@ -7,7 +7,7 @@ import dev.sluice.cli.simulate.fabric.Outcome.Period;
 import dev.sluice.cli.simulate.fabric.Outcome.Share;
 import dev.sluice.cli.simulate.fabric.Outcome.Spread;
 import dev.sluice.cli.text.TextTable;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;

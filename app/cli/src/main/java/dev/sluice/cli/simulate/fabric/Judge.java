@@ -5,7 +5,7 @@ import dev.sluice.cli.simulate.fabric.Outcome.Finding;
 import dev.sluice.cli.simulate.fabric.Outcome.Period;
 import dev.sluice.cli.simulate.fabric.Outcome.Share;
 import dev.sluice.cli.simulate.fabric.Outcome.Spread;
-import dev.sluice.config.model.RealServer;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.director.peer.TableDigest;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.scheduler.SchedulerKind;

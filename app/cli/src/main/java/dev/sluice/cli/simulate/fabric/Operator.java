@@ -1,6 +1,6 @@
 package dev.sluice.cli.simulate.fabric;
 
-import dev.sluice.api.DirectorOrder;
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import java.util.ArrayList;

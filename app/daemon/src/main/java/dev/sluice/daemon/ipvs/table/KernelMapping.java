@@ -1,11 +1,11 @@
 package dev.sluice.daemon.ipvs.table;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsDaemon;
-import dev.sluice.api.IpvsServer;
-import dev.sluice.api.IpvsService;
-import dev.sluice.api.IpvsTable;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsServer;
+import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;

@@ -1,12 +1,12 @@
 package dev.sluice.daemon.ipvs.table;
 
-import dev.sluice.api.IpvsChange;
-import dev.sluice.api.IpvsChange.Operation;
-import dev.sluice.api.IpvsKey;
-import dev.sluice.api.IpvsOutcome;
-import dev.sluice.api.IpvsOutcome.Result;
-import dev.sluice.api.IpvsTable;
 import dev.sluice.api.PagedList;
+import dev.sluice.api.ipvs.IpvsChange;
+import dev.sluice.api.ipvs.IpvsChange.Operation;
+import dev.sluice.api.ipvs.IpvsKey;
+import dev.sluice.api.ipvs.IpvsOutcome;
+import dev.sluice.api.ipvs.IpvsOutcome.Result;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.director.manual.IpvsMapping;
 import dev.sluice.linux.Errno;
 import dev.sluice.plane.ipvs.KernelChange;

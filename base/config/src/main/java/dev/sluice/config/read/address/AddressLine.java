@@ -1,7 +1,7 @@
 package dev.sluice.config.read.address;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

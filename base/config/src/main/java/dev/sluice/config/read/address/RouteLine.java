@@ -1,8 +1,8 @@
 package dev.sluice.config.read.address;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RouteSpec.NextHop;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RouteSpec.NextHop;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

@@ -1,8 +1,8 @@
 package dev.sluice.config.read.address;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.RuleSpec.Action;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.RuleSpec.Action;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;

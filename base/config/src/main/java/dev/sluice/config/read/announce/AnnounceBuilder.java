@@ -1,13 +1,13 @@
 package dev.sluice.config.read.announce;
 
-import dev.sluice.config.model.Announce;
-import dev.sluice.config.model.Announce.RoutingDaemon;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.LvsSetting;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.address.Announce;
+import dev.sluice.config.model.address.Announce.RoutingDaemon;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.api;
 
-import dev.sluice.config.model.ApiSettings;
+import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Context;

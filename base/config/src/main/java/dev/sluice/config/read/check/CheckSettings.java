@@ -1,6 +1,6 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.Checker;
+import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.read.check.CheckerBuilder.Kind;
 import dev.sluice.config.read.service.RealServerBuilder;
 import dev.sluice.config.read.service.VirtualServerBuilder;

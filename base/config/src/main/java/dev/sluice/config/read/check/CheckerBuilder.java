@@ -1,7 +1,7 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;

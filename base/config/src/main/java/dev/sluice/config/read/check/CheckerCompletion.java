@@ -1,12 +1,12 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.BfdCheck;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat.ClientAddress;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Regex;
-import dev.sluice.config.model.Script;
+import dev.sluice.config.model.check.BfdCheck;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.Regex;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.script.Script;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.read.check.CheckerBuilder.Kind;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;

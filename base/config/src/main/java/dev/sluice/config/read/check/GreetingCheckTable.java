@@ -1,6 +1,6 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.check.CheckerBuilder.Kind;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;

@@ -1,8 +1,8 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Regex;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.Regex;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.check.CheckerBuilder.Kind;
 import dev.sluice.config.read.check.CheckerBuilder.UrlBuilder;
 import dev.sluice.config.table.Args;

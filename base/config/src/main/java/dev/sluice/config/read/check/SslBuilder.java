@@ -1,7 +1,7 @@
 package dev.sluice.config.read.check;
 
-import dev.sluice.config.model.ClientCertificate;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.pem.SslProblem;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Context;

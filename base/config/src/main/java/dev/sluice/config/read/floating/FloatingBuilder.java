@@ -1,9 +1,9 @@
 package dev.sluice.config.read.floating;
 
-import dev.sluice.config.model.FloatingAddress;
-import dev.sluice.config.model.FloatingAddress.ProviderKind;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.FloatingAddress;
+import dev.sluice.config.model.address.FloatingAddress.ProviderKind;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.table.ScriptCommand;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.floating;
 
-import dev.sluice.config.model.FloatingAddress.ProviderKind;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.address.FloatingAddress.ProviderKind;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.global;
 
-import dev.sluice.config.model.GarpSettings;
+import dev.sluice.config.model.vrrp.GarpSettings;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

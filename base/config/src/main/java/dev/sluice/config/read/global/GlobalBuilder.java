@@ -1,16 +1,16 @@
 package dev.sluice.config.read.global;
 
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.GlobalDefs.Buffer;
-import dev.sluice.config.model.GlobalDefs.ChildProcess;
-import dev.sluice.config.model.GlobalDefs.Fifo;
-import dev.sluice.config.model.GlobalDefs.FlushOnStop;
-import dev.sluice.config.model.PlaneWish;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.ScriptUser;
-import dev.sluice.config.model.VrrpDefs;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.forwarding.PlaneWish;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.global.GlobalDefs.Buffer;
+import dev.sluice.config.model.global.GlobalDefs.ChildProcess;
+import dev.sluice.config.model.global.GlobalDefs.Fifo;
+import dev.sluice.config.model.global.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.VrrpDefs;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.TextSpan;

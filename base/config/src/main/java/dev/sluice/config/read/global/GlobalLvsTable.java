@@ -1,8 +1,8 @@
 package dev.sluice.config.read.global;
 
-import dev.sluice.config.model.GlobalDefs.FlushOnStop;
-import dev.sluice.config.model.GlobalDefs.SyncDaemon;
-import dev.sluice.config.model.PlaneWish;
+import dev.sluice.config.model.forwarding.PlaneWish;
+import dev.sluice.config.model.global.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.global.GlobalDefs.SyncDaemon;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;

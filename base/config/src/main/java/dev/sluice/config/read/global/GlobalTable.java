@@ -1,7 +1,7 @@
 package dev.sluice.config.read.global;
 
-import dev.sluice.config.model.GlobalDefs.FlushOnStop;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.global.GlobalDefs.FlushOnStop;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

@@ -2,8 +2,8 @@ package dev.sluice.config.read.script;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.Diagnostics;
 import java.nio.file.InvalidPathException;

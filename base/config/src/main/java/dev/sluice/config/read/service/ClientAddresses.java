@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.TextSpan;

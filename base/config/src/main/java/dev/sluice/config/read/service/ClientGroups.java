@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.MarkMatch;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;

@@ -2,9 +2,9 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.FileFacts;
-import dev.sluice.config.model.ConnectionSync;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.PoolPolicy;
+import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Word;

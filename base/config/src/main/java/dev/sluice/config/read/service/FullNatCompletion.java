@@ -1,10 +1,10 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat;
-import dev.sluice.config.model.FullNat.ClientAddress;
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;

@@ -1,11 +1,11 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.Kubernetes;
-import dev.sluice.config.model.Kubernetes.Method;
-import dev.sluice.config.model.Kubernetes.Pool;
-import dev.sluice.config.model.Kubernetes.Range;
-import dev.sluice.config.model.MarkMatch;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.Kubernetes.Method;
+import dev.sluice.config.model.service.Kubernetes.Pool;
+import dev.sluice.config.model.service.Kubernetes.Range;
+import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

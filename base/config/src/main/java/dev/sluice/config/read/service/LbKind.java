@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Types;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.text.Word;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.ClosestWord;

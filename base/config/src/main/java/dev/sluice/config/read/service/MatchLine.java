@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.MarkMatch;
-import dev.sluice.config.model.Protocol;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;

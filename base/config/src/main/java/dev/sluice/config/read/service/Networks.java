@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.MarkMatch;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Word;

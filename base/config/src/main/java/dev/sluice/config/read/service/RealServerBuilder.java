@@ -1,8 +1,8 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.read.check.CheckerBuilder;
 import dev.sluice.config.table.ScriptCommand;

@@ -1,13 +1,13 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.ConfigEnvironment;
-import dev.sluice.config.model.Checker;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.ServerSource;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServerGroup;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.ServerSource;
+import dev.sluice.config.model.service.VirtualServerGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.read.check.CheckSettings;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.service.VirtualServer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

@@ -1,8 +1,8 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.VirtualServerGroup;
-import dev.sluice.config.model.VirtualServerGroup.Entry;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.config.model.service.VirtualServerGroup.Entry;
 import dev.sluice.config.read.ConfigurationBuilder;
 import java.net.Inet4Address;
 import java.util.ArrayList;

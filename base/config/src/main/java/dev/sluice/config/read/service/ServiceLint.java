@@ -1,11 +1,11 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.Checker;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.check.CheckerBuilder;
 import dev.sluice.config.table.Context;

@@ -1,10 +1,10 @@
 package dev.sluice.config.read.service;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.ConnectionLimits.Net;
-import dev.sluice.config.model.PoolPolicy.Share;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ServerSource.Kind;
-import dev.sluice.config.model.ServerSource.Origin;
+import dev.sluice.config.model.service.ServerSource.Kind;
+import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;

@@ -1,10 +1,10 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits.SynProxy;
-import dev.sluice.config.model.Forwarding;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.RealServer;
-import dev.sluice.config.model.VirtualServer.SorryServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.Forwarding;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer.SorryServer;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;

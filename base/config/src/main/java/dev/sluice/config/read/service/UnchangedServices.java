@@ -1,8 +1,8 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ClientCertificate;
-import dev.sluice.config.model.Site;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.UnchangedBlocks;
 import dev.sluice.config.text.BlockLines;

@@ -1,13 +1,13 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.ForwardingMethod;
-import dev.sluice.config.model.FullNat.ClientAddress;
-import dev.sluice.config.model.MarkMatch;
-import dev.sluice.config.model.PoolPolicy;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.Tunnel;
-import dev.sluice.config.model.VirtualServer;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.MarkMatch;
+import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.BlockLines;

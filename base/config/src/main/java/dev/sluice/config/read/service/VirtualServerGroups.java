@@ -1,7 +1,7 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.VirtualServerGroup;
-import dev.sluice.config.model.VirtualServerGroup.Entry;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.config.model.service.VirtualServerGroup.Entry;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

@@ -1,8 +1,8 @@
 package dev.sluice.config.read.service;
 
-import dev.sluice.config.model.ConnectionLimits;
-import dev.sluice.config.model.Protocol;
-import dev.sluice.config.model.ServerSource;
+import dev.sluice.config.model.forwarding.ConnectionLimits;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.read.check.CheckSettings;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;

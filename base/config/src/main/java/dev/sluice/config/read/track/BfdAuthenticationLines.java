@@ -1,7 +1,7 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.BfdInstance.Authentication;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
+import dev.sluice.config.model.track.BfdInstance.Authentication;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.text.Diagnostics;

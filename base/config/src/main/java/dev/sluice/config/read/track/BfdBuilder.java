@@ -1,6 +1,6 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.BfdInstance;
+import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.text.TextSpan;
 import java.net.InetAddress;
 import java.time.Duration;

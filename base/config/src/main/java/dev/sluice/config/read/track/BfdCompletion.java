@@ -1,6 +1,6 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.BfdInstance;
+import dev.sluice.config.model.track.BfdInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.linux.Addresses;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.ScriptUser;
+import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.TextSpan;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.TrackFile;
+import dev.sluice.config.model.track.TrackFile;
 import dev.sluice.config.text.TextSpan;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.Tracking;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.track.Tracking;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.vrrp.SyncGroupBuilder;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.track;
 
-import dev.sluice.config.model.TrackProcess;
+import dev.sluice.config.model.track.TrackProcess;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.read.address.AddressLine;
 import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;

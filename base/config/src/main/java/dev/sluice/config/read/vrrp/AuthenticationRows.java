@@ -1,6 +1,6 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.vrrp.InstanceBuilder.AuthenticationType;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;

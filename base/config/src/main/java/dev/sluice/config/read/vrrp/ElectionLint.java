@@ -1,13 +1,13 @@
 package dev.sluice.config.read.vrrp;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedObject;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.Tracking;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedObject;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.track.Tracking;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.track.Trackers;
 import dev.sluice.config.table.Context;

@@ -1,6 +1,6 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.GarpGroup;
+import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.InterfaceNames;
 import dev.sluice.config.table.Args;

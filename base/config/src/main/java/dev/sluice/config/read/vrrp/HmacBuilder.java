@@ -1,8 +1,8 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.HmacAuthentication;
-import dev.sluice.config.model.HmacAuthentication.Mode;
-import dev.sluice.config.model.Secrecy;
+import dev.sluice.config.model.script.Secrecy;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
+import dev.sluice.config.model.vrrp.HmacAuthentication.Mode;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Types;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.HmacAuthentication;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.HmacAuthentication;
 import dev.sluice.config.text.Diagnostics;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.global.GarpBuilder;
 import dev.sluice.config.read.track.Trackers;

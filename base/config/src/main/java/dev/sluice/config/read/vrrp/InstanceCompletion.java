@@ -1,15 +1,15 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.Authentication;
-import dev.sluice.config.model.GarpSettings;
-import dev.sluice.config.model.Notification;
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.TrackedScript;
-import dev.sluice.config.model.Tracking;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VirtualMac;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.track.TrackedScript;
+import dev.sluice.config.model.track.Tracking;
+import dev.sluice.config.model.vrrp.Authentication;
+import dev.sluice.config.model.vrrp.GarpSettings;
+import dev.sluice.config.model.vrrp.Notification;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VirtualMac;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;

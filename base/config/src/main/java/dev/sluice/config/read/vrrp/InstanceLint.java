@@ -1,9 +1,9 @@
 package dev.sluice.config.read.vrrp;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.GlobalDefs;
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.global.GlobalDefs;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;

@@ -1,7 +1,7 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.NotifyScripts;
-import dev.sluice.config.model.Script;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.vrrp.NotifyScripts;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.ScriptCommand;

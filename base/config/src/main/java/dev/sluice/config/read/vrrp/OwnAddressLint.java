@@ -1,7 +1,7 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.VirtualAddress;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Context;
 import dev.sluice.linux.Addresses;

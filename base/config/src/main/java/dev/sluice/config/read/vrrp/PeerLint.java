@@ -1,8 +1,8 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.BfdInstance;
-import dev.sluice.config.model.UnicastPeer;
-import dev.sluice.config.model.VrrpInstance;
+import dev.sluice.config.model.track.BfdInstance;
+import dev.sluice.config.model.vrrp.UnicastPeer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
 import dev.sluice.config.table.Context;

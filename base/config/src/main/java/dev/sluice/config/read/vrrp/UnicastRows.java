@@ -1,6 +1,6 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.UnicastPeer;
+import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;

@@ -1,10 +1,10 @@
 package dev.sluice.config.read.vrrp;
 
-import dev.sluice.config.model.Notification;
-import dev.sluice.config.model.Script;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpScript;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.script.Script;
+import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.config.model.vrrp.Notification;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.script.Scripts;

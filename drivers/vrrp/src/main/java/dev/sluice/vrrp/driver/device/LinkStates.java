@@ -1,11 +1,11 @@
 package dev.sluice.vrrp.driver.device;
 
-import dev.sluice.config.model.ProcessSettings;
-import dev.sluice.config.model.ProcessSettings.CarrierDelay;
-import dev.sluice.config.model.ProcessSettings.PolledInterface;
-import dev.sluice.config.model.TrackedInterface;
-import dev.sluice.config.model.VrrpInstance;
-import dev.sluice.config.model.VrrpSyncGroup;
+import dev.sluice.config.model.global.ProcessSettings;
+import dev.sluice.config.model.global.ProcessSettings.CarrierDelay;
+import dev.sluice.config.model.global.ProcessSettings.PolledInterface;
+import dev.sluice.config.model.track.TrackedInterface;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.CarrierProbe.Way;
 import dev.sluice.linux.netlink.Link;

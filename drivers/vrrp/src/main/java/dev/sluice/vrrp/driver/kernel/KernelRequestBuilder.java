@@ -1,9 +1,9 @@
 package dev.sluice.vrrp.driver.kernel;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
-import dev.sluice.config.model.RuleSpec;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
+import dev.sluice.config.model.address.RuleSpec;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver.kernel;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.driver.device.Interfaces;

@@ -1,6 +1,6 @@
 package dev.sluice.vrrp.driver.kernel;
 
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.driver.kernel.HeldObjects.Holding;

@@ -1,7 +1,7 @@
 package dev.sluice.vrrp.driver.kernel;
 
-import dev.sluice.config.model.Prefix;
-import dev.sluice.config.model.RouteSpec;
+import dev.sluice.config.model.address.Prefix;
+import dev.sluice.config.model.address.RouteSpec;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.RouteRequest;
 import dev.sluice.linux.netlink.RuleRequest;

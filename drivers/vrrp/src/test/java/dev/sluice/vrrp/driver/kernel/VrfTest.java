@@ -2,8 +2,8 @@ package dev.sluice.vrrp.driver.kernel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.StaticObjects;
-import dev.sluice.config.model.VirtualAddress;
+import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.driver.device.Interfaces;
 import dev.sluice.vrrp.objects.DesiredObjects;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp.growth;
 
-import dev.sluice.config.model.ForwardingMethod;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.PlaneSize;

@@ -1,6 +1,6 @@
 package dev.sluice.plane.xdp.growth;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.xdp.Compatibility;
 import dev.sluice.plane.xdp.IpvsSysctls;

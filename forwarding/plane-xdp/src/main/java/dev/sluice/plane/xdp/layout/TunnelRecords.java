@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp.layout;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import dev.sluice.config.model.Tunnel;
+import dev.sluice.config.model.forwarding.Tunnel;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 

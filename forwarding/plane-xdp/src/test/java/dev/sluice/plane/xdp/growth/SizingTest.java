@@ -2,7 +2,7 @@ package dev.sluice.plane.xdp.growth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.LvsSetting;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.plane.xdp.Options;
 import dev.sluice.plane.xdp.PlaneSize;

@@ -1,8 +1,0 @@
-package dev.sluice.api;
-
-import io.avaje.jsonb.Json;
-import java.util.List;
-
-/** The answer to {@code ipvs-change}: one outcome per change, in order. */
-@Json(naming = Json.Naming.LowerUnderscore)
-public record IpvsAnswer(List<IpvsOutcome> outcomes) {}

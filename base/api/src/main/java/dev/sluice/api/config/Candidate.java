@@ -1,0 +1,24 @@
+package dev.sluice.api.config;
+
+import io.avaje.jsonb.Json;
+
+/**
+ * A configuration that may take the place of the daemon's.
+ *
+ * @param content the name of the file in the runtime directory that has its text: whoever can write
+ *     there may choose the configuration
+ * @param name the path by which people know it
+ */
+@Json
+public record Candidate(String content, String name) {
+  /**
+   * Demands a file directly in the runtime directory.
+   *
+   * @throws IllegalArgumentException it may be another one
+   */
+  public Candidate {
+    if (content == null || name == null || !content.matches("candidate-[0-9a-z]+")) {
+      throw new IllegalArgumentException("'" + content + "' is not a name of a candidate");
+    }
+  }
+}

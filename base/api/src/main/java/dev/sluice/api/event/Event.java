@@ -1,0 +1,54 @@
+package dev.sluice.api.event;
+
+import io.avaje.jsonb.Json;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Something that happened in the daemon, as its log has it.
+ *
+ * @param id grows from event to event, also from one daemon to the next
+ * @param at ISO-8601, UTC
+ * @param type such as {@code vrrp_state_changed}, {@code real_down}
+ * @param level {@code info}, {@code warning}, {@code error}
+ * @param text the log's sentence
+ * @param subject what it is about; null: the daemon
+ * @param service as {@code 192.0.2.10:80/tcp}; null: of none
+ * @param before the state, priority or weight that was; null: it has none, or nobody knows
+ * @param after the same now: {@code MASTER}, {@code up}, {@code 100}
+ * @param cause in a sentence part; null: none is told apart from the text
+ * @param serviceName the service's name; null: it has none
+ * @param realName the name of the real server that is its subject; null: it has none
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record Event(
+    long id,
+    String at,
+    String type,
+    String level,
+    String text,
+    @Nullable String subject,
+    @Nullable String service,
+    @Nullable String before,
+    @Nullable String after,
+    @Nullable String cause,
+    @Nullable String serviceName,
+    @Nullable String realName) {
+
+  /** Without names. */
+  public Event(
+      long id,
+      String at,
+      String type,
+      String level,
+      String text,
+      @Nullable String subject,
+      @Nullable String service,
+      @Nullable String before,
+      @Nullable String after,
+      @Nullable String cause) {
+    this(id, at, type, level, text, subject, service, before, after, cause, null, null);
+  }
+
+  /** The type of an event that comes with every change of a server, and is for programs only. */
+  public static final String PLANE_CHANGED = "plane_changed";
+}

@@ -1,0 +1,40 @@
+package dev.sluice.api.maintenance;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * The state of the servers of a {@link ServerWait}.
+ *
+ * @param done what was waited for is true
+ * @param futile it is not, and waiting longer does not help
+ * @param connections that are left, in the whole cluster
+ * @param idle connections that are not waited for: they had no packet for {@code drain_idle}
+ * @param waitingFor why it is not done, in sentences
+ * @param notes what an operator has to know besides, in sentences
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record ServerWaitAnswer(
+    boolean done,
+    boolean futile,
+    long connections,
+    long idle,
+    List<String> waitingFor,
+    List<String> notes) {
+  public ServerWaitAnswer {
+    waitingFor = List.copyOf(waitingFor);
+    notes = List.copyOf(notes);
+  }
+
+  /** The same with each sentence changed. */
+  public ServerWaitAnswer reworded(UnaryOperator<String> sentence) {
+    return new ServerWaitAnswer(
+        done,
+        futile,
+        connections,
+        idle,
+        waitingFor.stream().map(sentence).toList(),
+        notes.stream().map(sentence).toList());
+  }
+}

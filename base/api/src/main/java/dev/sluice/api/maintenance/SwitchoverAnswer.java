@@ -1,0 +1,43 @@
+package dev.sluice.api.maintenance;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answer to {@code switchover}.
+ *
+ * @param result {@code done}: the addresses have moved; {@code stays}: the order is carried out,
+ *     and they are where they were; {@code refused}: nothing was done; {@code nobody}: no other
+ *     director took them, so they are here again; {@code possible}: a dry run, which would have
+ *     succeeded
+ * @param instances that moved, or would have: the members of a sync group move together
+ * @param master the router that has the addresses now; null: not known
+ * @param tookMs from our last word as MASTER to the first one of the next; null: nothing moved
+ * @param reason why it was refused, or nothing moved, with the remedy; null: it moved
+ * @param connections what a forced order breaks, in a sentence; null: nothing, as far as is known
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record SwitchoverAnswer(
+    String result,
+    List<String> instances,
+    @Nullable String master,
+    @Nullable Double tookMs,
+    @Nullable String reason,
+    @Nullable String connections) {
+
+  /** Where no connection breaks. */
+  public SwitchoverAnswer(
+      String result,
+      List<String> instances,
+      @Nullable String master,
+      @Nullable Double tookMs,
+      @Nullable String reason) {
+    this(result, instances, master, tookMs, reason, null);
+  }
+
+  /** The same, with what a forced order breaks. */
+  public SwitchoverAnswer with(@Nullable String breaks) {
+    return new SwitchoverAnswer(result, instances, master, tookMs, reason, breaks);
+  }
+}

@@ -1,0 +1,27 @@
+package dev.sluice.api.maintenance;
+
+import io.avaje.jsonb.Json;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An order to give the addresses of a VRRP instance, and of its sync group, to another director.
+ *
+ * @param instance its name, or that of a sync group
+ * @param to the director that is to have them: its address or host name; null: whoever is next
+ * @param back ends the state that the order leaves behind
+ * @param force without asking the other directors
+ * @param by who gives the order, for the log; null: unknown. By HTTP it is always the token
+ */
+@Json
+public record SwitchoverOrder(
+    String instance, @Nullable String to, boolean back, boolean force, @Nullable String by) {
+  /** Of an unknown author. */
+  public SwitchoverOrder(String instance, @Nullable String to, boolean back, boolean force) {
+    this(instance, to, back, force, null);
+  }
+
+  /** The same of another author. */
+  public SwitchoverOrder withAuthor(String author) {
+    return new SwitchoverOrder(instance, to, back, force, author);
+  }
+}

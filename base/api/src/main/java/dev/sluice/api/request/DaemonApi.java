@@ -1,0 +1,16 @@
+package dev.sluice.api.request;
+
+import dev.sluice.api.Answer;
+import dev.sluice.api.Failure;
+import org.jspecify.annotations.Nullable;
+
+/** The daemon's one entrance for questions and orders, whatever transport carries them. */
+@FunctionalInterface
+public interface DaemonApi {
+  /**
+   * Answers a request; where that cannot be, with a {@link Failure}. Any thread may ask.
+   *
+   * @param network the namespace that the daemon must be in, by the kernel's word; null: any
+   */
+  Answer answer(Request request, @Nullable String network);
+}

@@ -1,0 +1,816 @@
+package dev.sluice.api.status;
+
+import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
+import io.avaje.jsonb.Json;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The answer to {@code status}: the whole daemon at one moment.
+ *
+ * @param version of sluice
+ * @param generation counts accepted configurations, from 1; 0: none yet
+ * @param configFile null: started without a file
+ * @param startedAt ISO-8601, UTC
+ * @param warnings what needs a human, in sentences; empty when all is calm
+ * @param vrrpLoop how punctual VRRP is
+ * @param signs that clients are not served although checks pass, or will not be
+ * @param bfdUnmatched packets of no BFD session, by why they were dropped
+ * @param peers directors that connections are shared with
+ * @param refusal why the newest configuration file is not, or not wholly, active, in a sentence
+ *     that {@code warnings} have, too; null: it is
+ * @param fileFaults what the active file has and the daemon does not run, in sentences that {@code
+ *     warnings} have, too
+ * @param overrides what was changed while the daemon ran, and overrides the file
+ * @param announce the addresses that are announced to routers; null: there are none
+ * @param sources the names in DNS and the files that real servers come from
+ * @param site of this director; null: it has none
+ * @param editedFiles the configuration file and its includes, as far as they were edited and not
+ *     reloaded
+ * @param kubernetes the cluster whose Services are served; null: there is none
+ * @param flapping a sentence for each instance that has failed over repeatedly of late; unlike
+ *     {@code warnings}, which end with their cause, these stay for up to 15 minutes
+ */
+@Json(naming = Json.Naming.LowerUnderscore)
+public record StatusReport(
+    String version,
+    long pid,
+    long generation,
+    @Nullable String configFile,
+    String startedAt,
+    List<Vrrp> vrrp,
+    List<SyncGroup> syncGroups,
+    List<Script> scripts,
+    List<Service> services,
+    Plane plane,
+    List<Bfd> bfd,
+    List<String> warnings,
+    VrrpLoop vrrpLoop,
+    List<Symptom> signs,
+    Map<String, Long> bfdUnmatched,
+    List<Peer> peers,
+    @Nullable String refusal,
+    List<String> fileFaults,
+    List<ServiceOverride> overrides,
+    @Nullable AnnounceReport announce,
+    List<SourceReport> sources,
+    @Nullable SiteReport site,
+    List<String> editedFiles,
+    List<FloatingReport> floatingAddresses,
+    @Nullable KubernetesReport kubernetes,
+    List<String> flapping) {
+  public StatusReport {
+    // A daemon may be older than the command.
+    signs = signs == null ? List.of() : signs;
+    bfdUnmatched = bfdUnmatched == null ? Map.of() : bfdUnmatched;
+    peers = peers == null ? List.of() : peers;
+    fileFaults = fileFaults == null ? List.of() : fileFaults;
+    overrides = overrides == null ? List.of() : overrides;
+    sources = sources == null ? List.of() : sources;
+    editedFiles = editedFiles == null ? List.of() : editedFiles;
+    floatingAddresses = floatingAddresses == null ? List.of() : floatingAddresses;
+    flapping = flapping == null ? List.of() : flapping;
+  }
+
+  /** All that is listed under Trouble. */
+  public Stream<String> trouble() {
+    return Stream.concat(warnings.stream(), flapping.stream());
+  }
+
+  /**
+   * Everything is as the configuration file says. Not a constructor: the JSON generator chooses
+   * among those by the number of their parameters.
+   */
+  public static StatusReport asConfigured(
+      String version,
+      long pid,
+      long generation,
+      @Nullable String configFile,
+      String startedAt,
+      List<Vrrp> vrrp,
+      List<SyncGroup> syncGroups,
+      List<Script> scripts,
+      List<Service> services,
+      Plane plane,
+      List<Bfd> bfd,
+      List<String> warnings,
+      VrrpLoop vrrpLoop,
+      List<Symptom> signs,
+      Map<String, Long> bfdUnmatched,
+      List<Peer> peers,
+      @Nullable String refusal,
+      List<String> fileFaults) {
+    return new StatusReport(
+        version,
+        pid,
+        generation,
+        configFile,
+        startedAt,
+        vrrp,
+        syncGroups,
+        scripts,
+        services,
+        plane,
+        bfd,
+        warnings,
+        vrrpLoop,
+        signs,
+        bfdUnmatched,
+        peers,
+        refusal,
+        fileFaults,
+        List.of(),
+        null,
+        List.of(),
+        null,
+        List.of(),
+        List.of(),
+        null,
+        List.of());
+  }
+
+  /**
+   * Another director of {@code connection_sync}.
+   *
+   * @param taking how its connections come here
+   * @param giving how ours go there
+   * @param unknown connections that it sent and whose services are not here
+   * @param homeless the same: those for which the table had no room
+   * @param clashed the same: those of full NAT whose local address and port were in use here
+   * @param state its version, sync state, drift and Trouble; null: the daemon is older
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Peer(
+      String address,
+      Way taking,
+      Way giving,
+      long unknown,
+      long homeless,
+      long clashed,
+      @Nullable PeerState state) {
+    /** As an older daemon reports it. */
+    public Peer(String address, Way taking, Way giving, long unknown, long homeless, long clashed) {
+      this(address, taking, giving, unknown, homeless, clashed, null);
+    }
+  }
+
+  /**
+   * One direction.
+   *
+   * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code apart}
+   * @param reason why it is not in sync; empty: it is
+   * @param connections sent since the daemon began, repetitions included
+   * @param behindMs age of the newest news that was not confirmed; null: not known
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Way(String state, String reason, long connections, @Nullable Double behindMs) {}
+
+  /**
+   * A sign that clients are not served.
+   *
+   * @param kind {@code unanswered}, {@code unfinished}, {@code refused}, {@code returning}, {@code
+   *     behind_router}, {@code address_taken}, {@code no_port}
+   * @param vip the virtual address; null: the service is of a firewall mark
+   * @param service as {@code 192.0.2.10:80/tcp}; null: of every service at the address
+   * @param reals those that it concerns, as {@code 10.0.0.11:80}
+   * @param nobody whether it concerns all clients of the service
+   * @param since ISO-8601, UTC
+   * @param fact what was seen
+   * @param likely what it probably comes from
+   * @param proof the command that shows it
+   * @param remedy the command that fixes it
+   * @param otherwise what else may fix it; empty: nothing
+   * @param serviceName null: the service has none
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Symptom(
+      String kind,
+      @Nullable String vip,
+      @Nullable String service,
+      List<String> reals,
+      boolean nobody,
+      String since,
+      String fact,
+      String likely,
+      String proof,
+      String remedy,
+      String otherwise,
+      @Nullable String serviceName) {
+    /** The service with its name, or else the address. */
+    public String subject() {
+      return service == null ? String.valueOf(vip) : ObjectNames.label(serviceName, service);
+    }
+
+    public Symptom {
+      // A daemon may be older than the command.
+      otherwise = otherwise == null ? "" : otherwise;
+    }
+  }
+
+  /**
+   * The VRRP thread since its start.
+   *
+   * @param realTime whether it has the real-time class
+   * @param timers that ran
+   * @param lateMedianMicros how late, in microseconds, to a factor of two
+   * @param unmatched packets that no instance could be found for
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record VrrpLoop(
+      boolean realTime,
+      long timers,
+      long lateMedianMicros,
+      long lateP99Micros,
+      long lateWorstMicros,
+      Map<String, Long> unmatched) {}
+
+  /**
+   * A VRRP instance.
+   *
+   * @param state {@code INIT}, {@code BACKUP}, {@code MASTER}, {@code FAULT}
+   * @param priorityTerms how the effective priority comes about: "base 100", "-20 script chk"
+   * @param master address of the current master; null: unknown
+   * @param since ISO-8601, UTC: in this state since
+   * @param cause why it is in this state
+   * @param faults reasons of FAULT, in words
+   * @param source the address it speaks from; null: none
+   * @param masterPriority of the master heard; 0: none heard, or it said that it leaves
+   * @param preempt whether it takes over from a lower master that lives
+   * @param group its sync group; null: none
+   * @param timerMs until the next deadline: advert (MASTER), Master_Down (BACKUP); null: none
+   * @param preemptDelayMs what is left of preempt_delay; null: none runs
+   * @param waitsForGroup its timer expired and the sync group is not ready
+   * @param trackers what it tracks
+   * @param history its last changes of state, the newest first
+   * @param decisions the chain that led to its state, the oldest first
+   * @param lease of its addresses
+   * @param standsBackSince ISO-8601, UTC: {@code sluice switchover} had it leave the mastership,
+   *     and it does not take a living master's place; null: it does what its configuration says
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Vrrp(
+      String name,
+      String state,
+      int vrid,
+      int version,
+      @Nullable String interfaceName,
+      int priority,
+      int effectivePriority,
+      List<String> priorityTerms,
+      List<String> vips,
+      @Nullable String master,
+      String since,
+      String cause,
+      List<String> faults,
+      Map<String, Long> counters,
+      @Nullable String source,
+      int masterPriority,
+      boolean preempt,
+      @Nullable String group,
+      @Nullable Long timerMs,
+      @Nullable Long preemptDelayMs,
+      boolean waitsForGroup,
+      List<Tracker> trackers,
+      List<Transition> history,
+      List<Decision> decisions,
+      Lease lease,
+      @Nullable String standsBackSince) {}
+
+  /**
+   * A decision of the state machine, also one that changed nothing.
+   *
+   * @param at ISO-8601, UTC
+   * @param state the one decided for
+   * @param text why, as a sentence part
+   * @param priority our effective priority then
+   * @param terms its sum in words
+   * @param other the router that had a say; null: none
+   * @param otherPriority its priority; 0 also when it left
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Decision(
+      String at,
+      String state,
+      String text,
+      int priority,
+      String terms,
+      @Nullable String other,
+      int otherPriority) {}
+
+  /**
+   * {@code vip_lease}.
+   *
+   * @param seconds that the kernel keeps an address that we no longer renew; 0: for ever
+   * @param runs whether it does now: not before another router of the group was heard
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Lease(int seconds, boolean runs) {}
+
+  /**
+   * An object that an instance tracks.
+   *
+   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code bfd}
+   * @param weight 0: when it is bad, the instance is in FAULT
+   * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
+   * @param term what it adds to the priority now
+   * @param fused a BFD session whose time-out ends the wait for the master; without weight it is no
+   *     fault
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Tracker(
+      String kind,
+      String name,
+      int weight,
+      String standing,
+      String evidence,
+      int term,
+      boolean fused) {}
+
+  /**
+   * A change of state.
+   *
+   * @param at ISO-8601, UTC
+   * @param terms the priority's sum, then
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Transition(
+      String at, String from, String to, String cause, int priority, String terms) {}
+
+  /** A sync group. */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record SyncGroup(String name, String state, List<String> members) {}
+
+  /**
+   * A {@code vrrp_script}, or a notify script that has been running for a while.
+   *
+   * @param result {@code unknown}, {@code good} or {@code bad}; {@code running}: a notify script
+   * @param flaps how often it was good and no longer is
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Script(String name, String result, String evidence, long flaps) {}
+
+  /**
+   * A virtual service.
+   *
+   * @param mode {@code DR}, {@code NAT}, {@code TUN}, {@code FNAT}
+   * @param state {@code up}, {@code degraded}, {@code below_quorum}, {@code down}; {@code
+   *     never_reached}: by a firewall mark that nothing makes here
+   * @param sorryServer null: none configured
+   * @param byHand made by ipvsadm, not by the configuration
+   * @param serving whether clients come to this director, and why: {@code master}, {@code held},
+   *     {@code local}, {@code by_mark}; {@code standby}, {@code elsewhere}: an instance has the
+   *     address and is not MASTER; {@code absent}, {@code unrouted}: nobody has it here; {@code
+   *     withdrawn}: it is not announced at present; {@code unknown}; null: an older daemon does not
+   *     say
+   * @param persistence seconds for which a client stays with its server; 0: each connection is
+   *     scheduled
+   * @param clientPrefix with persistence: clients that agree in so many leading bits are one
+   * @param outPackets of the servers; 0 where their answers do not pass this director
+   * @param drops packets that were dropped, by the plane's verdict; null: none, or an older daemon
+   *     does not count them
+   * @param localAddresses of this machine, that its servers see with {@code lb_kind FNAT}; null:
+   *     they see the clients'
+   * @param synProxy whether its SYN proxy answers SYNs now
+   * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
+   * @param notForwarded why this director cannot forward it; null: it can, or the daemon is older
+   * @param name from the configuration; null: it has none
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Service(
+      String vip,
+      int port,
+      String protocol,
+      String scheduler,
+      String mode,
+      String state,
+      int quorum,
+      @Nullable String sorryServer,
+      boolean sorryServerActive,
+      long connections,
+      long inPackets,
+      long inBytes,
+      List<Real> reals,
+      boolean byHand,
+      @Nullable String serving,
+      long persistence,
+      int clientPrefix,
+      long outPackets,
+      long outBytes,
+      @Nullable Map<String, Long> drops,
+      @Nullable List<String> localAddresses,
+      boolean synProxy,
+      boolean failOpenActive,
+      @Nullable String notForwarded,
+      @Nullable String name) {
+
+    /** Without a name. */
+    public Service(
+        String vip,
+        int port,
+        String protocol,
+        String scheduler,
+        String mode,
+        String state,
+        int quorum,
+        @Nullable String sorryServer,
+        boolean sorryServerActive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        List<Real> reals,
+        boolean byHand,
+        @Nullable String serving,
+        long persistence,
+        int clientPrefix,
+        long outPackets,
+        long outBytes,
+        @Nullable Map<String, Long> drops,
+        @Nullable List<String> localAddresses,
+        boolean synProxy,
+        boolean failOpenActive,
+        @Nullable String notForwarded) {
+      this(
+          vip,
+          port,
+          protocol,
+          scheduler,
+          mode,
+          state,
+          quorum,
+          sorryServer,
+          sorryServerActive,
+          connections,
+          inPackets,
+          inBytes,
+          reals,
+          byHand,
+          serving,
+          persistence,
+          clientPrefix,
+          outPackets,
+          outBytes,
+          drops,
+          localAddresses,
+          synProxy,
+          failOpenActive,
+          notForwarded,
+          null);
+    }
+
+    /** {@code web (192.0.2.10:80/tcp)}, or the address alone. */
+    public String label() {
+      return ObjectNames.label(name, Addresses.endpoint(vip, port) + "/" + protocol);
+    }
+
+    /** Whether its clients go to another director, or to none. */
+    public boolean clientsStayAway() {
+      return switch (serving) {
+        case "standby", "elsewhere", "absent", "unrouted", "withdrawn" -> true;
+        case null, default -> false;
+      };
+    }
+
+    /** No answer of a server passes here, and nothing was dropped. */
+    public Service(
+        String vip,
+        int port,
+        String protocol,
+        String scheduler,
+        String mode,
+        String state,
+        int quorum,
+        @Nullable String sorryServer,
+        boolean sorryServerActive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        List<Real> reals,
+        boolean byHand,
+        @Nullable String serving,
+        long persistence,
+        int clientPrefix) {
+      this(
+          vip,
+          port,
+          protocol,
+          scheduler,
+          mode,
+          state,
+          quorum,
+          sorryServer,
+          sorryServerActive,
+          connections,
+          inPackets,
+          inBytes,
+          reals,
+          byHand,
+          serving,
+          persistence,
+          clientPrefix,
+          0,
+          0,
+          null,
+          null,
+          false,
+          false,
+          null,
+          null);
+    }
+  }
+
+  /**
+   * A real server, also a dead one.
+   *
+   * @param weight in effect now; 0 while it is down
+   * @param state {@code up}, {@code going_down}, {@code down}, {@code going_up}, {@code unchecked}
+   * @param silent {@code passive_check} keeps new clients from it
+   * @param reserve it is another site's, and gets no new clients while this one has enough servers
+   * @param name from the configuration; null: it has none
+   * @param drain null: no operator has taken it out
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Real(
+      String address,
+      int port,
+      int weight,
+      int configuredWeight,
+      String state,
+      int active,
+      int inactive,
+      long connections,
+      long inPackets,
+      long inBytes,
+      @Nullable Check check,
+      List<CheckDetail> checks,
+      boolean silent,
+      boolean reserve,
+      @Nullable String name,
+      @Nullable ServerDrain drain) {
+
+    /** Its state for people: that of an operator's drain, and whether it is down besides. */
+    public String shownState() {
+      if (drain == null) {
+        return state;
+      }
+      return state.equals("down") ? "down, " + drain.state() : drain.state();
+    }
+
+    /** Without a name. */
+    public Real(
+        String address,
+        int port,
+        int weight,
+        int configuredWeight,
+        String state,
+        int active,
+        int inactive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        @Nullable Check check,
+        List<CheckDetail> checks,
+        boolean silent,
+        boolean reserve) {
+      this(
+          address,
+          port,
+          weight,
+          configuredWeight,
+          state,
+          active,
+          inactive,
+          connections,
+          inPackets,
+          inBytes,
+          check,
+          checks,
+          silent,
+          reserve,
+          null,
+          null);
+    }
+
+    /** Whether a typed name or address, with or without its port, means this server. */
+    public boolean isCalled(String typed) {
+      return typed.equals(name)
+          || typed.equals(address)
+          || typed.equals("[" + address + "]")
+          || typed.equals(Addresses.endpoint(address, port));
+    }
+
+    /** {@code web1 (192.0.2.21:80)}, or address and port alone. */
+    public String label() {
+      return ObjectNames.label(name, Addresses.endpoint(address, port));
+    }
+
+    /** One that is not in reserve. */
+    public Real(
+        String address,
+        int port,
+        int weight,
+        int configuredWeight,
+        String state,
+        int active,
+        int inactive,
+        long connections,
+        long inPackets,
+        long inBytes,
+        @Nullable Check check,
+        List<CheckDetail> checks,
+        boolean silent) {
+      this(
+          address,
+          port,
+          weight,
+          configuredWeight,
+          state,
+          active,
+          inactive,
+          connections,
+          inPackets,
+          inBytes,
+          check,
+          checks,
+          silent,
+          false,
+          null,
+          null);
+    }
+
+    /** Whether new clients come to it, as far as its state decides that. */
+    public boolean carriesTraffic() {
+      return switch (state) {
+        case "up", "unchecked", "going_down" -> true;
+        default -> false;
+      };
+    }
+  }
+
+  /**
+   * The newest result of a real server's checks; of several, the one that decides.
+   *
+   * @param since ISO-8601, UTC: same verdict since; null: not checked yet
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Check(
+      String type, boolean up, String evidence, double durationMs, @Nullable String since) {}
+
+  /**
+   * One check of a real server with all that is known of it.
+   *
+   * @param target what is asked: an address and port, a page, a command
+   * @param phase {@code unchecked}, {@code up}, {@code going_down}, {@code down}, {@code going_up}
+   * @param inARow how many tries in a row ended as the last one
+   * @param at ISO-8601, UTC: the last try; null: none yet
+   * @param changes verdicts, newest first
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record CheckDetail(
+      String type,
+      String target,
+      String phase,
+      boolean passed,
+      String evidence,
+      double durationMs,
+      @Nullable String at,
+      @Nullable String since,
+      long runs,
+      long failed,
+      long inARow,
+      double downtimeSeconds,
+      List<CheckChange> changes) {}
+
+  /** A check's verdict, and what decided it. */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record CheckChange(String at, boolean up, String evidence) {}
+
+  /**
+   * The forwarding plane.
+   *
+   * @param kind "xdp", "ipvs" or "none"
+   * @param note why there is none, or what it lacks; null: nothing to say
+   * @param table of connections; null: there is none, or the daemon is older
+   * @param failed whether it does not forward what it should: the note says why
+   * @param localPorts of each server with {@code lb_kind FNAT}; null: there is none
+   * @param reason why it is of this kind; null: there is none, or the daemon is older
+   * @param untold packets that lost data or options, or were dropped, to keep the client's address
+   *     true; null: there is no plane, or the daemon is older
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Plane(
+      String kind,
+      String mode,
+      boolean adopted,
+      List<Interface> interfaces,
+      Map<String, Long> verdicts,
+      @Nullable String note,
+      @Nullable ConnectionTable table,
+      boolean failed,
+      @Nullable List<LocalPorts> localPorts,
+      @Nullable String reason,
+      @Nullable Long untold) {
+    /** Without full NAT, and without a reason. */
+    public Plane(
+        String kind,
+        String mode,
+        boolean adopted,
+        List<Interface> interfaces,
+        Map<String, Long> verdicts,
+        @Nullable String note,
+        @Nullable ConnectionTable table,
+        boolean failed) {
+      this(kind, mode, adopted, interfaces, verdicts, note, table, failed, null, null, null);
+    }
+  }
+
+  /**
+   * The ports at which a server with {@code lb_kind FNAT} sees its clients.
+   *
+   * @param server address and port
+   * @param addresses of this machine, from which it gets packets
+   * @param used by connections of all services
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record LocalPorts(
+      String server, String protocol, List<String> addresses, long used, long ports) {
+    /** Whether they run short. */
+    public boolean scarce() {
+      return ports > 0 && 100 * used > 80 * ports;
+    }
+
+    /** The same of a server whose ports did. */
+    public boolean stillScarce() {
+      return ports > 0 && 100 * used > 75 * ports;
+    }
+
+    /** The consequence for clients. */
+    public String fact() {
+      return ("%,d of %,d local ports to %s/%s are in use: without a free one new connections are"
+              + " dropped")
+          .formatted(used, ports, server, protocol);
+    }
+
+    /** The remedy. */
+    public String remedy() {
+      return ("another local_address in its virtual_server, or a narrower"
+              + " net.ipv4.ip_local_port_range, which now leaves %,d ports per address")
+          .formatted(ports / Math.max(1, addresses.size()));
+    }
+  }
+
+  /**
+   * How full the table of connections is, without half-open ones.
+   *
+   * @param full whether some had to give way to newer ones within the last minute
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record ConnectionTable(long entries, long places, boolean full) {
+    /** The consequence for clients when the table is full. */
+    public String fact() {
+      return ("the connection table is full (%,d of %,d entries used): new connections evict"
+              + " closing, short-lived and long idle ones")
+          .formatted(entries, places);
+    }
+
+    /** The remedy for a full table. */
+    public String remedy() {
+      return "write 'connections %d' into lvs_settings and reload, which doubles the table"
+          .formatted(places);
+    }
+  }
+
+  /** A network interface of the plane; {@code hook} null: not attached. */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Interface(String name, int index, @Nullable String hook, String reason) {}
+
+  /**
+   * A BFD session.
+   *
+   * @param state {@code up}, {@code init}, {@code down}, {@code admin_down}
+   * @param neighbour the address of the other end
+   * @param since of the state; ISO-8601, UTC
+   * @param reason why it is not up; empty: it is
+   * @param txMs milliseconds between our packets, as negotiated
+   * @param rxMs the same of the neighbour's; 0: it was not heard
+   * @param detectionMs so long a silence counts as failure; 0: the neighbour was not heard
+   * @param flaps how often it was up and failed; an administrator who takes it down is no failure
+   * @param counters by name; those of dropped packets begin with {@code dropped_}
+   */
+  @Json(naming = Json.Naming.LowerUnderscore)
+  public record Bfd(
+      String name,
+      String state,
+      String neighbour,
+      String since,
+      String reason,
+      double txMs,
+      double rxMs,
+      double detectionMs,
+      long flaps,
+      Map<String, Long> counters) {}
+}

@@ -1,7 +1,0 @@
-package dev.sluice.config.model;
-
-/**
- * A line of {@code lvs_settings}: one of the kernel's {@code net.ipv4.vs.*}, or a timeout. The
- * second number of {@code sync_threshold} is {@code sync_period}.
- */
-public record LvsSetting(String name, int value) {}

@@ -1,0 +1,69 @@
+package dev.sluice.config.model.address;
+
+import dev.sluice.config.model.script.Script;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code floating_address}: an address that a provider moves by an API call.
+ *
+ * @param instance the VRRP instance whose master is to hold it
+ * @param serverId this director's ID at the provider; null: its metadata service knows
+ * @param peerIds the IDs of the other directors; empty: they are not known
+ * @param interval between two questions to the provider, while nothing happens
+ * @param switchoverWait how long a former master waits for the provider to move the address
+ */
+public record FloatingAddress(
+    InetAddress address,
+    String instance,
+    ProviderKind provider,
+    @Nullable String serverId,
+    List<String> peerIds,
+    Duration interval,
+    Duration switchoverWait,
+    Access access) {
+  public FloatingAddress {
+    peerIds = List.copyOf(peerIds);
+  }
+
+  /** Who moves the address, and which kind of address it is there. */
+  public enum ProviderKind {
+    HETZNER,
+    HETZNER_ALIAS,
+    AWS_PRIVATE,
+    AWS_ELASTIC,
+    AWS_ROUTE,
+    DIGITALOCEAN,
+    COMMAND;
+
+    /** As the configuration writes it. */
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /**
+   * How the provider is reached. What is null or empty has its default, or does not apply.
+   *
+   * @param endpoint the base of the API
+   * @param metadata the base of the metadata service
+   * @param privateAddress to which an Elastic IP leads
+   */
+  public record Access(
+      @Nullable Path tokenFile,
+      @Nullable URI endpoint,
+      @Nullable URI metadata,
+      @Nullable String region,
+      List<String> routeTables,
+      @Nullable InetAddress privateAddress,
+      @Nullable Script command) {
+    public Access {
+      routeTables = List.copyOf(routeTables);
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package dev.sluice.config.model.address;
+
+import java.net.InetAddress;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A line of {@code virtual_ipaddress} or {@code static_ipaddress}.
+ *
+ * @param device null: the instance's interface
+ * @param broadcast null: none
+ * @param scope the kernel's number: 0 global, 200 site, 253 link, 254 host
+ * @param preferredLifetime null: keepalived's, zero for an IPv6 host address, else for ever
+ * @param trackGroup of a static address; null: all instances
+ */
+public record VirtualAddress(
+    InetAddress address,
+    int prefixLength,
+    Peer peer,
+    @Nullable String device,
+    @Nullable String label,
+    @Nullable InetAddress broadcast,
+    int scope,
+    Flags flags,
+    @Nullable Duration preferredLifetime,
+    @Nullable String trackGroup) {
+
+  /** An address of which nothing else is said. */
+  public static VirtualAddress of(InetAddress address, int prefixLength) {
+    return new VirtualAddress(
+        address, prefixLength, Peer.none(), null, null, null, 0, Flags.standard(), null, null);
+  }
+
+  /** This address on a device. */
+  public VirtualAddress on(String name) {
+    return new VirtualAddress(
+        address,
+        prefixLength,
+        peer,
+        name,
+        label,
+        broadcast,
+        scope,
+        flags,
+        preferredLifetime,
+        trackGroup);
+  }
+
+  /** This address with another preferred lifetime. */
+  public VirtualAddress preferredFor(Duration lifetime) {
+    return new VirtualAddress(
+        address, prefixLength, peer, device, label, broadcast, scope, flags, lifetime, trackGroup);
+  }
+
+  /** This address with {@link Flags#lowPriority}. */
+  public VirtualAddress withLowPriority() {
+    Flags f = flags;
+    var low =
+        new Flags(
+            f.noPrefixRoute,
+            f.home,
+            f.noDad,
+            f.manageTemporary,
+            f.autoJoin,
+            f.tracked,
+            f.useVmac,
+            true);
+    return new VirtualAddress(
+        address,
+        prefixLength,
+        peer,
+        device,
+        label,
+        broadcast,
+        scope,
+        low,
+        preferredLifetime,
+        trackGroup);
+  }
+
+  /**
+   * The other end of a point-to-point link.
+   *
+   * @param address null: there is none
+   */
+  public record Peer(@Nullable InetAddress address, int prefixLength) {
+    private static final Peer NONE = new Peer(null, 0);
+
+    /** No other end. */
+    public static Peer none() {
+      return NONE;
+    }
+  }
+
+  /**
+   * How it is set and kept.
+   *
+   * @param tracked false with {@code no_track}: its removal by others is ignored
+   * @param useVmac it goes on a macvlan of its device
+   * @param lowPriority it gets a metric, so that FRR prefers the same address on another device
+   */
+  public record Flags(
+      boolean noPrefixRoute,
+      boolean home,
+      boolean noDad,
+      boolean manageTemporary,
+      boolean autoJoin,
+      boolean tracked,
+      boolean useVmac,
+      boolean lowPriority) {
+    private static final Flags STANDARD =
+        new Flags(false, false, false, false, false, true, false, false);
+
+    /** Tracked, and nothing else. */
+    public static Flags standard() {
+      return STANDARD;
+    }
+  }
+}

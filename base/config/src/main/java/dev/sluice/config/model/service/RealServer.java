@@ -1,0 +1,163 @@
+package dev.sluice.config.model.service;
+
+import dev.sluice.config.model.check.BfdCheck;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.Forwarding;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code real_server ADDRESS PORT}.
+ *
+ * @param inhibitOnFailure weight 0 instead of removal while it is down
+ * @param alpha starts down until its first success
+ * @param admin what an operator asked of it; null: nothing, as in every file
+ * @param name for people, not part of its identity; null: it has none
+ */
+public record RealServer(
+    InetAddress address,
+    int port,
+    int weight,
+    Forwarding forwarding,
+    Thresholds thresholds,
+    boolean inhibitOnFailure,
+    boolean alpha,
+    List<Checker> checkers,
+    List<BfdCheck> bfdChecks,
+    ServerNotification notification,
+    @Nullable AdminState admin,
+    @Nullable String name) {
+
+  public RealServer {
+    checkers = List.copyOf(checkers);
+    bfdChecks = List.copyOf(bfdChecks);
+  }
+
+  /** A server of a file. */
+  public RealServer(
+      InetAddress address,
+      int port,
+      int weight,
+      Forwarding forwarding,
+      Thresholds thresholds,
+      boolean inhibitOnFailure,
+      boolean alpha,
+      List<Checker> checkers,
+      List<BfdCheck> bfdChecks,
+      ServerNotification notification) {
+    this(
+        address,
+        port,
+        weight,
+        forwarding,
+        thresholds,
+        inhibitOnFailure,
+        alpha,
+        checkers,
+        bfdChecks,
+        notification,
+        null,
+        null);
+  }
+
+  /** This server at another port. */
+  RealServer at(int otherPort) {
+    return as(otherPort, weight);
+  }
+
+  /** This server with another weight. */
+  public RealServer with(int otherWeight) {
+    return as(port, otherWeight);
+  }
+
+  private RealServer as(int otherPort, int otherWeight) {
+    return new RealServer(
+        address,
+        otherPort,
+        otherWeight,
+        forwarding,
+        thresholds,
+        inhibitOnFailure,
+        alpha,
+        checkers,
+        bfdChecks,
+        notification,
+        admin,
+        name);
+  }
+
+  /** This server with another name; null: with none. */
+  public RealServer named(@Nullable String otherName) {
+    return Objects.equals(name, otherName)
+        ? this
+        : new RealServer(
+            address,
+            port,
+            weight,
+            forwarding,
+            thresholds,
+            inhibitOnFailure,
+            alpha,
+            checkers,
+            bfdChecks,
+            notification,
+            admin,
+            otherName);
+  }
+
+  /**
+   * A server configured as this one: what checks this one, checks that one. Its BFD session is its
+   * own, and a script that checks this one knows only this one. It has no name.
+   */
+  public RealServer like(InetAddress otherAddress, int otherPort) {
+    return new RealServer(
+        otherAddress,
+        otherPort,
+        1,
+        forwarding,
+        thresholds,
+        inhibitOnFailure,
+        alpha,
+        checkers.stream()
+            .filter(c -> !(c instanceof Checker.Misc))
+            .map(c -> CheckerCopy.of(c, address, port, otherAddress, otherPort))
+            .toList(),
+        List.of(),
+        notification);
+  }
+
+  /** This server as an operator wants it; in maintenance nothing checks it. */
+  public RealServer in(AdminState wanted) {
+    boolean checked = wanted != AdminState.MAINTENANCE;
+    return new RealServer(
+        address,
+        port,
+        weight,
+        forwarding,
+        thresholds,
+        inhibitOnFailure,
+        checked && alpha,
+        checked ? checkers : List.of(),
+        checked ? bfdChecks : List.of(),
+        notification,
+        wanted,
+        name);
+  }
+
+  /**
+   * How many connections it takes.
+   *
+   * @param upper connections above which it gets no new ones; 0: no limit
+   * @param lower connections below which it gets new ones again
+   */
+  public record Thresholds(long upper, long lower) {
+    private static final Thresholds NONE = new Thresholds(0, 0);
+
+    /** No limit. */
+    public static Thresholds none() {
+      return NONE;
+    }
+  }
+}
