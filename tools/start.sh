@@ -59,6 +59,8 @@ start_cache() {
   # new addresses into 12 MB of the daemon's memory.
   flags+=(-Xlog:disable "-Xlog:all=$2,aot*=off,cds*=off:stderr"
     -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
+  # Machine code in a cache fits only the processor that made it; another may die of SIGILL.
+  flags+=(-XX:-AOTAdapterCaching -XX:-AOTStubCaching)
   if [ -r "$cache" ]; then
     flags+=(-XX:AOTCache="$cache")
   elif [ -r "${cache%.aot}.jsa" ]; then

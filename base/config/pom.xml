@@ -17,7 +17,7 @@
   </dependencies>
 
   <profiles>
-    <!-- JAZZER_FUZZ=1 mvn -Pfuzz -pl config test -Dtest=ConfigFuzz -->
+    <!-- JAZZER_FUZZ=1 mvn -Pfuzz -pl base/config test -Dtest=ConfigFuzz -->
     <profile>
       <id>fuzz</id>
       <dependencies>

@@ -9,6 +9,10 @@
   </parent>
   <artifactId>sluice-director</artifactId>
 
+  <properties>
+    <!-- Other modules need its test-jar, also when only their own tests are selected. -->
+    <maven.test.skip>false</maven.test.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -10,8 +10,8 @@
   <artifactId>sluice-bfd</artifactId>
 
   <properties>
-    <!-- Its sessions keep times: no other module is tested meanwhile. -->
-    <skipTests>${skip.exclusive}</skipTests>
+    <!-- Its sessions keep times: no busy module is tested meanwhile. -->
+    <skipTests>${skip.timed}</skipTests>
   </properties>
 
   <dependencies>

@@ -10,8 +10,8 @@
   <artifactId>sluice-vrrp</artifactId>
 
   <properties>
-    <!-- Its routers keep times: no other module is tested meanwhile. -->
-    <skipTests>${skip.exclusive}</skipTests>
+    <!-- Its routers keep times: no busy module is tested meanwhile. -->
+    <skipTests>${skip.timed}</skipTests>
   </properties>
 
   <dependencies>

@@ -51,9 +51,6 @@
             </goals>
             <configuration>
               <executable>${project.basedir}/src/main/bpf/build.sh</executable>
-              <arguments>
-                <argument>${project.build.outputDirectory}/dev/sluice/plane/xdp/bpf</argument>
-              </arguments>
             </configuration>
           </execution>
         </executions>

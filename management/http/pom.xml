@@ -35,9 +35,6 @@
             </goals>
             <configuration>
               <executable>${project.basedir}/src/main/web/build.sh</executable>
-              <arguments>
-                <argument>${project.build.outputDirectory}/dev/sluice/http/page</argument>
-              </arguments>
             </configuration>
           </execution>
         </executions>

@@ -1,10 +1,13 @@
 #!/bin/sh
-# Compiles the BPF objects: build.sh OUTPUT-DIRECTORY. Only what is older than its sources.
+# Compiles the BPF objects that are older than their sources.
 set -eu
-out=$1
-mkdir -p "$out"
-out=$(cd "$out" && pwd)
 cd "$(dirname "$0")"
+out=../../../target/classes/dev/sluice/plane/xdp/bpf
+mkdir -p "$out"
+# tools/build.sh starts this before Maven does, and explains the kinds.
+kind=${SLUICE_BUILD:-checked}
+exec 9<"$out"
+flock 9
 
 missing=
 for tool in clang llvm-strip; do
@@ -36,23 +39,27 @@ compile() {
   mv "$object.tmp" "$object"
 }
 
-for source in *.bpf.c; do
-  name=$(basename "$source" .bpf.c)
-  jobs=
-  for machine in "" _arm64; do
-    order=
-    [ -z "$machine" ] || order=-DWEAK_ORDER # include/order.h
-    compile "$source" "$name$machine" $order &
-    jobs="$jobs $!"
-    # For kernels before 6.0: include/maps.h.
-    compile "$source" "${name}_small$machine" -DSMALL_VALUES $order &
-    jobs="$jobs $!"
+# compile_for SUFFIX [FLAG]: the plane's objects for one processor.
+compile_for() {
+  for file in *.bpf.c; do
+    compile "$file" "${file%.bpf.c}$1" ${2:-} &
+    # For kernels before 6.0, and very large tables: include/maps.h.
+    compile "$file" "${file%.bpf.c}_small$1" -DSMALL_VALUES ${2:-}
+    wait $!
   done
-  for job in $jobs; do
-    wait "$job"
-  done
-done
-for source in bench/*.bpf.c; do
-  [ -e "$source" ] || continue
-  compile "$source" "$(basename "$source" .bpf.c)"
-done
+}
+
+x86_64() { compile_for ""; }
+arm64() { compile_for _arm64 -DWEAK_ORDER; } # include/order.h
+
+case $kind:$arch in
+  local:aarch64) arm64 ;;
+  local:*) x86_64 ;;
+  *)
+    x86_64
+    arm64
+    for file in bench/*.bpf.c; do
+      compile "$file" "$(basename "$file" .bpf.c)"
+    done
+    ;;
+esac

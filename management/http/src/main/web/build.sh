@@ -1,11 +1,14 @@
 #!/bin/sh
-# Builds the dashboard: build.sh OUTPUT-DIRECTORY. Only when a source is newer, and only with Node.js:
+# Builds the dashboard, only when a source is newer, and only with Node.js:
 # the daemon works without the page, and says what it lacks.
 set -eu
-out=$1
-mkdir -p "$out"
-out=$(cd "$out" && pwd)
 cd "$(dirname "$0")"
+out=../../../target/classes/dev/sluice/http/page
+mkdir -p "$out"
+# tools/build.sh starts this before Maven does, and explains the kinds.
+kind=${SLUICE_BUILD:-checked}
+exec 9<"$out"
+flock 9
 tools=../../../target/web
 
 for tool in node npm; do
@@ -14,14 +17,16 @@ for tool in node npm; do
     exit 0
   fi
 done
-if [ -e "$out/index.html" ] && [ -z "$(find . -type f -newer "$out/index.html" | head -n 1)" ]; then
-  exit 0
-fi
+is_fresh() { [ -e "$1" ] && [ -z "$(find . -type f -newer "$1" | head -n 1)" ]; }
 
+# The type checker and the browser's driver are for the tests.
+omit=
+[ "$kind" != local ] || omit=--omit=dev
 mkdir -p "$tools"
-if ! cmp -s package-lock.json "$tools/installed"; then
+if ! cmp -s package-lock.json "$tools/installed" || { [ -z "$omit" ] && [ ! -e "$tools/node_modules/.bin/tsc" ]; }; then
+  rm -f "$tools/installed"
   cp package.json package-lock.json .npmrc "$tools/"
-  if ! (cd "$tools" && npm ci --ignore-scripts --silent) >"$tools/npm.log" 2>&1; then
+  if ! (cd "$tools" && npm ci --ignore-scripts --loglevel=error $omit) >"$tools/npm.log" 2>&1; then
     echo "http: the dashboard is left out, because npm could not install what builds it: see management/http/target/web/npm.log" >&2
     exit 0
   fi
@@ -29,7 +34,11 @@ if ! cmp -s package-lock.json "$tools/installed"; then
 fi
 ln -sfn "$tools/node_modules" node_modules
 
-node_modules/.bin/tsc -p . >&2
+if [ "$kind" = checked ] && ! is_fresh "$tools/checked"; then
+  node_modules/.bin/tsc -p . >&2
+  touch "$tools/checked"
+fi
+! is_fresh "$out/index.html" || exit 0
 node_modules/.bin/esbuild main.js --bundle --minify --format=esm --target=es2022 --charset=utf8 --log-level=warning \
   --banner:js="$(cat licences.txt)" --outfile="$out/page.js"
 # Line ends are left in templates alone, which need no indentation.

@@ -55,6 +55,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The plan of the house (docs/architecture.md): who may know whom. */
 class ArchitectureTest {
+  /** The folders of the modules, from the lowest layer to the highest. */
+  private static final List<String> LAYERS =
+      List.of("base", "forwarding", "drivers", "control", "management", "app", "testing");
+
   /** An arrow = may import; nothing else may. */
   private static final Map<String, Set<String>> ARROWS =
       new TreeMap<>(
@@ -211,11 +215,42 @@ class ArchitectureTest {
     }
   }
 
+  private static String layerOf(String module) {
+    return LAYERS.stream()
+        .filter(layer -> Files.exists(root().resolve(layer, module, "pom.xml")))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError(module + " is in none of the folders " + LAYERS));
+  }
+
+  private static Path folderOf(String module) {
+    return root().resolve(layerOf(module), module);
+  }
+
+  @Test
+  void everyModuleOfTheBuildIsInALayer() throws IOException {
+    var modules =
+        Pattern.compile("<module>(.*)</module>")
+            .matcher(Files.readString(root().resolve("pom.xml")));
+    assertThat(modules.results().map(found -> found.group(1)))
+        .containsExactlyInAnyOrderElementsOf(
+            ARROWS.keySet().stream().map(module -> layerOf(module) + "/" + module).toList());
+  }
+
+  @Test
+  void noArrowPointsToAHigherLayer() {
+    ARROWS.forEach(
+        (module, imported) ->
+            assertThat(imported)
+                .filteredOn(
+                    other -> LAYERS.indexOf(layerOf(other)) > LAYERS.indexOf(layerOf(module)))
+                .as("imports of %s from above the layer %s", module, layerOf(module))
+                .isEmpty());
+  }
+
   @Test
   void thePomsDrawTheArrows() throws IOException {
-    Path root = root();
     for (var arrows : ARROWS.entrySet()) {
-      Path pom = root.resolve(arrows.getKey()).resolve("pom.xml");
+      Path pom = folderOf(arrows.getKey()).resolve("pom.xml");
       String text = Files.readString(pom);
       int from = text.indexOf("<dependencies>");
       String dependencies = from < 0 ? "" : text.substring(from);
@@ -286,7 +321,7 @@ class ArchitectureTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"director", "hooks", "diagnose", "report", "daemon", "sim"})
+  @ValueSource(strings = {"api", "config.model", "director", "hooks", "diagnose", "report", "daemon", "sim"})
   void noCyclesBetweenThePackagesOf(String module) {
     // The pattern takes the module's root package as a slice, too.
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));
@@ -374,7 +409,7 @@ class ArchitectureTest {
   @ValueSource(strings = {"director", "daemon"})
   void noFileIsLongerThan400Lines(String module) throws IOException {
     var tooLong = new TreeMap<Path, Integer>();
-    try (var files = Files.walk(root().resolve(module).resolve("src/main/java"))) {
+    try (var files = Files.walk(folderOf(module).resolve("src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
         int lines = Files.readAllLines(file).size();
         if (lines > 400) {

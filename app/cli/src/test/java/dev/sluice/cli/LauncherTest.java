@@ -54,7 +54,7 @@ class LauncherTest {
     write("jdk/release", "JAVA_RUNTIME_VERSION=\"25.0.1+1\"\nJAVA_VERSION=\"25.0.1\"\n");
     checkout = Files.createDirectories(folder.resolve("checkout"));
     for (String file :
-        List.of("sluice", "dev", "tools/common.sh", "tools/start.sh", "tools/train")) {
+        List.of("sluice", "dev", "tools/common.sh", "tools/build.sh", "tools/packages.sh", "tools/tests.sh", "tools/start.sh", "tools/train")) {
       Path copy = checkout.resolve(file);
       Files.createDirectories(copy.getParent());
       Files.copy(REPOSITORY.resolve(file), copy);
@@ -100,7 +100,7 @@ class LauncherTest {
             "nice",
             "readlink",
             "rm",
-            "setsid",
+            "sed", "tee", "awk", "setsid",
             "sleep",
             "sort",
             "stat",
@@ -177,11 +177,10 @@ class LauncherTest {
   /** A build in a checkout that a director runs from must not take the last one away. */
   @Test
   void aBuildReplacesTheLastOneOnlyWhenItIsWhole() throws Exception {
-    program("bin/clang", JAVA);
-    program("bin/llvm-strip", JAVA);
+    installEverything();
     program("bin/mvn", "#!/bin/sh\necho '[ERROR] no'\nexit 1\n");
     write("checkout/app/daemon/src/main/B.java", "");
-    Said failed = run("./dev", "build");
+    Said failed = dev("build");
     assertThat(failed.status()).isEqualTo(1);
     assertThat(failed.err()).contains("[ERROR] no", "the build failed");
     assertThat(run("./sluice", "status").out()).contains("/app-1/commands.aot ");
@@ -190,13 +189,110 @@ class LauncherTest {
         "bin/mvn",
         "#!/bin/sh\nmkdir -p app/cli/target/modules && touch app/cli/target/modules/a.jar"
             + " app/cli/target/sluice-cli.jar\n");
-    Said built = run("env", "JAVA_HOME=" + folder + "/jdk", "./dev", "build");
-    assertThat(built.err()).endsWith("sluice: built\n");
+    Said built = dev("build");
+    assertThat(built.err()).contains("sluice: built in ");
     assertThat(built.status()).isZero();
     Said after = run("./sluice", "status");
     assertThat(after.err()).isEmpty();
     assertThat(after.out()).endsWith("Main status\n").doesNotContain("/app-1/");
     assertThat(checkout.resolve(".build/app-1/modules")).isDirectory();
+  }
+
+  @Test
+  void noStartTakesMachineCodeFromACache() throws Exception {
+    for (String verb : List.of("run", "status")) {
+      assertThat(run("./sluice", verb).out())
+          .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+    }
+  }
+
+  /** Else a package would lack the programs for other processors. */
+  @Test
+  void theLaunchersBuildIsCompletedOnce() throws Exception {
+    installEverything();
+    Files.delete(checkout.resolve(".build/app"));
+    Said first = run("env", "JAVA_HOME=" + folder + "/jdk", "./sluice", "status");
+    assertThat(first.err()).contains("[1/25] linux");
+    assertThat(dev("build").status()).isZero();
+    assertThat(dev("build").status()).isZero();
+    assertThat(mavenCalls()).map(call -> call.split(" ", 2)[0]).containsExactly("local", "whole");
+  }
+
+  @Test
+  void theSuiteReusesOnlyClassesThatWereChecked() throws Exception {
+    installEverything();
+    Path classes = checkout.resolve("app/daemon/target/classes");
+    write("checkout/app/daemon/target/classes/Checked.class", "");
+    write("checkout/.build/checked", "");
+    write("checkout/app/daemon/target/classes/Unchecked.class", "");
+    Files.setLastModifiedTime(
+        classes.resolve("Unchecked.class"), FileTime.from(Instant.now().plusSeconds(5)));
+    assertThat(dev("test").status()).isZero();
+    assertThat(classes.resolve("Checked.class")).exists();
+    assertThat(classes.resolve("Unchecked.class")).doesNotExist();
+    assertThat(mavenCalls().getFirst()).startsWith("checked ").doesNotContain("-Dunchecked");
+  }
+
+  @Test
+  void aNameSelectsAModuleOrAClass() throws Exception {
+    installEverything();
+    write("checkout/app/daemon/src/test/java/dev/sluice/a/SameTest.java", "");
+    write("checkout/app/daemon/src/test/java/dev/sluice/b/SameTest.java", "");
+    assertThat(dev("test", "demon").err()).contains("no module or test class 'demon'");
+    assertThat(dev("test", "SameTest").err()).contains("a.SameTest", "b.SameTest");
+    assertThat(dev("test", "daemon").status()).isZero();
+    assertThat(dev("test", "b.SameTest#one").status()).isZero();
+    assertThat(mavenCalls())
+        .satisfiesExactly(
+            module -> assertThat(module).contains("-pl app/daemon ").doesNotContain("-Dtest"),
+            one -> assertThat(one).contains("-Dtest=dev/sluice/b/SameTest#one "));
+  }
+
+  @Test
+  void consecutiveCommitsRunEachLongTestOnce() throws Exception {
+    String tag = "@Tag(\"long\")\n";
+    write("checkout/app/daemon/src/test/java/a/SlowTest.java", tag + "class SlowTest {}\n");
+    write(
+        "checkout/app/daemon/src/test/java/a/MixedTest.java",
+        "  " + tag + "  void slow() {}\n  void quick() {}\n");
+    Said shares =
+        run(
+            "bash",
+            "-c",
+            """
+            root=$PWD; . tools/tests.sh; git init -q
+            for ((n = 0; n < long_shares; n++)); do
+              git -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m next
+              choose_long_tests excluded
+            done
+            """);
+    assertThat(shares.out().lines().filter(line -> line.startsWith(" ")))
+        .containsExactlyInAnyOrder("  SlowTest", "  MixedTest#slow");
+    assertThat(checkout.resolve("excluded")).hasContent("**/*$*\na/SlowTest\n");
+  }
+
+  /** A machine with all packages, whose Maven records how it was called. */
+  private void installEverything() throws IOException {
+    program("bin/apt-get", "#!/bin/sh\nexit 1\n");
+    program("bin/dpkg-query", "#!/bin/sh\necho ii\n");
+    program(
+        "bin/mvn",
+        """
+        #!/bin/sh
+        echo "$SLUICE_BUILD $*" >>../maven-calls
+        echo '[INFO] Building sluice-linux 0.1.0-SNAPSHOT     [1/25]'
+        mkdir -p app/cli/target/modules && touch app/cli/target/sluice-cli.jar
+        """);
+  }
+
+  private List<String> mavenCalls() throws IOException {
+    return Files.readAllLines(folder.resolve("maven-calls"));
+  }
+
+  private Said dev(String... words) throws Exception {
+    return run(
+        Stream.concat(Stream.of("env", "JAVA_HOME=" + folder + "/jdk", "./dev"), Stream.of(words))
+            .toArray(String[]::new));
   }
 
   /** The JVM takes a cache only where it was made; the move is noticed and the cache made again. */

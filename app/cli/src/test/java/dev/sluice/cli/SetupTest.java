@@ -99,6 +99,7 @@ class SetupTest {
 
   @Test
   void whatIsThereAndUsableIsNotMissing() throws Exception {
+    program("apt-get", "#!/bin/sh\n");
     program(
         "dpkg-query",
         """
@@ -121,6 +122,55 @@ class SetupTest {
         .isEqualTo("libc6-dev libusrsctp-examples ");
   }
 
+  @Test
+  void withoutAptTheMissingProgramsAreNamedWithTheLineForDnf() throws Exception {
+    String lacking =
+        "has_apt() { false; }; locate_jdk() { false; }; has_program() { [ $1 != ip ]; }; ";
+    assertThat(shell(lacking + "(provide build) || echo status $?"))
+        .containsPattern("lacks .*ip, JDK 25\n")
+        .containsPattern("dnf install .*iproute java-25-openjdk-devel\n")
+        .doesNotContain("clang")
+        .endsWith("status 1\n");
+  }
+
+  @Test
+  void anInstalledJdkComesFirstThenTheDistributionsThenCondaForges() throws Exception {
+    Path source = machine.resolve("jdk-source");
+    Files.createSymbolicLink(machine.resolve("tools"), machine.resolve("bin"));
+    program("jdk", "#!/bin/sh\necho conda-forge >jdk-source\n");
+    program("dpkg-query", "#!/bin/sh\necho ii\n");
+    program("apt-get", "#!/bin/sh\ncase $* in *openjdk-25*) echo apt >jdk-source ;; esac\n");
+    String provide =
+        "cd \"${policy%/*}\"; root=$PWD; locate_jdk() { JAVA_HOME=jdk; [ -e jdk-source ]; };"
+            + " provide build";
+
+    program("apt-cache", "#!/bin/sh\necho '  Candidate: 25.0.1+8-1'\n");
+    Files.writeString(source, "installed");
+    assertThat(shell(provide)).isEmpty();
+    assertThat(source).hasContent("installed");
+
+    Files.delete(source);
+    assertThat(shell(provide)).contains("installing Debian packages: openjdk-25-jdk-headless");
+    assertThat(source).hasContent("apt");
+
+    Files.delete(source);
+    program("apt-cache", "#!/bin/sh\n");
+    assertThat(shell(provide)).isEmpty();
+    assertThat(source).hasContent("conda-forge");
+  }
+
+  @Test
+  void aJdkThatIsNotThePinnedOneIsDiscarded() throws Exception {
+    program("curl", "#!/bin/sh\necho something else >jdk.conda\n");
+    assertThat(
+            shell(
+                "cd \"${policy%/*}\"; cp -r \"$root/tools\" .;"
+                    + " HOSTTYPE=x86_64 CONDA_CHANNEL_ALIAS=file:///none tools/jdk || echo status $?"))
+        .contains("does not have the pinned SHA-256")
+        .endsWith("status 1\n");
+    assertThat(names(".build")).isEmpty();
+  }
+
   private void services(String folder, String... names) throws IOException {
     for (String name : names) {
       Files.createFile(machine.resolve(folder).resolve(name));
@@ -141,7 +191,7 @@ class SetupTest {
   /** Both outputs of a line that knows what ./dev knows, on the test's machine. */
   private String shell(String line) throws IOException, InterruptedException {
     String script =
-        "set -eu; root=$1; . \"$root/tools/common.sh\"; is_root() { :; }; policy=$2; " + line;
+        "set -eu; root=$1; . \"$root/tools/common.sh\"; . \"$root/tools/packages.sh\";" + " is_root() { :; }; policy=$2; " + line;
     var builder =
         new ProcessBuilder(
             "bash", "-c", script, "dev", REPOSITORY.toString(), machine + "/policy-rc.d");

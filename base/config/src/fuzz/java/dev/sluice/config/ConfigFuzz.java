@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Any bytes as a configuration: diagnostics, never an exception, and an end within a time that an
  * input of a fuzzer's size never needs. Profile {@code fuzz} only:
  *
- * <pre>JAZZER_FUZZ=1 mvn -Pfuzz -pl config test -Dtest=ConfigFuzz</pre>
+ * <pre>JAZZER_FUZZ=1 mvn -Pfuzz -pl base/config test -Dtest=ConfigFuzz</pre>
  *
  * <p>Without JAZZER_FUZZ the seeds are run once. What is found lies in {@code base/config/target/fuzz}.
  */

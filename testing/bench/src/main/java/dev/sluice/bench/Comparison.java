@@ -5,6 +5,7 @@ import dev.sluice.bench.rig.Spread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,7 +44,9 @@ final class Comparison {
   }
 
   private static Path jar(Path checkout) {
-    return checkout.resolve("testing/bench/target/sluice-bench.jar");
+    // Older checkouts have their modules at the top.
+    String module = Files.exists(checkout.resolve("bench/pom.xml")) ? "bench" : "testing/bench";
+    return checkout.resolve(module).resolve("target/sluice-bench.jar");
   }
 
   /** Prints {@code other → this}, and the ratio of the runs that stood side by side. */
@@ -85,7 +88,7 @@ final class Comparison {
                 "--enable-native-access=dev.sluice.linux",
                 "-Dsluice.root=" + checkout,
                 "--module-path",
-                checkout.resolve("testing/bench/target/module-path") + ":" + jar(checkout),
+                jar(checkout).resolveSibling("module-path") + ":" + jar(checkout),
                 "--module",
                 "dev.sluice.bench/dev.sluice.bench.Main",
                 name));

@@ -32,7 +32,7 @@ final class ScenarioExtension implements TestTemplateInvocationContextProvider {
 
   /** Whether this run leaves nothing out, as {@code ./dev it} does. */
   private static boolean everyPair() {
-    return !System.getProperty("sluice.excludedGroups", "long").contains("long");
+    return Boolean.getBoolean("sluice.everyPair");
   }
 
   private record Invocation(Pairing pairing) implements TestTemplateInvocationContext {

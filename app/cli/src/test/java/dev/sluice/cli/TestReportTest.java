@@ -1,0 +1,70 @@
+package dev.sluice.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The verdict of {@code ./dev test}: tools/TestReport.java on reports that the test writes. */
+class TestReportTest {
+  private static final String PASSED_AND_SKIPPED =
+      """
+      <testcase name="passes" classname="a.KernelTest"/>
+      <testcase name="tags(Lab)[1]" classname="a.KernelTest"><skipped message="no VLANs"/></testcase>
+      <testcase name="tags(Lab)[2]" classname="a.KernelTest"><skipped message="no root"/></testcase>
+      <testcase name="tagsTwice" classname="a.KernelTest"><skipped message="no VLANs"/></testcase>
+      """;
+
+  @TempDir private Path checkout = Path.of("");
+
+  @Test
+  void aDeveloperIsToldWhatWasSkipped() throws Exception {
+    assertThat(report(PASSED_AND_SKIPPED, false))
+        .contains("skipped 2: no VLANs")
+        .endsWith("1 passed, 0 failed, 3 skipped\nstatus 0");
+  }
+
+  @Test
+  void inCiASkipFailsUnlessTheListHasBothItsTestAndItsReason() throws Exception {
+    assertThat(report(PASSED_AND_SKIPPED, true))
+        .contains("testing/expected-skips: no root", "FAILED KernelTest#tagsTwice")
+        .endsWith("1 passed, 2 failed, 1 skipped\nstatus 1");
+  }
+
+  @Test
+  void failuresAndErrorsFailTheRun() throws Exception {
+    String broken =
+        """
+        <testcase name="fails" classname="a.KernelTest"><failure>expected 2</failure></testcase>
+        <testcase name="throws" classname="a.KernelTest"><error>no such file</error></testcase>
+        """;
+    assertThat(report(PASSED_AND_SKIPPED + broken, false))
+        .contains("FAILED KernelTest#fails\n    expected 2")
+        .endsWith("1 passed, 2 failed, 3 skipped\nstatus 1");
+  }
+
+  @Test
+  void aRunWithoutTestsFails() throws Exception {
+    assertThat(report("", false)).endsWith("0 passed, 0 failed, 0 skipped\nstatus 1");
+  }
+
+  private String report(String tests, boolean ci) throws Exception {
+    Path reports = Files.createDirectories(checkout.resolve("testing/a/target/surefire-reports"));
+    Files.writeString(
+        reports.resolve("TEST-a.KernelTest.xml"),
+        "<testsuite name='a.KernelTest' time='1.5'>" + tests + "</testsuite>");
+    Files.writeString(checkout.resolve("testing/expected-skips"), "KernelTest#tags  no VLANs\n");
+    Path output = checkout.resolve("output");
+    var builder =
+        new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "../../tools/TestReport.java",
+            checkout.toString());
+    builder.environment().put("CI", Boolean.toString(ci));
+    int status = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start().waitFor();
+    return Files.readString(output) + "status " + status;
+  }
+}

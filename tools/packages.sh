@@ -1,0 +1,226 @@
+# shellcheck shell=bash
+# The system packages that sluice needs, and their installation. Sourced after common.sh.
+: "${root:?}"
+
+# A package a line: what needs it (the build and the daemon, the dashboard, the tests, or packaging),
+# Debian's name, the name for dnf (- where it has none), and a program or file by which it is recognized.
+package_table='
+build      clang                 clang                 clang
+build      llvm                  llvm                  llvm-strip
+build      libbpf-dev            libbpf-devel          /usr/include/bpf/bpf_helpers.h
+build      linux-libc-dev        kernel-headers        /usr/include/linux/bpf.h
+build      libc6-dev             glibc-devel           /usr/include/stdio.h
+build      maven                 maven                 mvn
+build      util-linux            util-linux            setpriv
+build      libbpf1               libbpf                /usr/lib*/libbpf.so.1
+build      iproute2              iproute               ip
+build      procps                procps-ng             sysctl
+dashboard  nodejs                nodejs                node
+dashboard  npm                   npm                   npm
+test       bird2                 bird                  bird
+test       chromium              chromium              chromium
+test       curl                  curl                  curl
+test       dbus-daemon           dbus-daemon           dbus-daemon
+test       dnsmasq-base          dnsmasq               dnsmasq
+test       ethtool               ethtool               ethtool
+test       frr                   frr                   vtysh
+test       gcc                   gcc                   gcc
+test       haproxy               haproxy               haproxy
+test       hcloud-cli            hcloud                hcloud
+test       iperf3                iperf3                iperf3
+test       iputils-ping          iputils               ping
+test       ipvsadm               ipvsadm               ipvsadm
+test       keepalived            keepalived            keepalived
+test       kmod                  kmod                  modprobe
+test       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/ngx_stream_module.so
+test       libusrsctp-examples   -                     /usr/lib/usrsctp
+test       mariadb-server        mariadb-server        mariadbd
+test       memcached             memcached             memcached
+test       nftables              nftables              nft
+test       nginx-light           nginx                 nginx
+test       openssh-server        openssh-server        sshd
+test       openssl               openssl               openssl
+test       pgbouncer             pgbouncer             pgbouncer
+test       postgresql            postgresql-server     /usr/bin/initdb
+test       prometheus            /usr/bin/prometheus   prometheus
+test       python3-digitalocean  python3-digitalocean  /usr/lib/python3*/*-packages/digitalocean
+test       redis-server          redis                 redis-server
+test       shellcheck            ShellCheck            shellcheck
+test       slapd                 openldap-servers      slapd
+test       snmp                  net-snmp-utils        snmpwalk
+test       snmpd                 net-snmp              snmpd
+test       snmptrapd             net-snmp              snmptrapd
+test       tcpdump               tcpdump               tcpdump
+test       tshark                wireshark-cli         tshark
+test       user-mode-linux       -                     linux.uml
+test       wrk                   -                     wrk
+dist       createrepo-c          createrepo_c          createrepo_c
+dist       gpg                   gnupg2                gpg
+dist       rpm                   rpm-build             rpmbuild
+jdk        openjdk-25-jdk-headless  java-25-openjdk-devel  JDK 25
+'
+
+has_apt() { command -v apt-get >/dev/null; }
+
+# packages_for PURPOSE...: their Debian names.
+packages_for() {
+  local purpose name
+  while read -r purpose name _; do
+    [[ " $* " != *" $purpose "* ]] || printf '%s ' "$name"
+  done <<<"$package_table"
+}
+
+# Sets dnf_name and sign to the last two columns for a package; to its own name if it is not in the table.
+look_up_package() {
+  local name
+  while read -r _ name dnf_name sign; do
+    [ "$name" != "$1" ] || return 0
+  done <<<"$package_table"
+  dnf_name=$1 sign=$1
+}
+
+is_missing() {
+  local dnf_name sign
+  look_up_package "$1"
+  # Another flavour, version or source of a program will do, and installing ours could replace that.
+  [[ $sign == /* ]] || ! has_program "$sign" || return 1
+  case $1 in
+    libnginx-mod-stream)
+      ! compgen -G "$sign" >/dev/null && ! nginx -V 2>&1 | grep -qE -- '--with-stream( |$)' || return 1
+      ;;
+    # There is none for other processors.
+    user-mode-linux) [ "$HOSTTYPE" = x86_64 ] || return 1 ;;
+  esac
+  if has_apt; then
+    # The second letter is the state; the first, what is wanted, is 'h' for a package held back.
+    [[ $(dpkg-query -W -f '${db:Status-Abbrev}' "$1" 2>/dev/null) != ?i* ]]
+  else
+    [ "$dnf_name" != - ] && { [[ $sign != /* ]] || ! compgen -G "$sign" >/dev/null; }
+  fi
+}
+
+missing_packages() {
+  local package
+  for package in "$@"; do
+    ! is_missing "$package" || printf '%s ' "$package"
+  done
+}
+
+die_with_dnf_line() {
+  local package dnf_name sign signs='' names=''
+  for package in "$@"; do
+    look_up_package "$package"
+    signs+=", ${sign##*/}"
+    [[ "$names " == *" $dnf_name "* ]] || names+=" $dnf_name"
+  done
+  say "this machine lacks ${signs#, }"
+  die "there is no apt here to install them; on Fedora and its relatives, run:"$'\n'"  dnf install$names"
+}
+
+update_package_lists() {
+  [ -z "${lists_updated:-}" ] || return 0
+  lists_updated=1
+  apt-get -qq -o DPkg::Lock::Timeout=300 update >/dev/null || say "apt-get update failed; trying with the lists at hand"
+}
+
+apt_offers() {
+  update_package_lists
+  LC_ALL=C apt-cache policy "$1" | grep -q 'Candidate: [0-9]'
+}
+
+# provide PURPOSE...: installs what is missing of their packages, and a JDK. Sets JAVA_HOME.
+provide() {
+  local wanted jdk=() missing
+  read -ra wanted <<<"$(packages_for "$@")"
+  if ! locate_jdk; then
+    read -ra jdk <<<"$(packages_for jdk)"
+    if has_apt && ! is_root; then
+      find_jdk
+    elif has_apt && ! apt_offers "${jdk[0]}"; then
+      # What tools/jdk works with.
+      jdk=()
+      wanted+=(curl unzip zstd)
+      [ -n "${CONDA_CHANNEL_ALIAS:-}" ] || wanted+=(nodejs npm)
+    fi
+  fi
+  read -ra missing <<<"$(missing_packages "${wanted[@]}") ${jdk[*]}"
+  [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
+  locate_jdk || "$root/tools/jdk" || exit
+  find_jdk
+  # Else Debian's Maven begins with four warnings about itself.
+  export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
+  # The fetched JDK has its own list of certificate authorities, but a mirror may need one of this machine's.
+  if [ "$JAVA_HOME" = "$root/.build/jdk" ] && [ -r /etc/ssl/certs/java/cacerts ]; then
+    export MAVEN_OPTS="-Djavax.net.ssl.trustStore=/etc/ssl/certs/java/cacerts ${MAVEN_OPTS:-}"
+  fi
+}
+
+# services running|enabled: their names, sorted, a line each.
+services() {
+  if systemctl list-units >/dev/null 2>&1; then
+    case $1 in
+      running) systemctl list-units --type=service --state=running --plain --no-legend ;;
+      enabled) systemctl list-unit-files --type=service --state=enabled --no-legend ;;
+    esac | sed 's/[.]service .*//'
+  else
+    case $1 in
+      running) service --status-all 2>/dev/null | sed -n 's/^ \[ + \]  *//p' ;;
+      enabled) find /etc/rc[2-5].d -name 'S*' -printf '%f\n' 2>/dev/null | sed 's/^S[0-9]*//' ;;
+    esac
+  fi | LC_ALL=C sort -u
+}
+
+# service_do start|stop|enable|disable NAME
+service_do() {
+  if systemctl list-units >/dev/null 2>&1; then
+    systemctl "$1" "$2.service"
+  else
+    case $1 in
+      start | stop) service "$2" "$1" ;;
+      *) update-rc.d "$2" "$1" ;;
+    esac
+  fi >/dev/null 2>&1 </dev/null
+}
+
+# restore_services RUNNING ENABLED: as they were before an installation. What it brought stays stopped
+# and disabled; what ran before runs, and what was enabled is.
+restore_services() {
+  local running=$1 enabled=$2 name
+  only_in() { LC_ALL=C comm -23 <(printf '%s\n' "$1") <(printf '%s\n' "$2"); }
+  for name in $(only_in "$(services enabled)" "$enabled"); do
+    grep -qx -- "$name" <<<"$running" || service_do stop "$name" || true
+    service_do disable "$name" || true
+    say "the service $name stays stopped and disabled on this machine"
+  done
+  for name in $(only_in "$enabled" "$(services enabled)"); do
+    service_do enable "$name" || say "the service $name was enabled before, and is not any more"
+  done
+  for name in $(only_in "$running" "$(services running)"); do
+    service_do start "$name" || say "the service $name ran before, and does not start any more: see its log"
+  done
+}
+
+policy=/usr/sbin/policy-rc.d
+
+# Installs Debian packages, and removes none for their sake. No service of theirs is started or enabled;
+# one that was there before is left as it was.
+install_packages() {
+  local running enabled status=0
+  has_apt || die_with_dnf_line "$@"
+  is_root || die "this machine lacks $*: run '$root/dev setup'"
+  say "installing Debian packages: $*"
+  update_package_lists
+  running=$(services running)
+  enabled=$(services enabled)
+  (
+    # Not ours, which a run that was killed left.
+    [ -e "$policy" ] && ! grep -q "of sluice" "$policy" && mv "$policy" "$policy.before-sluice"
+    trap 'rm -f "$policy"; [ ! -e "$policy.before-sluice" ] || mv "$policy.before-sluice" "$policy"' EXIT
+    printf '#!/bin/sh\n# of sluice: ./dev setup starts no service\nexit 101\n' >"$policy"
+    chmod 755 "$policy"
+    export DEBIAN_FRONTEND=noninteractive
+    apt-get -qq -o DPkg::Lock::Timeout=300 install -y --no-remove --no-install-recommends "$@" >/dev/null
+  ) 8>&- || status=$?
+  restore_services "$running" "$enabled"
+  [ $status = 0 ] || die "apt-get could not install: $*"
+}
