@@ -238,13 +238,11 @@ class ArchitectureTest {
 
   @Test
   void noArrowPointsToAHigherLayer() {
-    ARROWS.forEach(
-        (module, imported) ->
-            assertThat(imported)
-                .filteredOn(
-                    other -> LAYERS.indexOf(layerOf(other)) > LAYERS.indexOf(layerOf(module)))
-                .as("imports of %s from above the layer %s", module, layerOf(module))
-                .isEmpty());
+    ARROWS.forEach((module, imported) ->
+        assertThat(imported)
+            .filteredOn(other -> LAYERS.indexOf(layerOf(other)) > LAYERS.indexOf(layerOf(module)))
+            .as("imports of %s from above the layer %s", module, layerOf(module))
+            .isEmpty());
   }
 
   @Test
@@ -321,7 +319,8 @@ class ArchitectureTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"api", "config.model", "director", "hooks", "diagnose", "report", "daemon", "sim"})
+  @ValueSource(
+      strings = {"api", "config.model", "director", "hooks", "diagnose", "report", "daemon", "sim"})
   void noCyclesBetweenThePackagesOf(String module) {
     // The pattern takes the module's root package as a slice, too.
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));

@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -27,8 +26,7 @@ import org.junit.jupiter.api.Test;
  * it was asked to do.
  */
 class LauncherTest {
-  private static final Path REPOSITORY =
-      Path.of("../..").toAbsolutePath().normalize();
+  private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 
   private static final String JAVA =
@@ -54,7 +52,15 @@ class LauncherTest {
     write("jdk/release", "JAVA_RUNTIME_VERSION=\"25.0.1+1\"\nJAVA_VERSION=\"25.0.1\"\n");
     checkout = Files.createDirectories(folder.resolve("checkout"));
     for (String file :
-        List.of("sluice", "dev", "tools/common.sh", "tools/build.sh", "tools/packages.sh", "tools/tests.sh", "tools/start.sh", "tools/train")) {
+        List.of(
+            "sluice",
+            "dev",
+            "tools/common.sh",
+            "tools/build.sh",
+            "tools/packages.sh",
+            "tools/tests.sh",
+            "tools/start.sh",
+            "tools/train")) {
       Path copy = checkout.resolve(file);
       Files.createDirectories(copy.getParent());
       Files.copy(REPOSITORY.resolve(file), copy);
@@ -100,7 +106,10 @@ class LauncherTest {
             "nice",
             "readlink",
             "rm",
-            "sed", "tee", "awk", "setsid",
+            "sed",
+            "tee",
+            "awk",
+            "setsid",
             "sleep",
             "sort",
             "stat",
@@ -157,7 +166,8 @@ class LauncherTest {
   @Test
   void aChangedCheckoutStartsWhatIsThereAndSaysSo() throws Exception {
     Files.setLastModifiedTime(
-        checkout.resolve("app/daemon/src/main/A.java"), FileTime.from(Instant.now().plusSeconds(5)));
+        checkout.resolve("app/daemon/src/main/A.java"),
+        FileTime.from(Instant.now().plusSeconds(5)));
     for (String verb : List.of("run", "status")) {
       Said said = run("./sluice", verb);
       assertThat(said.err())

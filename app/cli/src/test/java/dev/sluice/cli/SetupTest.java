@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,8 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * its packages, services and package manager are programs that the test writes.
  */
 class SetupTest {
-  private static final Path REPOSITORY =
-      Path.of("../..").toAbsolutePath().normalize();
+  private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();
 
   /** A service is a file in running/ while it runs, and one in enabled/ while it is that. */
   private static final String SYSTEMCTL =
@@ -191,7 +189,9 @@ class SetupTest {
   /** Both outputs of a line that knows what ./dev knows, on the test's machine. */
   private String shell(String line) throws IOException, InterruptedException {
     String script =
-        "set -eu; root=$1; . \"$root/tools/common.sh\"; . \"$root/tools/packages.sh\";" + " is_root() { :; }; policy=$2; " + line;
+        "set -eu; root=$1; . \"$root/tools/common.sh\"; . \"$root/tools/packages.sh\";"
+            + " is_root() { :; }; policy=$2; "
+            + line;
     var builder =
         new ProcessBuilder(
             "bash", "-c", script, "dev", REPOSITORY.toString(), machine + "/policy-rc.d");

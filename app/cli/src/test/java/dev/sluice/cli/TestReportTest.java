@@ -64,7 +64,8 @@ class TestReportTest {
             "../../tools/TestReport.java",
             checkout.toString());
     builder.environment().put("CI", Boolean.toString(ci));
-    int status = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start().waitFor();
+    int status =
+        builder.redirectErrorStream(true).redirectOutput(output.toFile()).start().waitFor();
     return Files.readString(output) + "status " + status;
   }
 }

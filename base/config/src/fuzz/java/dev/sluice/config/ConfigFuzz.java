@@ -21,7 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <pre>JAZZER_FUZZ=1 mvn -Pfuzz -pl base/config test -Dtest=ConfigFuzz</pre>
  *
- * <p>Without JAZZER_FUZZ the seeds are run once. What is found lies in {@code base/config/target/fuzz}.
+ * <p>Without JAZZER_FUZZ the seeds are run once. What is found lies in {@code
+ * base/config/target/fuzz}.
  */
 final class ConfigFuzz {
   /** The time for one input; a full collection on a busy machine takes its share, too. */

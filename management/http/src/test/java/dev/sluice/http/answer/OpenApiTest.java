@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** The description that the daemon hands out is that of its records; a flag writes it again. */
 class OpenApiTest {
-  private static final String FILE = "management/http/src/main/resources/dev/sluice/http/answer/openapi.json";
+  private static final String FILE =
+      "management/http/src/main/resources/dev/sluice/http/answer/openapi.json";
 
   private static Path root() {
     String root = System.getProperty("sluice.root");
