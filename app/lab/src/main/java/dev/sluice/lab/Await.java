@@ -14,7 +14,25 @@ public final class Await {
   private static final long FIRST_PAUSE_NANOS = 2_000_000;
   private static final long LONGEST_PAUSE_NANOS = 50_000_000;
 
+  private static final long LONGEST_REST_NANOS = 2_000_000_000;
+
+  /** Off by default: a benchmark has to see a change at once. */
+  private static volatile boolean sparing;
+
   private Await() {}
+
+  /**
+   * From now on, a condition that starts processes is polled less often. Otherwise each wait for a
+   * command's output takes a whole processor from the daemons that it waits for.
+   */
+  static void spareProcessors() {
+    sparing = true;
+  }
+
+  /** Five times what the last poll's processes took, but short while the wait is young. */
+  private static long restNanos(long spentNanos, long waitedNanos) {
+    return sparing ? Math.min(Math.min(5 * spentNanos, waitedNanos), LONGEST_REST_NANOS) : 0;
+  }
 
   /**
    * Waits until {@code condition} holds and returns how long that took.
@@ -44,9 +62,11 @@ public final class Await {
   /** Waits until {@code source} yields a value, and returns it. */
   public static <T> T value(
       String what, Duration deadline, Supplier<Optional<T>> source, Supplier<String> describe) {
-    long end = System.nanoTime() + deadline.toNanos();
+    long start = System.nanoTime();
+    long end = start + deadline.toNanos();
     long pause = FIRST_PAUSE_NANOS;
     while (true) {
+      long spentBefore = Command.spentNanos();
       Optional<T> value = source.get();
       if (value.isPresent()) {
         return value.get();
@@ -63,7 +83,8 @@ public final class Await {
       if (Thread.interrupted()) {
         throw new LabException("interrupted while waiting for " + what);
       }
-      LockSupport.parkNanos(pause);
+      long rest = restNanos(Command.spentNanos() - spentBefore, System.nanoTime() - start);
+      LockSupport.parkNanos(Math.max(pause, rest));
       pause = Math.min(pause * 3 / 2, LONGEST_PAUSE_NANOS);
     }
   }

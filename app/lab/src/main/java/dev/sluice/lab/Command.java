@@ -17,7 +17,26 @@ public final class Command {
   private static final List<String> FOLDERS =
       List.of("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin");
 
+  private static final ThreadLocal<Long> SPENT_NANOS = ThreadLocal.withInitial(() -> 0L);
+
   private Command() {}
+
+  /** The time that the calling thread has waited for commands so far. */
+  static long spentNanos() {
+    return SPENT_NANOS.get();
+  }
+
+  /**
+   * Runs several commands of {@code ip} in a namespace with one process; fails at the first error.
+   */
+  static void ipBatch(String namespace, String... lines) {
+    String _ =
+        run(
+                List.of("ip", "-n", namespace, "-batch", "-"),
+                String.join("\n", lines) + "\n",
+                DEADLINE)
+            .orThrow();
+  }
 
   /** The result of a command: its status, and its two outputs as text. */
   public record Result(List<String> command, int status, String out, String err) {
@@ -54,6 +73,7 @@ public final class Command {
 
   /** Runs a command with this input and deadline and returns what it left, whatever its status. */
   public static Result run(List<String> command, String input, Duration deadline) {
+    long start = System.nanoTime();
     try {
       Process process = resolved(command).start();
       // A thread each: a pool of one would read the second pipe only after the first has ended, and
@@ -81,6 +101,8 @@ public final class Command {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new LabException("interrupted while running " + String.join(" ", command));
+    } finally {
+      SPENT_NANOS.set(spentNanos() + System.nanoTime() - start);
     }
   }
 

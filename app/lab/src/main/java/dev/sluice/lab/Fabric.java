@@ -3,8 +3,10 @@ package dev.sluice.lab;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -24,6 +26,9 @@ public final class Fabric {
 
   private static final Pattern NEXT_HOP =
       Pattern.compile("via (?:192\\.0\\.2\\.|2001:db8::)(\\d+)");
+
+  /** The output of {@code announce-config} by its command line; it is the same on every host. */
+  private static final Map<String, String> PRINTED = new ConcurrentHashMap<>();
 
   private final Lab lab;
   private final Path launcher;
@@ -149,7 +154,10 @@ public final class Fabric {
   static String printed(Path launcher, Host on, String comment, String... words) {
     var command = new ArrayList<>(List.of(launcher.toString(), "announce-config"));
     command.addAll(List.of(words));
-    String[] parts = on.exec(command.toArray(String[]::new)).split("numbers:\n", 2);
+    String text =
+        PRINTED.computeIfAbsent(
+            String.join(" ", command), _ -> on.exec(command.toArray(String[]::new)));
+    String[] parts = text.split("numbers:\n", 2);
     return parts[0] + "\n" + parts[1].replaceAll("(?m)^" + comment + " ?", "") + "\n";
   }
 

@@ -200,7 +200,9 @@ public final class Host {
       String hex = "%02X%02X%02X%02X:%04X".formatted(b[3], b[2], b[1], b[0], port);
       String any4 = "00000000:%04X".formatted(port);
       String any6 = "0".repeat(32) + ":%04X".formatted(port);
-      return exec("cat", "/proc/net/tcp", "/proc/net/tcp6")
+      return inside(() ->
+              Files.readString(Path.of("/proc/thread-self/net/tcp"))
+                  + Files.readString(Path.of("/proc/thread-self/net/tcp6")))
           .lines()
           .map(line -> line.strip().split("\\s+", -1))
           .filter(field -> field.length > 3 && field[3].equals("0A"))

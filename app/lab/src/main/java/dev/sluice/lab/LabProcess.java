@@ -127,7 +127,9 @@ public final class LabProcess {
   }
 
   boolean signalIfAlive(String signal) {
-    return alive() && signal(signal, pid());
+    // SIGTERM, which ends every process of a lab, needs no shell.
+    return alive()
+        && (signal.equals("TERM") ? process.toHandle().destroy() : signal(signal, pid()));
   }
 
   private static boolean signal(String signal, long pid) {

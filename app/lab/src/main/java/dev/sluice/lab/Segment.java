@@ -22,19 +22,10 @@ public final class Segment {
     this.namespace = namespace;
     // No spanning tree, no snooping: a frame passes at once and multicast goes everywhere, as
     // through a plain switch.
-    ip(
-        "link",
-        "add",
-        BRIDGE,
-        "type",
-        "bridge",
-        "stp_state",
-        "0",
-        "forward_delay",
-        "0",
-        "mcast_snooping",
-        "0");
-    ip("link", "set", BRIDGE, "up");
+    Command.ipBatch(
+        namespace,
+        "link add " + BRIDGE + " type bridge stp_state 0 forward_delay 0 mcast_snooping 0",
+        "link set " + BRIDGE + " up");
   }
 
   /** Joins a host to this segment as {@code eth0} with an address, as {@code 172.29.88.224/24}. */
@@ -46,11 +37,15 @@ public final class Segment {
   public Host join(Host host, String device, String addressAndLength) {
     // A device that was deleted took its port with it; the next one has another name.
     String port = "port" + ++joined;
-    ip("link", "add", port, "type", "veth", "peer", "name", device, "netns", host.namespace());
-    ip("link", "set", port, "master", BRIDGE, "up");
+    Command.ipBatch(
+        namespace,
+        "link add %s type veth peer name %s netns %s".formatted(port, device, host.namespace()),
+        "link set %s master %s up".formatted(port, BRIDGE));
     ports.put(host.name() + "/" + device, port);
-    host.address(device, addressAndLength);
-    host.ip("link", "set", device, "up");
+    Command.ipBatch(
+        host.namespace(),
+        "addr add %s dev %s brd +".formatted(addressAndLength, device),
+        "link set " + device + " up");
     return host;
   }
 

@@ -213,7 +213,7 @@ public final class TwoSites {
 
   /** Whether a director shares connections both ways with so many others. */
   public static boolean inStep(Director director, int others) {
-    return director.status().get("peers").items().stream()
+    return director.ask("status").get("peers").items().stream()
             .filter(peer ->
                 peer.get("taking").get("state").text().equals("in_step")
                     && peer.get("giving").get("state").text().equals("in_step"))

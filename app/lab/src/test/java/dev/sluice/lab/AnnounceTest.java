@@ -60,12 +60,13 @@ class AnnounceTest {
         "the address to be exported, without a warning",
         Lab.PATIENCE,
         () ->
-            of.verb("why", "vip", VIP).out().contains(" exports it to ") && warnings(of).isEmpty(),
+            warnings(of).isEmpty() && of.verb("why", "vip", VIP).out().contains(" exports it to "),
         () -> of.verb("status").out());
   }
 
   private static String warnings(Director of) {
-    return String.join("\n", of.status().get("warnings").items().stream().map(Json::text).toList());
+    return String.join(
+        "\n", of.ask("status").get("warnings").items().stream().map(Json::text).toList());
   }
 
   private static void succeeds(Director on, String... words) {

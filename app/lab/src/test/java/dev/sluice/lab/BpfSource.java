@@ -5,9 +5,14 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** BPF programs that scenarios need of others, compiled when they are. */
 final class BpfSource {
+  /** The objects by name: clang runs once for all scenarios. */
+  private static final Map<String, byte[]> COMPILED = new ConcurrentHashMap<>();
+
   private BpfSource() {}
 
   /**
@@ -15,12 +20,16 @@ final class BpfSource {
    */
   static Path compile(Lab lab, String name) {
     Requirements.tool("clang", "clang");
-    Path folder = lab.folder("bpf");
-    Path source = folder.resolve(name + ".bpf.c");
-    Path object = folder.resolve(name + ".o");
-    if (Files.exists(object)) {
-      return object;
+    Path object = lab.folder("bpf").resolve(name + ".o");
+    try {
+      return Files.write(object, COMPILED.computeIfAbsent(name, _ -> clang(name, object)));
+    } catch (IOException e) {
+      throw new LabException("cannot write %s: %s".formatted(object, e.getMessage()));
     }
+  }
+
+  private static byte[] clang(String name, Path object) {
+    Path source = object.resolveSibling(name + ".bpf.c");
     try (InputStream text = BpfSource.class.getResourceAsStream(name + ".bpf.c")) {
       if (text == null) {
         throw new LabException("there is no " + name + ".bpf.c in the folder of BpfSource");
@@ -44,6 +53,10 @@ final class BpfSource {
                 "-o",
                 object.toString()))
         .orThrow();
-    return object;
+    try {
+      return Files.readAllBytes(object);
+    } catch (IOException e) {
+      throw new LabException("cannot read %s: %s".formatted(object, e.getMessage()));
+    }
   }
 }

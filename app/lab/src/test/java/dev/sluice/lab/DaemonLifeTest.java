@@ -61,7 +61,7 @@ class DaemonLifeTest {
     }
     net.director.start();
     net.awaitServing();
-    assertThat(net.director.status().get("plane").get("adopted").text())
+    assertThat(net.director.ask("status").get("plane").get("adopted").text())
         .isEqualTo(Boolean.toString(!upgraded));
     probe.awaitAnswers(100, Lab.PATIENCE);
     assertThat(probe.summary(start).failures()).as("taken over").isEmpty();
@@ -109,7 +109,9 @@ class DaemonLifeTest {
     Await.until(
         "the next generation",
         Lab.PATIENCE,
-        () -> net.director.status().get("generation").number() > before.get("generation").number(),
+        () ->
+            net.director.ask("status").get("generation").number()
+                > before.get("generation").number(),
         net.director.process()::log);
     probe.awaitAnswers(50, Lab.PATIENCE);
     assertThat(probe.summary(start).failures()).isEmpty();

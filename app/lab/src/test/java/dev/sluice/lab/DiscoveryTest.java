@@ -44,7 +44,7 @@ class DiscoveryTest {
 
   /** The servers of the service at this place in the file, with their configured weights. */
   private static List<String> servers(Director of, int service) {
-    return of.status().get("services").items().stream()
+    return of.ask("status").get("services").items().stream()
         .skip(service)
         .limit(1)
         .flatMap(one -> one.get("reals").items().stream())
@@ -91,7 +91,8 @@ class DiscoveryTest {
     await(director, 1, "10.97.0.11 8080 5", "10.97.0.12 8081 1");
     await(director, 2, "fd00::11 80 1");
     await(director, 3, "10.97.0.11 25 1");
-    lab.await("the plane", () -> director.status().get("plane").get("kind").text().equals("xdp"));
+    lab.await(
+        "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 5, gate);
 
@@ -121,7 +122,8 @@ class DiscoveryTest {
                     "real_server srv _api._tcp.test at 10.97.0.53:53: no name server answers"));
     await(director, 0, "10.97.0.11 80 1");
     await(director, 1, "10.97.0.11 8080 5", "10.97.0.12 8081 1");
-    lab.await("the plane", () -> director.status().get("plane").get("kind").text().equals("xdp"));
+    lab.await(
+        "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     Files.createFile(gate);
     assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 5));
 
@@ -159,7 +161,8 @@ class DiscoveryTest {
     Director director = Director.of(host, Requirements.sluice(), text).start();
     await(director, 0, "10.97.0.11 80 0", "10.97.0.123 80 1");
     assertThat(director.verb("status").out()).contains("10.97.0.255 is a broadcast address");
-    lab.await("the plane", () -> director.status().get("plane").get("kind").text().equals("xdp"));
+    lab.await(
+        "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 3, gate);
 

@@ -275,7 +275,9 @@ class IpvsadmTest {
                 "--runtime-dir",
                 directory.toString()));
     link(lab, directory);
-    lab.await("the daemon's answer", () -> ipvsadm(host, "-Ln").status() == 0);
+    lab.await(
+        "the daemon's answer",
+        () -> Director.ask(directory, "status").present() && ipvsadm(host, "-Ln").status() == 0);
     return daemon;
   }
 

@@ -30,6 +30,7 @@ class MemoryTest {
                 Requirements.sluice(),
                 ConfigBlocks.instance(100, "1", VIP + "/24")
                     + ConfigBlocks.service(VIP, "DR", "", "10.90.0.11", "10.90.0.12", "10.90.0.13"))
+            .environment("SLUICE_JAVA_OPTS", "-XX:TrimNativeHeapInterval=1000")
             .start();
     // Polling the status would keep it from resting.
     director.process().awaitLog("-> MASTER", Lab.PATIENCE);
@@ -41,6 +42,8 @@ class MemoryTest {
             Requirements.repository().resolve("README.md"),
             "(?i)memory with one instance and one service *\\| *(\\d+) MB");
     // The JVM's compilers are still busy with the start, and it returns their memory once a minute.
+    // This one does so every second, as all other scenarios wait meanwhile.
+    assertThat(read(usage.resolveSibling("cmdline"))).contains("TrimNativeHeapInterval=60000");
     Await.until(
         "at most a fifth more than " + promised + " MB",
         Lab.PATIENCE,

@@ -52,7 +52,7 @@ class MonitorsTest {
     Await.until(
         "the daemon",
         Lab.PATIENCE,
-        () -> director.verb("status").out().contains("192.0.2.10:80"),
+        () -> !director.realState("10.0.0.11").isEmpty(),
         director.process()::log);
 
     assertThat(as(MONITORS, director, "status").out())

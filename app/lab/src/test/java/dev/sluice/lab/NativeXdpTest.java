@@ -4,21 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Site.Way;
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * The plane in the driver, as on a director with network cards, whose like the devices are here.
@@ -27,72 +19,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("netns")
 @Tag("xdp")
 @Tag("nginx")
-@Isolated("it moves much data")
 @ExtendWith(LabExtension.class)
 class NativeXdpTest {
   private static final int BYTES = 4_000_000;
-  private static final int PATIENCE_MILLIS = 60_000;
-
-  /**
-   * The daemon is killed, started again and given other tables: downloads arrive byte for byte, and
-   * every datagram there and back, as nobody asks twice.
-   */
-  @Test
-  void nothingIsLostWhileProgramsAndTablesAreExchanged(Lab lab) throws Exception {
-    Site site = site(lab);
-    String sum = serve(site);
-    // Of a burst a veth with XDP keeps 256 frames, fewer than any card.
-    site.client.sysctl("net.ipv4.tcp_rmem", "4096 16384 16384");
-    site.serve(services(1));
-    site.awaitServers();
-    site.director.awaitHook("eth0", "xdp-native");
-    site.director.awaitHook("eth1", "xdp-native");
-
-    Map<Way, LabProcess> downloads = downloads(site);
-    var answers = new AtomicLong();
-    var end = new AtomicBoolean();
-    try (var threads = Executors.newCachedThreadPool()) {
-      List<Future<?>> questions = new ArrayList<>();
-      for (Way way : Way.values()) {
-        questions.add(threads.submit(() -> ask(site, way, answers, end)));
-      }
-      try {
-        awaitMore(answers);
-        site.director.process().kill();
-        awaitMore(answers);
-        site.director.start();
-        site.awaitServers();
-        for (int weight : new int[] {2, 1, 2}) {
-          site.serve(services(weight));
-          awaitMore(answers);
-        }
-      } finally {
-        end.set(true);
-      }
-      for (Future<?> each : questions) {
-        Object _ = each.get();
-      }
-    }
-    Download.end(site, downloads, sum);
-  }
-
-  private static Object ask(Site site, Way way, AtomicLong answers, AtomicBoolean end)
-      throws IOException {
-    try (DatagramSocket socket = Resolver.socket(site.client)) {
-      socket.setSoTimeout(PATIENCE_MILLIS);
-      socket.connect(new InetSocketAddress(way.vip, 53));
-      while (!end.get()) {
-        int _ = Resolver.ask(socket);
-        answers.incrementAndGet();
-      }
-    }
-    return way;
-  }
-
-  private static void awaitMore(AtomicLong answers) {
-    long before = answers.get();
-    Await.until("2000 answers more", Lab.PATIENCE, () -> answers.get() - before >= 2000);
-  }
 
   /**
    * A bridge takes no frames from XDP: what is for the servers leaves from behind it, and their
@@ -152,7 +81,7 @@ class NativeXdpTest {
     }
   }
 
-  private static Site site(Lab lab) {
+  static Site site(Lab lab) {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
     Requirements.tool("ethtool", "ethtool");
@@ -165,7 +94,7 @@ class NativeXdpTest {
   }
 
   /** Starts web and name servers; the sha256 of what is to be downloaded. */
-  private static String serve(Site site) {
+  static String serve(Site site) {
     Path root = site.lab.folder("root");
     site.nginx(root);
     Resolver.serve(site.webs.getFirst(), 1);
@@ -173,16 +102,11 @@ class NativeXdpTest {
     return Site.bigFile(root.resolve("big"), BYTES);
   }
 
-  private static Map<Way, LabProcess> downloads(Site site) {
+  static Map<Way, LabProcess> downloads(Site site) {
     Map<Way, LabProcess> downloads = new EnumMap<>(Way.class);
     for (Way way : Way.values()) {
       downloads.put(way, Download.start(site, way, "1M", BYTES * 3 / 4));
     }
     return downloads;
-  }
-
-  private static String services(int weight) {
-    return Site.services(Site.all(), "TCP", 80, "wrr", weight, 1)
-        + Site.services(Site.all(), "UDP", 53, "wrr", weight, 1);
   }
 }

@@ -109,9 +109,7 @@ final class Site {
     byDefault(client, "0", "254");
     byDefault(host, "1", "254");
     byDefault(router, "1", "254");
-    for (Way way : Way.values()) {
-      address(host, "eth0", way.vip);
-    }
+    addVips(host, "eth0", all());
     for (String name : WEBS) {
       webs.add(web(name));
     }
@@ -149,12 +147,17 @@ final class Site {
     host.ip("-6", "route", "add", "default", "via", "fd00:93:%s::%s".formatted(net, last));
   }
 
-  private static void address(Host host, String device, String vip) {
+  private static void addVips(Host host, String device, List<Way> ways) {
+    Command.ipBatch(
+        host.namespace(), ways.stream().map(way -> addVip(way.vip, device)).toArray(String[]::new));
+  }
+
+  private static String addVip(String vip, String device) {
     if (vip.contains(":")) {
-      host.ip("-6", "addr", "add", vip + "/128", "dev", device, "nodad");
-    } else {
-      host.ip("addr", "add", vip + "/32", "dev", device);
+      return "addr add %s/128 dev %s nodad".formatted(vip, device);
     }
+    return "addr add %s/32 dev %s scope %s"
+        .formatted(vip, device, device.equals("lo") ? "host" : "global");
   }
 
   private Host web(String name) {
@@ -164,16 +167,9 @@ final class Site {
     byDefault(web, "2", "254");
     natGoesBack(web, "-4", "10.93.2." + last, "10.93.2.1");
     natGoesBack(web, "-6", "fd00:93:2::" + last, "fd00:93:2::1");
-    for (Way way : Way.values()) {
-      if (way.nat()) {
-        continue;
-      }
-      if (way.vip.contains(":")) {
-        address(web, "lo", way.vip);
-      } else {
-        web.hideVip(way.vip);
-      }
-    }
+    // Its ARP settings hide the other addresses, too.
+    web.hideVip(Way.DR.vip);
+    addVips(web, "lo", all().stream().filter(way -> !way.nat() && way != Way.DR).toList());
     unwrap(web);
     return web;
   }

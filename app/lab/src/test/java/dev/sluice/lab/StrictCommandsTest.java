@@ -104,7 +104,7 @@ class StrictCommandsTest {
   }
 
   private static String generation(Director director) {
-    return String.valueOf(director.status().get("generation").number());
+    return String.valueOf(director.ask("status").get("generation").number());
   }
 
   private static String changes(String fields) {

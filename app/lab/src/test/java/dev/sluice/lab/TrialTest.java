@@ -61,7 +61,9 @@ class TrialTest {
     String before = SERVICE.formatted(VIP, 80);
     Director director =
         Director.sluice(lab.host("director"), Requirements.launcher(), before).start();
-    lab.await("the daemon", () -> director.verb("diff").status() == 0);
+    lab.await(
+        "the daemon",
+        () -> director.ask("status").present() && director.verb("diff").status() == 0);
     Path file = director.configurationFile();
     Path next = Files.writeString(folder.resolve("next.conf"), SERVICE.formatted(VIP, 8080));
     Command.run(

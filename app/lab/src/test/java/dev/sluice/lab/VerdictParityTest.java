@@ -114,29 +114,6 @@ class VerdictParityTest {
     }
   }
 
-  @Test
-  void genhashPrintsTheSame(Lab lab) throws Exception {
-    Requirements.tool("genhash", "keepalived");
-    Host host = lab.host("director");
-    SSLContext tls = certificate(lab.folder("genhash"));
-    try (TestServers _ =
-        NetworkNamespace.in(host.namespaceFile(), () -> new TestServers(tls, List.of()))) {
-      for (String options :
-          List.of(
-              "-p 8003", "-p 8017 -P 1.1", "-p 8101", "-p 8020 -V shop.example", "-S -p 8005")) {
-        List<String> words = new ArrayList<>(List.of("-s", "127.0.0.1", "-u", "/"));
-        words.addAll(List.of(options.split(" ", -1)));
-        var theirs = new ArrayList<>(List.of("genhash"));
-        var ours = new ArrayList<>(List.of(Requirements.launcher().toString(), "genhash"));
-        theirs.addAll(words);
-        ours.addAll(words);
-        String digest = host.exec(theirs.toArray(String[]::new));
-        assertThat(digest).matches("[0-9a-f]{32}\\n");
-        assertThat(host.exec(ours.toArray(String[]::new))).as(options).isEqualTo(digest);
-      }
-    }
-  }
-
   private static void prepare(Path folder) throws IOException {
     Files.writeString(folder.resolve("exit"), "#!/bin/sh\nexit $1\n");
     Files.writeString(folder.resolve("count"), "#!/bin/sh\necho >> $1\n");
@@ -268,7 +245,7 @@ class VerdictParityTest {
     return (up ? "up   " : "down ") + c.port() + " " + c.check();
   }
 
-  private static SSLContext certificate(Path folder) throws Exception {
+  static SSLContext certificate(Path folder) throws Exception {
     Path store = folder.resolve("store.p12");
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     String _ =
