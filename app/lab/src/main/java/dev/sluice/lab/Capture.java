@@ -24,6 +24,8 @@ public final class Capture {
   /** Guarded by itself. */
   private final List<CapturedFrame> seen = new ArrayList<>();
 
+  private volatile boolean listening;
+
   private Capture() {}
 
   /** Listens until the lab is closed. */
@@ -54,6 +56,7 @@ public final class Capture {
             Thread.currentThread().interrupt();
           }
         });
+    lab.await("the capture to listen", () -> wire.listening);
     return wire;
   }
 
@@ -86,6 +89,7 @@ public final class Capture {
                   CapturedFrame.of(System.nanoTime(), bytes).ifPresent(this::add);
                 }
               });
+      listening = true;
       loop.run();
     }
   }

@@ -9,6 +9,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,7 +82,9 @@ public final class Director {
   /** Writes the configuration file; a running daemon reads it on {@link #reload}. */
   public void configure(String configuration) {
     try {
-      Files.writeString(configurationFile(), configuration);
+      // An earlier reload may still be reading, and must not find half a file.
+      Path next = Files.writeString(folder.resolve("keepalived.next"), configuration);
+      Files.move(next, configurationFile(), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new LabException("cannot write %s: %s".formatted(configurationFile(), e.getMessage()));
     }
@@ -197,12 +200,14 @@ public final class Director {
    * unknown.
    */
   public String realState(String address) {
+    return realStates(address).findFirst().orElse("");
+  }
+
+  private Stream<String> realStates(String address) {
     return ask("status").get("services").items().stream()
         .flatMap(service -> service.get("reals").items().stream())
         .filter(real -> real.get("address").text().equals(address))
-        .map(real -> real.get("state").text())
-        .findFirst()
-        .orElse("");
+        .map(real -> real.get("state").text());
   }
 
   /** Whether it has all connections of another director, by {@code connection_sync}. */
@@ -247,6 +252,26 @@ public final class Director {
         Lab.PATIENCE,
         () -> realState(address).equals(state),
         () -> ask("status") + "\n" + host.lab().logs(40));
+  }
+
+  /** Waits until a real server has this state in all its services, not only in the first. */
+  public void awaitRealEverywhere(String address, String state) {
+    host.lab()
+        .await(
+            address + " to be " + state + " in all services of " + this,
+            () -> realStates(address).distinct().toList().equals(List.of(state)));
+  }
+
+  /** Waits until it is BACKUP and has received an advert of the master with this address. */
+  public void awaitBackupOf(String instance, String master) {
+    host.lab()
+        .await(
+            this + " to follow " + master,
+            () -> {
+              Json vrrp = vrrp(instance);
+              return vrrp.get("state").text().equals("BACKUP")
+                  && vrrp.get("master").text().equals(master);
+            });
   }
 
   /** Waits until its plane has a device by this hook, as {@code status} calls it: tcx. */

@@ -69,6 +69,13 @@ class AnnounceTest {
         "\n", of.ask("status").get("warnings").items().stream().map(Json::text).toList());
   }
 
+  /** The router may have a peer's route before that peer has reported it. */
+  private static void awaitSuccessor(Director of) {
+    of.host()
+        .lab()
+        .await("a successor", () -> of.verb("drain", "director", "--dry-run").status() == 0);
+  }
+
   private static void succeeds(Director on, String... words) {
     Command.Result result = on.verb(words);
     assertThat(result.status()).as(result.err()).isZero();
@@ -113,6 +120,7 @@ class AnnounceTest {
     Director a = Director.of(host, Requirements.sluice(), file).start();
     awaitWarning(lab, a, "BIRD does not answer at " + bird.socket());
     awaitWarning(lab, a, VIP + " is withdrawn: no quorum in " + VIP + ":80/tcp");
+    a.awaitHook("eth0", "tcx");
     assertThat(a.verb("why", "vip", VIP).out())
         .contains(VIP + " is withdrawn for", "> quorum", "remedy: systemctl start bird");
 
@@ -126,9 +134,10 @@ class AnnounceTest {
                 HeldConnections.hold(fabric.client(), VIP, 80, 1, 1, lab.folder("open"))))
         .isEqualTo(Map.of(80, 1));
     awaitCalm(a);
-    assertThat(a.verb("metrics").out())
-        .contains("sluice_announce_state{address=\"" + VIP + "\",state=\"up\"} 1")
-        .contains("sluice_announce_exports{address=\"" + VIP6 + "\"} 1");
+    a.awaitOutput(
+        "metrics",
+        "sluice_announce_state{address=\"" + VIP + "\",state=\"up\"} 1",
+        "sluice_announce_exports{address=\"" + VIP6 + "\"} 1");
 
     // As with BGP unnumbered, the way to a server has no address of its own.
     host.ip("link", "add", "uplink", "up", "type", "bridge");
@@ -161,7 +170,7 @@ class AnnounceTest {
     fabric.awaitNextHops(VIP, 11);
     fabric.awaitNextHops(VIP6, 11);
     awaitCalm(a);
-    assertThat(a.verb("status").out()).contains("frr session 192.0.2.1", "to 2001:db8::1");
+    a.awaitOutput("status", "frr session 192.0.2.1", "to 2001:db8::1");
 
     assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
 
@@ -337,6 +346,7 @@ class AnnounceTest {
 
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
+    awaitSuccessor(a);
     Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out())
         .as(drained.err())
@@ -516,7 +526,7 @@ class AnnounceTest {
     LabProcess process =
         bird.start("protocol direct { ipv4 { preference 250; }; }\n" + fabric.birdOf(host, 12));
     fabric.awaitNextHops(VIP, 11, 12);
-    succeeds(a, "drain", "director", "--dry-run");
+    awaitSuccessor(a);
     process.kill();
     lab.await("a to miss b", () -> !a.verb("status").out().contains("also by"));
   }
@@ -565,6 +575,7 @@ class AnnounceTest {
     LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 10, gate);
     b.start();
     fabric.awaitNextHops(VIP, 11, 12);
+    awaitSuccessor(a);
     Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out()).as(drained.err()).contains("end when this director stops");
     assertThat(fabric.nextHops(VIP)).containsExactly(12);

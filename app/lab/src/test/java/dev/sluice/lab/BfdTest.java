@@ -74,7 +74,7 @@ class BfdTest {
 
     lan.isolate(neighbour);
     lab.await("a FAULT", () -> us.vrrpState("web").equals("FAULT"));
-    assertThat(us.holds(VIP)).isFalse();
+    lab.await("the address to go", () -> !us.holds(VIP));
     lab.await("the silence in the log", () -> SILENCE.matcher(us.process().log()).find());
     assertThat(SILENCE.matcher(us.process().log()).results().map(BfdTest::millis))
         .singleElement()

@@ -231,7 +231,7 @@ class ClientTroubleTest {
     lab.await(
         "the second burst",
         () -> net.director.vrrp("web").get("counters").get("arp_sent").number() >= 2 * BURST);
-    String stolen = thief.exec("cat", "/sys/class/net/eth0/address").strip();
+    String stolen = thief.ip("-br", "link", "show", "dev", "eth0").split("\\s+", -1)[2];
     net.client.ip("neigh", "replace", VIP, "lladdr", stolen, "dev", "eth0", "nud", "reachable");
     thief.sysctl("net.ipv4.conf.all.arp_ignore", "1");
     awaitSigns(lab, net.director);

@@ -18,17 +18,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
 class DaemonLifeTest {
-  /**
-   * A client's kernel begins with other source ports every ten seconds, and may come upon those of
-   * a moment ago. By default such a connection goes to the server of the old one, out of turn.
-   */
-  private static final String EACH_IN_TURN =
-      """
-      lvs_settings {
-        conn_reuse_mode 3
-      }
-      """;
-
   @Test
   void forwardingOutlivesAKilledDaemonAndAnotherVersionTakesOver(Lab lab) throws IOException {
     killAndStart(true, lab);
@@ -104,7 +93,8 @@ class DaemonLifeTest {
     long start = System.nanoTime();
     Json before = net.director.status();
 
-    net.director.configure(DirectRouting.configuration(List.of(1, 1, 1)) + EACH_IN_TURN);
+    net.director.configure(
+        DirectRouting.configuration(List.of(1, 1, 1)) + DirectRouting.EACH_IN_TURN);
     net.director.reload();
     Await.until(
         "the next generation",
@@ -122,7 +112,7 @@ class DaemonLifeTest {
     assertThat(even.perServer()).isEqualTo(DirectRouting.exactShares(30, 1, 1, 1));
 
     // A server that is no longer configured gets no new request.
-    net.director.configure(DirectRouting.configuration(List.of(1, 1)) + EACH_IN_TURN);
+    net.director.configure(DirectRouting.configuration(List.of(1, 1)) + DirectRouting.EACH_IN_TURN);
     net.director.reload();
     Await.until(
         "web03 to leave the table",

@@ -52,6 +52,7 @@ class DaemonScriptsTest {
       assertThat(director.holds(VIP)).isFalse();
       // The daemon gives it a second; the script would have taken 600.
       assertThat(took).isLessThan(Duration.ofSeconds(30));
+      lab.await("the script to record its pid", () -> !lines(pid).isEmpty());
       assertThat(runs(pid)).isTrue();
     } finally {
       end(pid);

@@ -39,6 +39,8 @@ class DevicesTest {
     assertThat(Probe.sequence(client, VIP, 80, 5).failures()).as("%s", lab.logs(20)).isEmpty();
 
     host.ip("link", "set", "eth1", "down");
+    // Otherwise the next "up" could be the old one, with a failed check still to come.
+    director.awaitReal(WEB, "down");
     host.ip("link", "set", "eth1", "name", "servers0");
     host.ip("link", "set", "servers0", "up");
     director.awaitHook("servers0", "tcx");
@@ -47,6 +49,7 @@ class DevicesTest {
     assertThat(Probe.sequence(client, VIP, 80, 5).failures()).as("%s", lab.logs(20)).isEmpty();
 
     host.ip("link", "delete", "servers0");
+    director.awaitReal(WEB, "down");
     Await.until(
         "servers0 to be gone",
         Lab.PATIENCE,

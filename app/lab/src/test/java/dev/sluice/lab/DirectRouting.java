@@ -24,6 +24,17 @@ final class DirectRouting {
       }
       """;
 
+  /**
+   * A client's kernel begins with other source ports every ten seconds, and may come upon those of
+   * a moment ago. By default such a connection goes to the server of the old one, out of turn.
+   */
+  static final String EACH_IN_TURN =
+      """
+      lvs_settings {
+        conn_reuse_mode 3
+      }
+      """;
+
   final Lab lab;
   final Segment segment;
   final Host client;

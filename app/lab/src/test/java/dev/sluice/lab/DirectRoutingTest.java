@@ -24,6 +24,8 @@ class DirectRoutingTest {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
     List<Nginx> servers = net.webs.stream().map(web -> Nginx.web(web, 80)).toList();
+    net.director.configure(
+        DirectRouting.configuration(DirectRouting.WEIGHTS) + DirectRouting.EACH_IN_TURN);
     net.startDirector();
 
     Probe.Summary all = Probe.sequence(net.client, DirectRouting.VIP, 80, 60);

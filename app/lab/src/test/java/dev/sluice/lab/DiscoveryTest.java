@@ -61,6 +61,17 @@ class DiscoveryTest {
         () -> of.verb("status").out() + of.process().log());
   }
 
+  /** The daemon stores its lists in the background. */
+  private static Path awaitStored(Director of, String server) {
+    Path stored = of.runtimeDirectory().resolve("state/discovered");
+    of.host()
+        .lab()
+        .await(
+            server + " to be stored",
+            () -> Command.run(List.of("grep", "-qF", server, stored.toString())).status() == 0);
+    return stored;
+  }
+
   @Test
   void serversComeAndGoAndOutlastTheirSource(Lab lab) throws IOException {
     Requirements.tool("dnsmasq", "dnsmasq-base");
@@ -93,6 +104,7 @@ class DiscoveryTest {
     await(director, 3, "10.97.0.11 25 1");
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
+    director.awaitHook("eth0", "tcx");
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 5, gate);
 
@@ -109,6 +121,7 @@ class DiscoveryTest {
                 .out()
                 .contains("{source=\"dns web.test at 10.97.0.53:53\"} 1"));
 
+    Path _ = awaitStored(director, "10.97.0.12");
     dns.kill();
     director.process().kill();
     director.start();
@@ -124,6 +137,7 @@ class DiscoveryTest {
     await(director, 1, "10.97.0.11 8080 5", "10.97.0.12 8081 1");
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
+    director.awaitHook("eth0", "tcx");
     Files.createFile(gate);
     assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 5));
 
@@ -160,9 +174,10 @@ class DiscoveryTest {
     String text = service(VIP + " 80", "DR", "srv _web._tcp.test" + ASK, check);
     Director director = Director.of(host, Requirements.sluice(), text).start();
     await(director, 0, "10.97.0.11 80 0", "10.97.0.123 80 1");
-    assertThat(director.verb("status").out()).contains("10.97.0.255 is a broadcast address");
+    director.awaitOutput("status", "10.97.0.255 is a broadcast address");
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
+    director.awaitHook("eth0", "tcx");
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 3, gate);
 
@@ -172,8 +187,7 @@ class DiscoveryTest {
     assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 3));
     await(director, 0, "10.97.0.11 80 1");
 
-    Path stored = director.runtimeDirectory().resolve("state/discovered");
-    lab.await("the stored list", () -> Files.exists(stored));
+    Path stored = awaitStored(director, "10.97.0.11");
     dns.kill();
     director.process().kill();
     String whole = Files.readString(stored);

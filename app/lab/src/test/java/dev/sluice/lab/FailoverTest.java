@@ -81,6 +81,7 @@ class FailoverTest {
     a.awaitMaster("web", VIP);
     awaitServers(a);
     awaitServers(b);
+    b.awaitBackupOf("web", "10.94.1.1");
 
     Path gate = lab.folder("gate").resolve("open");
     LabProcess holder =
@@ -96,7 +97,7 @@ class FailoverTest {
 
   private static void awaitServers(Director director) {
     for (int i = 1; i <= 3; i++) {
-      director.awaitReal("10.94.2.1" + i, "up");
+      director.awaitRealEverywhere("10.94.2.1" + i, "up");
     }
   }
 

@@ -85,6 +85,7 @@ class FastFailoverTest {
                 router(2, 100, lines))
             .start();
     a.awaitMaster("web", VIP);
+    b.awaitBackupOf("web", "10.96.0.1");
     lab.await("the BFD session", () -> inSession(a) && inSession(b));
 
     double outage = outage(lab, lan, a, List.of(b));
@@ -109,6 +110,7 @@ class FastFailoverTest {
     }
     Director master = all.getFirst();
     master.awaitMaster("web", VIP);
+    all.subList(1, 4).forEach(backup -> backup.awaitBackupOf("web", "10.96.0.1"));
     lab.await("a BFD session each", () -> all.stream().allMatch(FastFailoverTest::inSession));
 
     double outage = outage(lab, lan, master, all.subList(1, 4));
@@ -140,7 +142,7 @@ class FastFailoverTest {
                 router(2, 100, "fast_failover on"))
             .start();
     lab.await("a to have the address", () -> a.holds(VIP));
-    lab.await("b to follow it", () -> b.vrrpState("web").equals("BACKUP"));
+    b.awaitBackupOf("web", "10.96.0.1");
     double outage = outage(lab, lan, a, List.of(b));
     System.out.printf("outage with keepalived as master: %.0f ms%n", outage);
     assertThat(outage).isGreaterThan(PLAIN_MILLIS);

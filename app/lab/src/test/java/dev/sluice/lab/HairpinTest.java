@@ -21,7 +21,7 @@ class HairpinTest {
     Requirements.nginx();
     Site site = Site.onOneLeg(lab);
     site.nginx(lab.folder("root"));
-    site.serve(Site.services(Site.all(), "TCP", 80, "rr", 1, 1));
+    site.serve(Site.services(Site.all(), "TCP", 80, "rr", 1, 1) + DirectRouting.EACH_IN_TURN);
     site.awaitServers();
     Set<String> both = new HashSet<>();
     for (Way way : Way.values()) {

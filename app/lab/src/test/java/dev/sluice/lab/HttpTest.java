@@ -137,7 +137,7 @@ class HttpTest {
     director.reload();
     await(director, "200", "http://" + ADDRESS + ":9180/metrics");
     assertThat(ask(director, "http://" + ADDRESS + ":9180/api/v1/status")).endsWith("403");
-    assertThat(ask(director, "-k", url)).contains("connect");
+    lab.await("the old port to close", () -> ask(director, "-k", url).contains("connect"));
   }
 
   /** Makes new files with a certificate of their own, and puts them in place as certbot does. */

@@ -40,8 +40,8 @@ class InhibitTest {
                 Requirements.sluice(),
                 service("TCP", 80, 300) + service("UDP", 53, 0))
             .start();
-    director.awaitReal(WEBS.getFirst(), "up");
-    director.awaitReal(WEBS.getLast(), "up");
+    director.awaitRealEverywhere(WEBS.getFirst(), "up");
+    director.awaitRealEverywhere(WEBS.getLast(), "up");
 
     String first = onlyServer(Probe.sequence(client, VIP, 80, 3));
     try (var socket = Resolver.socket(client)) {
@@ -51,7 +51,7 @@ class InhibitTest {
       int web = first.equals("web01") ? 1 : 2;
       webs.get(web - 1).kill();
       resolvers.get(web - 1).kill();
-      director.awaitReal(WEBS.get(web - 1), "down");
+      director.awaitRealEverywhere(WEBS.get(web - 1), "down");
       assertThat(director.realState(WEBS.get(2 - web))).isEqualTo("up");
       assertThat(onlyServer(Probe.sequence(client, VIP, 80, 3))).isNotEqualTo(first);
       assertThat(Resolver.ask(socket)).as("was %s", resolver).isEqualTo(3 - web);

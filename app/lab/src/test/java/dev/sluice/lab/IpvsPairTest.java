@@ -43,6 +43,8 @@ class IpvsPairTest {
                 Requirements.launcher(),
                 configuration("eth0", 100))
             .start();
+    ours.awaitBackupOf("web", "10.96.1.1");
+    ours.process().awaitLog("1 service added", Lab.PATIENCE);
     awaitService(lab, client);
 
     Path gate = lab.folder("gate").resolve("open");

@@ -73,7 +73,8 @@ class LabTest {
     probe.awaitAnswers(3, Lab.PATIENCE);
 
     segment.cut(web);
-    assertThat(web.ip("link", "show", "dev", "eth0")).contains("NO-CARRIER");
+    lab.await(
+        "the carrier to go", () -> web.ip("link", "show", "dev", "eth0").contains("NO-CARRIER"));
     awaitFailure(probe);
     segment.mend(web);
     probe.awaitAnswers(3, Lab.PATIENCE);
@@ -96,7 +97,7 @@ class LabTest {
       pid = deaf.pid();
     }
     assertThat(ProcessHandle.of(pid)).isEmpty();
-    assertThat(Command.run(List.of("ip", "netns", "list")).out()).doesNotContain(prefix);
+    assertThat(Command.run(List.of("ip", "netns", "list")).out()).doesNotContain(prefix + "-");
     assertThat(Files.exists(folder)).isFalse();
   }
 

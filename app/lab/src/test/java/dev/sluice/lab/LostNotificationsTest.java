@@ -70,7 +70,7 @@ class LostNotificationsTest {
       host.ip("link", "set", "eth0", "up");
       director.process().signal("CONT");
       await(director, "MASTER");
-      assertThat(host.holds(VIP)).isTrue();
+      lab.await("the address", () -> host.holds(VIP));
     }
     Pattern lost = Pattern.compile("eth0 is up.* news w.* lost");
     lab.await("the loss in the log", () -> lost.matcher(director.process().log()).find());

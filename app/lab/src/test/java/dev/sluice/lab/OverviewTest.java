@@ -52,6 +52,7 @@ class OverviewTest {
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
+    b.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     lab.await("b to tell of a", () -> says(directors(b).getLast(), "a", "MASTER"));
   }
 
@@ -66,6 +67,7 @@ class OverviewTest {
     a.start();
     b.start();
     a.awaitMaster("web", VIP);
+    b.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     lab.await(
         "b to tell of a",
         () -> {

@@ -142,6 +142,7 @@ class PipeReaderTest {
     long first = informed(log, 1, director);
     assertThat(heard(log, first)).contains("GROUP \"G\" BACKUP 0");
     ProcessHandle.of(first).orElseThrow().destroyForcibly();
+    lab.await("the first reader to end", () -> ProcessHandle.of(first).isEmpty());
     host.start("reader", List.of("setsid", "-w", reader, fifo));
     long second = informed(log, 2, director);
     assertThat(heard(log, second))

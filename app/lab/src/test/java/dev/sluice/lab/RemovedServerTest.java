@@ -48,6 +48,7 @@ class RemovedServerTest {
 
     b.configure(configuration(100, 1, key));
     b.reload();
+    lab.await("the reload", () -> b.ask("status").get("generation").number() == 2);
     LabProcess more = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
     lab.await("a warning about the difference", () -> !differences(b).isEmpty());
     assertThat(differences(b)).singleElement().asString().contains("10.94.1.12:8000");

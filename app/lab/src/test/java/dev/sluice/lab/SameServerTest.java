@@ -45,7 +45,7 @@ class SameServerTest {
 
     assertThat(b.verb("add", "real", "10.98.0.12:80", "--service", VIP).status()).isZero();
     a.process().awaitLog("10.98.0.2 chooses the same servers again", Lab.PATIENCE);
-    assertThat(a.verb("status").out()).doesNotContain("another server");
+    lab.await("the warning to end", () -> !a.verb("status").orThrow().contains("another server"));
 
     assertThat(b.verb("drain", "real", "10.98.0.11").status()).isZero();
     awaitTrouble(lab, a, "10.98.0.11:80 takes clients here and not there");

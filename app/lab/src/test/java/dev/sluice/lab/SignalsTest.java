@@ -57,7 +57,13 @@ class SignalsTest {
       return folder.resolve("keepalived.conf");
     }
 
+    /** Waits for the pid file: a signal to process 0 would go to the whole process group. */
     long pid() {
+      await("the pid file", () -> recordedPid() != 0);
+      return recordedPid();
+    }
+
+    private long recordedPid() {
       try {
         return Long.parseLong(Files.readString(runtime().resolve("sluice.pid")).strip());
       } catch (IOException | NumberFormatException _) {

@@ -259,7 +259,7 @@ final class Site {
 
   void awaitServer(int web, String state) {
     for (String real : List.of(Way.DR.real(web), Way.DR_IPV6.real(web))) {
-      director.awaitReal(real, state);
+      director.awaitRealEverywhere(real, state);
     }
   }
 

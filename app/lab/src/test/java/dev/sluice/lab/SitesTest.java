@@ -117,6 +117,9 @@ class SitesTest {
     for (int i = 0; i < 10; i++) {
       downloads.add(LastingConnection.open(sites.client(), VIP, 80));
     }
+    lab.await(
+        "south to report its route",
+        () -> first.verb("drain", "site", "north", "--dry-run").status() == 0);
     assertThat(succeeds(first, "drain", "site", "north", "--wait"))
         .contains("its clients go to 10.2.0.11", "not confirmed by 10.2.0.12:");
     awaitCarrying(lab, sites, south);
@@ -234,6 +237,7 @@ class SitesTest {
     Director near = Director.sluice(host, Requirements.launcher(), file + peers + API).start();
     near.awaitReal(north.address(21), "up");
     lab.await("the plane", () -> near.process().log().contains("plane: 1 service added"));
+    near.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     assertThat(health(host, north.address(11), VIP)).contains("sync_wait").endsWith("503");
 
     Director typo = sites.start(north, 1, file.replace("site north", "site nort"));

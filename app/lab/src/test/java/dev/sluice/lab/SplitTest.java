@@ -64,7 +64,7 @@ class SplitTest {
         () -> {
           pair.lan.isolate(a.host());
           // It has to check them again before it can judge the loser's connections.
-          List.of(SERVERS).forEach(server -> a.awaitReal(server, "down"));
+          List.of(SERVERS).forEach(server -> a.awaitRealEverywhere(server, "down"));
         },
         () -> pair.lan.readmit(a.host()));
     freeze(pair, line.equals("use_vmac"));
@@ -125,7 +125,7 @@ class SplitTest {
     end.run();
     awaitMaster(pair.a);
     pair.lab.await("b to yield", () -> !pair.b.holds(VIP) && !pair.b.holds(SECOND_VIP));
-    List.of(SERVERS).forEach(server -> pair.a.awaitReal(server, "up"));
+    List.of(SERVERS).forEach(server -> pair.a.awaitRealEverywhere(server, "up"));
     pair.lab.await("a new client to be served meanwhile", () -> pair.serves(VIP));
     winner.exec("nft", "delete table inet late");
     pair.awaitReady();

@@ -53,14 +53,16 @@ class SwitchoverTest {
     a.start();
     a.awaitMaster("web", VIP);
     for (String real : List.of("10.98.0.11", "10.98.0.12")) {
-      a.awaitReal(real, "up");
+      a.awaitRealEverywhere(real, "up");
     }
     refused(a.verb("switchover", "web"), "10.98.0.2 does not answer");
     assertThat(a.holds(VIP)).isTrue();
 
     b.start();
     b.awaitInStep();
-    b.awaitReal("10.98.0.12", "up");
+    b.awaitRealEverywhere("10.98.0.11", "up");
+    b.awaitRealEverywhere("10.98.0.12", "up");
+    b.awaitBackupOf("web", "10.98.0.1");
     refused(b.verb("switchover", "web"), "web is BACKUP here, not MASTER: ask 10.98.0.1");
     refused(a.verb("switchover", "web", "--to", "10.98.0.7"), "names no director 10.98.0.7");
     refused(a.verb("switchover", "web", "--back"), "web is not on standby");
@@ -108,7 +110,7 @@ class SwitchoverTest {
     director.process().terminate(Lab.PATIENCE);
     director.start();
     director.awaitInStep();
-    director.awaitReal("10.98.0.12", "up");
+    director.awaitRealEverywhere("10.98.0.12", "up");
     long heard = advertsReceived(director);
     director.host().lab().await("an election's time", () -> advertsReceived(director) > heard + 4);
     assertThat(director.process().log()).doesNotContain("-> MASTER");

@@ -66,7 +66,7 @@ final class SyncedPair {
     for (Director director : List.of(a, b)) {
       director.awaitInStep();
       for (String server : SERVERS) {
-        director.awaitReal(server, "up");
+        director.awaitRealEverywhere(server, "up");
       }
     }
   }

@@ -45,9 +45,11 @@ class TrialTest {
     assertThat(director.verb("diff", wrong.toString()).out())
         .contains("virtual_server 10.96.1.100:80/tcp removed")
         .contains("virtual_server 10.96.1.100:8080/tcp added");
+    // On a busy machine the trial may be over before the command has ended.
+    long begun = System.nanoTime();
     Command.Result trial = director.verb("apply", wrong.toString(), "--confirm", "2s");
     assertThat(trial.status()).as(trial.err()).isZero();
-    long begun = System.nanoTime();
+
     lab.await("failures", () -> !probe.summary(begun).failures().isEmpty());
     lab.await("its end", () -> director.verb("diff").status() == 0);
     awaitAnswers(lab, probe);

@@ -31,6 +31,7 @@ class TwoMachineSiteTest {
     Director first = Director.of(a, Requirements.sluice(), configuration(150)).start();
     Director second = Director.of(b, Requirements.sluice(), configuration(100)).start();
     awaitMaster(first, second);
+    second.awaitBackupOf("web", "10.92.0.1");
 
     Probe.Summary shared = Probe.sequence(client, VIP, 80, 40);
     assertThat(shared.failures()).isEmpty();
@@ -53,6 +54,7 @@ class TwoMachineSiteTest {
     long start = System.nanoTime();
     first.start();
     awaitMaster(first, second);
+    second.awaitBackupOf("web", "10.92.0.1");
     long back = System.nanoTime();
     load.awaitAnswers(50, Lab.PATIENCE);
     assertThat(load.summary(back).failures()).isEmpty();
@@ -71,6 +73,7 @@ class TwoMachineSiteTest {
 
   private static String configuration(int priority) {
     return ConfigBlocks.instance(priority, "0.2", VIP + "/24")
+        + DirectRouting.EACH_IN_TURN
         + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n}", "10.92.0.1", "10.92.0.2");
   }
 }

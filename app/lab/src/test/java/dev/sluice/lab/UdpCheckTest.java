@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import java.io.IOException;
 import java.net.DatagramSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,11 +14,11 @@ class UdpCheckTest {
   private static final String SERVER = "10.97.3.11";
 
   @Test
-  void aServerThatIsSwitchedOffIsDown(Lab lab) {
+  void aServerThatIsSwitchedOffIsDown(Lab lab) throws IOException {
     Segment segment = lab.segment("lan");
     Host server = segment.join(lab.host("server"), SERVER + "/24");
     Host host = segment.join(lab.host("director"), "10.97.3.1/24");
-    try (DatagramSocket mute = Resolver.socket(server)) {
+    try (DatagramSocket mute = LabSockets.open(server, () -> new DatagramSocket(5140))) {
       Director director =
           Director.of(host, Requirements.sluice(), service(mute.getLocalPort())).start();
       director.awaitReal(SERVER, "up");

@@ -251,7 +251,7 @@ class BeyondKeepalivedTest {
       pair.await(
           "both addresses to move",
           () -> pair.otherAlone() && pair.other.holds(FeatureTest.SECOND_VIP));
-      CapturedFrame.Advert first = wire.firstAdvert(cut, RouterPair.OTHER).orElseThrow();
+      CapturedFrame.Advert first = pair.awaitAdvert(cut, RouterPair.OTHER);
       // The skew is 1.2 s; a down interval 7.2 s.
       assertThat(Duration.ofNanos(first.nanos() - zero(wire, cut)))
           .isLessThan(Duration.ofSeconds(5));
@@ -318,7 +318,7 @@ class BeyondKeepalivedTest {
             .filter(advert -> advert.priority() == 0)
             .findFirst()
             .orElseThrow();
-    CapturedFrame.Advert first = wire.firstAdvert(begin, RouterPair.OTHER).orElseThrow();
+    CapturedFrame.Advert first = pair.awaitAdvert(begin, RouterPair.OTHER);
     assertThat(Duration.ofNanos(first.nanos() - release.nanos())).isLessThan(Duration.ofSeconds(3));
   }
 }

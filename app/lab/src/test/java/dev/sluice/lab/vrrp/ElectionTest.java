@@ -9,6 +9,7 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Capture;
+import dev.sluice.lab.CapturedFrame;
 import dev.sluice.lab.Lab;
 import java.time.Duration;
 
@@ -92,8 +93,8 @@ class ElectionTest {
     pair.preferred.start();
     pair.other.start();
     pair.await("the owner to become MASTER", pair::preferredAlone);
-    assertThat(wire.firstAdvert(start, RouterPair.PREFERRED))
-        .hasValueSatisfying(first -> assertThat(first.priority()).isEqualTo(255));
+    CapturedFrame.Advert first = pair.awaitAdvert(start, RouterPair.PREFERRED);
+    assertThat(first.priority()).isEqualTo(255);
     assertThat(wire.adverts(start, RouterPair.OTHER)).isEmpty();
   }
 
@@ -129,15 +130,13 @@ class ElectionTest {
     RouterPair pair =
         new RouterPair(lab, pairing, conf.priority(150).line("preempt_delay 4"), conf.priority(100))
             .startOther();
-    Capture wire = pair.wire();
+    Capture _ = pair.wire();
     pair.preferred.start();
     pair.await("the newcomer to become BACKUP", pair.preferred::isBackup);
     long backup = System.nanoTime();
     pair.await("the newcomer to preempt at last", pair::preferredAlone);
     // Without the delay it were 0.7 s. The margin is for a test that saw the state late.
-    assertThat(wire.firstAdvert(backup, RouterPair.PREFERRED))
-        .hasValueSatisfying(first ->
-            assertThat(Duration.ofNanos(first.nanos() - backup))
-                .isGreaterThan(Duration.ofSeconds(2)));
+    CapturedFrame.Advert first = pair.awaitAdvert(backup, RouterPair.PREFERRED);
+    assertThat(Duration.ofNanos(first.nanos() - backup)).isGreaterThan(Duration.ofSeconds(2));
   }
 }

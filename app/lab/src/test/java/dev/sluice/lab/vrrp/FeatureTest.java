@@ -87,7 +87,7 @@ class FeatureTest {
     pair.startOther();
     pair.preferred.start();
     pair.await("the higher priority to preempt", pair::preferredAlone);
-    assertThat(wire.announcements(begin, VIP6)).isNotEmpty();
+    pair.await("an announcement", () -> !wire.announcements(begin, VIP6).isEmpty());
     pair.segment.isolate(pair.preferred.host());
     pair.preferred.kill();
     pair.await("the other to take over", () -> pair.other.holds(pair.vip));

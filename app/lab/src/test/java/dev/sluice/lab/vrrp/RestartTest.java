@@ -118,6 +118,7 @@ class RestartTest {
     assertThat(alone.get("effective_priority").number()).isEqualTo(1);
     assertThat(alone.get("priority_terms").items().toString()).contains("plane");
     assertThat(crippled.ask("status").get("plane").get("note").text()).isNotEmpty();
+    lab.await("its first advert", () -> !wire.adverts(0, RouterPair.PREFERRED).isEmpty());
     assertThat(wire.adverts(0, RouterPair.PREFERRED))
         .isNotEmpty()
         .allSatisfy(advert -> assertThat(advert.priority()).isEqualTo(1));

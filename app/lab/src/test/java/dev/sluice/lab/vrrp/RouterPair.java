@@ -2,6 +2,7 @@ package dev.sluice.lab.vrrp;
 
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Capture;
+import dev.sluice.lab.CapturedFrame;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.IcmpProbe;
@@ -162,6 +163,17 @@ final class RouterPair {
     await(
         count + " adverts of " + from.address(),
         () -> listening.adverts(now, from.address()).size() >= count);
+  }
+
+  /**
+   * The first advert of a sender since then; a router may have the address before it is captured.
+   */
+  CapturedFrame.Advert awaitAdvert(long sinceNanos, String source) {
+    return Await.value(
+        "an advert of " + source,
+        Lab.PATIENCE,
+        () -> wire().firstAdvert(sinceNanos, source),
+        this::describe);
   }
 
   /** The status of sluice's instance, asked at its control socket. */

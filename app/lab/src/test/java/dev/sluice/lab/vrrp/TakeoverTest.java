@@ -9,6 +9,7 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Capture;
+import dev.sluice.lab.CapturedFrame;
 import dev.sluice.lab.IcmpProbe;
 import dev.sluice.lab.Lab;
 import java.time.Duration;
@@ -80,6 +81,8 @@ class TakeoverTest {
     Capture wire = pair.wire();
     pair.start();
     IcmpProbe client = pair.client();
+    // Until it has received an advert, the backup counts the silence from its own start.
+    pair.awaitAdverts(pair.preferred, 1);
     long crash = System.nanoTime();
     pair.segment.isolate(pair.preferred.host());
     pair.preferred.kill();
@@ -88,7 +91,7 @@ class TakeoverTest {
     client.close();
     pair.awaitAdverts(pair.other, 3);
     long last = wire.adverts(0, RouterPair.PREFERRED).getLast().nanos();
-    long first = wire.firstAdvert(crash, RouterPair.OTHER).orElseThrow().nanos();
+    long first = pair.awaitAdvert(crash, RouterPair.OTHER).nanos();
     assertThat(Duration.ofNanos(first - last))
         .isBetween(downInterval.minus(EARLY), downInterval.plus(LATE));
     comeBack(pair);
@@ -137,10 +140,8 @@ class TakeoverTest {
             .findFirst()
             .orElseThrow()
             .nanos();
-    assertThat(wire.firstAdvert(release, RouterPair.OTHER))
-        .hasValueSatisfying(first ->
-            assertThat(Duration.ofNanos(first.nanos() - release))
-                .isLessThan(Duration.ofSeconds(4)));
+    CapturedFrame.Advert first = pair.awaitAdvert(release, RouterPair.OTHER);
+    assertThat(Duration.ofNanos(first.nanos() - release)).isLessThan(Duration.ofSeconds(4));
   }
 
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
