@@ -16,6 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A daemon that is there and does not answer. */
 @Timeout(60)
@@ -60,6 +62,7 @@ class StuckDaemonTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aStoppedProcessIsNamedWithWhatLetsItGoOn() throws Exception {
     long pid = other.pid();
     assertThat(new ProcessBuilder("kill", "-STOP", Long.toString(pid)).start().waitFor()).isZero();
@@ -78,6 +81,7 @@ class StuckDaemonTest {
 
   /** A daemon in a container has a number there that is another process's here. */
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void anotherProcessWithItsNumberSaysNothingOfIt() throws Exception {
     Process stranger = new ProcessBuilder("sleep", "600").start();
     try (var _ = daemon(stranger.pid(), 5)) {
@@ -88,6 +92,7 @@ class StuckDaemonTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void oneThatWorksMayTakeItsTime() throws Exception {
     try (var _ = daemon(ProcessHandle.current().pid(), 5)) {
       assertThat(Lines.ask(runtime, new Request.Status())).isEqualTo("{}");
