@@ -47,6 +47,8 @@ class BfdDriverNetnsTest {
    */
   private static final int PATIENT = 60;
 
+  private static final Duration DETECTION = Duration.ofMillis(50).multipliedBy(PATIENT);
+
   @Test
   void aCutIsToldToTheOneWhoStillHears() {
     try (BfdTestNet net = new BfdTestNet();
@@ -54,7 +56,7 @@ class BfdDriverNetnsTest {
         TestSpeaker b = new TestSpeaker(net.host(2))) {
       a.apply(to(B, 50, 3 * PATIENT));
       b.apply(to(A, 50, PATIENT)).await(BfdState.UP);
-      a.await(BfdState.UP);
+      a.awaitUp(DETECTION);
       // Packets of b are lost, those of a arrive: a gives up first.
       net.mute(2, 1);
       assertThat(a.awaitEvent(BfdEvent.TimedOut.class).silence())
@@ -300,7 +302,7 @@ class BfdDriverNetnsTest {
           BfdEvent.TimedOut _ = a.awaitEvent(BfdEvent.TimedOut.class);
         }
         net.plug(1);
-        a.await(BfdState.UP);
+        a.awaitUp(DETECTION);
       }
     }
   }

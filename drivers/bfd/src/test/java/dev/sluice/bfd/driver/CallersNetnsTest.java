@@ -43,6 +43,8 @@ class CallersNetnsTest {
         BfdEvent.Up up = called.awaitEvent(BfdEvent.Up.class);
         assertThat(up.party().caller()).isTrue();
         assertThat(up.party().name()).isEqualTo(ends[1] + "%eth0");
+        called.awaitUp(Duration.ofSeconds(1));
+        caller.awaitUp(Duration.ofSeconds(1));
         net.cable(2, false);
         BfdEvent.TimedOut _ = called.awaitEvent(BfdEvent.TimedOut.class);
         BfdEvent.CallerLeft _ = called.awaitEvent(BfdEvent.CallerLeft.class);

@@ -31,6 +31,8 @@ class RealPeersTest {
    */
   private static final int PATIENT = 20;
 
+  private static final Duration DETECTION = FIFTY.multipliedBy(PATIENT);
+
   /** Ours at 10.77.0.1, the real one at 10.77.0.2. */
   private record Pair(BfdTestNet net, TestSpeaker speaker, RealPeer peer) implements AutoCloseable {
     static Pair of(Kind kind, Wish wish) {
@@ -61,7 +63,7 @@ class RealPeersTest {
   void aPeerThatDiesIsNoticedAndComesBack(Kind kind) {
     try (Pair pair = Pair.of(kind, Wish.every(50, PATIENT))) {
       TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, PATIENT));
-      speaker.await("Up, and fast", s -> s.detection().equals(FIFTY.multipliedBy(PATIENT)));
+      speaker.awaitUp(DETECTION);
       pair.peer().kill();
       assertThat(speaker.awaitEvent(BfdEvent.TimedOut.class).silence())
           .isGreaterThanOrEqualTo(FIFTY.multipliedBy(PATIENT));
@@ -120,7 +122,7 @@ class RealPeersTest {
     Wish wish = Wish.every(50, PATIENT);
     try (Pair pair = Pair.of(kind, wish)) {
       TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, PATIENT));
-      speaker.await("Up, and fast", s -> s.detection().equals(FIFTY.multipliedBy(PATIENT)));
+      speaker.awaitUp(DETECTION);
       if (kind == Kind.FRR) {
         pair.peer().vtysh("bfd", "peer 10.77.0.1 local-address 10.77.0.2", "transmit-interval 300");
       } else {
@@ -149,7 +151,7 @@ class RealPeersTest {
   @EnumSource
   void byIpv6(Kind kind) {
     try (Pair pair = Pair.of(kind, Wish.every(50, PATIENT).between("fd77::2", "fd77::1"))) {
-      pair.speaker().apply(to("fd77::2", 50, PATIENT)).await(BfdState.UP);
+      pair.speaker().apply(to("fd77::2", 50, PATIENT)).awaitUp(DETECTION);
       pair.peer().kill();
       BfdEvent.TimedOut _ = pair.speaker().awaitEvent(BfdEvent.TimedOut.class);
     }
@@ -183,7 +185,7 @@ class RealPeersTest {
                     null,
                     true),
                 Pace.every(FIFTY, PATIENT));
-        speaker.apply(settings).await(BfdState.UP);
+        speaker.apply(settings).awaitUp(DETECTION);
         peer.kill();
         BfdEvent.TimedOut _ = speaker.awaitEvent(BfdEvent.TimedOut.class);
       }
@@ -221,7 +223,7 @@ class RealPeersTest {
       assertThat(speaker.awaitEvent(BfdEvent.AuthenticationFailed.class).reason())
           .isEqualTo(BfdCounter.AUTH_FAILED);
       speaker.apply(to(THEM, 50, PATIENT).with(BfdAuthentication.of(kind, 7, "s3cret12")));
-      speaker.await(BfdState.UP);
+      speaker.awaitUp(DETECTION);
       pair.peer().kill();
       speaker.await(BfdState.DOWN);
       pair.peer().start();

@@ -54,6 +54,13 @@ final class TestSpeaker implements AutoCloseable {
     await("session in " + state, s -> s.state() == state);
   }
 
+  /** Waits for the negotiated detection time: a session comes Up with intervals of a second. */
+  void awaitUp(Duration detection) {
+    await(
+        "Up, with a detection time of " + detection,
+        s -> s.state() == BfdState.UP && s.detection().equals(detection));
+  }
+
   void await(String what, Predicate<BfdSnapshot.Session> condition) {
     BfdTestNet.await(
         namespace + ": " + what,

@@ -76,6 +76,8 @@ final class Keepalived implements AutoCloseable {
 
   /** SIGKILL of it and its children. */
   void kill() {
+    // Stopped, it cannot start its children again.
+    String _ = TestNet.run(List.of("kill", "-STOP", Long.toString(process.pid())));
     // Children first: one that outlives its parent says priority 0.
     process.descendants().toList().reversed().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();

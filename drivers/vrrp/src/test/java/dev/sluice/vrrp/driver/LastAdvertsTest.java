@@ -88,9 +88,10 @@ class LastAdvertsTest {
     int silent = killed.place("silent");
     int place = killed.place("eth0 51");
     assertThat(killed.last(place)).isNull();
-    killed.spoke(place, 150, DOWN_NANOS, 7);
     killed.spoke(silent, 100, DOWN_NANOS, 7);
     killed.silent(silent);
+    // Last, because the test waits for this one to be written.
+    killed.spoke(place, 150, DOWN_NANOS, 7);
 
     LastAdverts.Last last = awaitWritten(file);
     assertThat(last.priority()).isEqualTo(150);

@@ -99,7 +99,9 @@ class LeaseNetnsTest {
     try (TestNet net = new TestNet()) {
       String host = net.host(1);
       try (DriverProcess one = new DriverProcess(host, conf(150, ""))) {
-        TestNet.await("master", () -> TestNet.has(host, VIP), one::log);
+        for (String address : List.of(VIP, "10.77.0.101", "fd77::100")) {
+          TestNet.await(address, () -> TestNet.has(host, address), one::log);
+        }
         assertThat(addresses(host)).doesNotContain("dynamic");
         one.signal("KILL");
       }

@@ -171,6 +171,7 @@ class NotifierTest {
     happened(reader, change(VrrpState.MASTER, VrrpState.FAULT));
     Eventually.until("the next script", () -> lines("log").contains("any INSTANCE VI_1 FAULT 100"));
     assertThat(runs(service)).isTrue();
+    Eventually.until("its file", () -> hasFileOf(folder.resolve("standing"), service));
     // After the first daemon was killed, the stop of its successor ends the service.
     notifier().endScripts(30_000);
     Eventually.until("the service's end", () -> !runs(service));
