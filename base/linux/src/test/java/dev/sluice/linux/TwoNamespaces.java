@@ -9,7 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Two network namespaces joined by a veth pair: "left" 10.77.0.1/24 in the one, "right"
@@ -46,11 +48,29 @@ public final class TwoNamespaces implements AutoCloseable {
           made.right);
       made.begin(made.left, "left", "10.77.0.1/24");
       made.begin(made.right, "right", "10.77.0.2/24");
+      // The kernel notices a carrier up to a second later, and drops packets until then.
+      await(
+          "the left carrier",
+          () -> ip("-n", made.left, "link", "show", "left").contains("state UP"));
+      await(
+          "the right carrier",
+          () -> ip("-n", made.right, "link", "show", "right").contains("state UP"));
     } catch (Exception e) {
       made.close();
       throw e;
     }
     return made;
+  }
+
+  /** Waits up to a minute for a condition. */
+  public static void await(String what, Callable<Boolean> condition) throws Exception {
+    long deadline = System.nanoTime() + 60_000_000_000L;
+    while (!condition.call()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new TimeoutException("waited a minute for " + what);
+      }
+      LockSupport.parkNanos(5_000_000);
+    }
   }
 
   private void begin(String namespace, String device, String address) throws Exception {

@@ -92,10 +92,11 @@ class CheckEngineScriptTest {
   @Test
   void aScriptThatIgnoresTermIsKilled() throws Exception {
     String path = script("trap '' TERM; while :; do sleep 1; done");
-    run(Checks.misc(pace(), false, Duration.ofMillis(500), path));
+    // The shell must have set its trap before the timeout, on a busy machine too.
+    run(Checks.misc(pace(), false, Duration.ofSeconds(2), path));
     CheckResult down = recorder.await(r -> r.changed() && !r.up());
-    assertThat(down.evidence()).isEqualTo("no result within 0.5 s");
-    assertThat(down.durationNanos()).isGreaterThanOrEqualTo(2_500_000_000L);
+    assertThat(down.evidence()).isEqualTo("no result within 2 s");
+    assertThat(down.durationNanos()).isGreaterThanOrEqualTo(4_000_000_000L);
   }
 
   @Test

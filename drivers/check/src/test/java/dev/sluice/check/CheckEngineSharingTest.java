@@ -6,10 +6,7 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,13 +135,7 @@ class CheckEngineSharingTest {
 
   @Test
   void aServerThatAWrongAddressTookOutReturns() throws IOException {
-    int closed;
-    try (var socket = new ServerSocket()) {
-      socket.bind(new InetSocketAddress(Checks.LOOPBACK, 0));
-      closed = socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    int closed = Checks.reservePort();
     try (var server = new LoopbackServer(LoopbackServer::waitForEnd)) {
       engine.apply(List.of(target(1, Checks.tcp(closed, ONCE))));
       recorder.await(r -> r.changed() && !r.up());

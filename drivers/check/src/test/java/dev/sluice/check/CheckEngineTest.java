@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.model.check.Checker;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -49,13 +48,6 @@ class CheckEngineTest {
     return Checks.http(Checks.to(port, timeout), Checks.quick(), urls);
   }
 
-  /** A port that was free a moment ago: connections to it are refused. */
-  private static int closedPort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, Checks.LOOPBACK)) {
-      return socket.getLocalPort();
-    }
-  }
-
   private static CheckOutcome outcome(CheckResult result) {
     return java.util.Objects.requireNonNull(result.outcome());
   }
@@ -79,7 +71,7 @@ class CheckEngineTest {
 
   @Test
   void tcpIsRefusedThenServedThenRefused() throws Exception {
-    int port = closedPort();
+    int port = Checks.reservePort();
     run(Checks.tcp(port, Checks.quick()));
     CheckResult down = recorder.await(r -> r.changed() && !r.up());
     assertThat(down.evidence()).isEqualTo("connection refused");
@@ -188,15 +180,16 @@ class CheckEngineTest {
       var bound = new Checker.Connection(Checks.LOOPBACK, server.port(), own, 0, "lo", 0, PATIENT);
       run(new Checker.Tcp(bound, Checks.quick()));
       assertThat(recorder.first().up()).isTrue();
+      // The server stays open, or the first check could fail before it is replaced.
+      recorder.forget();
+      InetAddress foreign = InetAddress.ofLiteral("192.0.2.77");
+      run(
+          new Checker.Tcp(
+              new Checker.Connection(Checks.LOOPBACK, 9, foreign, 0, null, 0, PATIENT),
+              Checks.quick()));
+      CheckResult down = recorder.await(r -> r.changed() && !r.up());
+      assertThat(down.evidence()).isEqualTo("bind: cannot assign requested address");
     }
-    recorder.forget();
-    InetAddress foreign = InetAddress.ofLiteral("192.0.2.77");
-    run(
-        new Checker.Tcp(
-            new Checker.Connection(Checks.LOOPBACK, 9, foreign, 0, null, 0, PATIENT),
-            Checks.quick()));
-    CheckResult down = recorder.await(r -> r.changed() && !r.up());
-    assertThat(down.evidence()).isEqualTo("bind: cannot assign requested address");
   }
 
   /** ~ stands for CR LF. */
@@ -332,8 +325,9 @@ class CheckEngineTest {
       broken.set(true);
       recorder.await(r -> r.changed() && !r.up());
       asked.clear();
-      broken.set(false);
       recorder.forget();
+      recorder.await(_ -> !asked.isEmpty());
+      broken.set(false);
       recorder.await(r -> r.changed() && r.up());
       assertThat(String.join(" ", asked)).matches("(/b )+/a /b.*");
       assertThat(recorder.all()).anyMatch(r -> r.phase() == CheckPhase.GOING_UP);
@@ -369,7 +363,7 @@ class CheckEngineTest {
   @Test
   void aReloadKeepsUnchangedChecksAndRestartsChangedOnesInTheirVerdict() throws Exception {
     var hits = new AtomicInteger();
-    int refused = closedPort();
+    int refused = Checks.reservePort();
     Checker.Pace slow = Checks.pace(Duration.ofHours(1), 0, Duration.ofHours(1), false);
     try (var server = new LoopbackServer(_ -> hits.incrementAndGet())) {
       Checker good = Checks.tcp(server.port(), slow);

@@ -4,10 +4,14 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.service.VirtualServer;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /** Checkers for tests, with the loopback address and short waits. */
@@ -18,6 +22,22 @@ final class Checks {
 
   static final VirtualServer.Key SERVICE =
       new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.1"), 80, Protocol.TCP);
+
+  /** Keeps the garbage collector from closing them. */
+  @SuppressWarnings("ModifiedButNotUsed")
+  private static final List<Socket> RESERVED = new CopyOnWriteArrayList<>();
+
+  /**
+   * A port that the kernel gives to nobody else while this JVM runs. It refuses connections until a
+   * server with SO_REUSEADDR listens on it.
+   */
+  static int reservePort() throws IOException {
+    var socket = new Socket();
+    RESERVED.add(socket);
+    socket.setReuseAddress(true);
+    socket.bind(new InetSocketAddress(LOOPBACK, 0));
+    return socket.getLocalPort();
+  }
 
   static CheckId id(int port, int index) {
     return new CheckId(SERVICE, LOOPBACK, port, index);

@@ -95,13 +95,14 @@ class DatagramCheckTest {
 
   @Test
   void anIcmpErrorFails() throws IOException {
-    int free;
+
     try (var socket = new DatagramSocket(new InetSocketAddress(Checks.LOOPBACK, 0))) {
-      free = socket.getLocalPort();
+      // Connected to itself, it keeps the port and refuses all other senders.
+      socket.connect(socket.getLocalSocketAddress());
+      CheckResult r = result(udp(socket.getLocalPort(), LONG, "00", false, null, 0, 255));
+      assertThat(r.evidence()).isEqualTo("connection refused");
+      assertThat(passed(r)).isFalse();
     }
-    CheckResult r = result(udp(free, LONG, "00", false, null, 0, 255));
-    assertThat(r.evidence()).isEqualTo("connection refused");
-    assertThat(passed(r)).isFalse();
   }
 
   @Test

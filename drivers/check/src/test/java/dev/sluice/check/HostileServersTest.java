@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class HostileServersTest {
   private static final Duration SHORT = Duration.ofMillis(200);
+  private static final Duration PATIENT = Duration.ofSeconds(10);
 
   /** Limit of bytes that a server can send: a megabyte is read, the rest fills socket buffers. */
   private static final long MOST_SENT = 32L << 20;
@@ -305,8 +306,8 @@ class HostileServersTest {
         play("no greeting", Kind.SMTP, "no greeting within 0.2 s", LoopbackServer::waitForEnd));
   }
 
-  private static Checker checker(Kind kind, int port) {
-    Checker.Connection to = Checks.to(port, SHORT);
+  private static Checker checker(Kind kind, int port, Duration timeout) {
+    Checker.Connection to = Checks.to(port, timeout);
     Checker.Pace pace = Checks.quick();
     return switch (kind) {
       case HTTP -> {
@@ -367,7 +368,9 @@ class HostileServersTest {
           long _ = connections.incrementAndGet();
           handler.serve(c);
         })) {
-      judged(checker(kind, server.port()), evidence);
+      // Where no timeout is expected, a busy machine must not cause one.
+      Duration timeout = evidence.contains("0.2 s") ? SHORT : PATIENT;
+      judged(checker(kind, server.port(), timeout), evidence);
     }
     if (kind != Kind.HTTP_DIGEST) {
       assertThat(SENT.get() / connections.get()).as(name).isLessThan(MOST_SENT);
@@ -383,7 +386,7 @@ class HostileServersTest {
       var to = new InetSocketAddress(Checks.LOOPBACK, server.getLocalPort());
       first.connect(to);
       second.connect(to);
-      judged(checker(Kind.HTTP, server.getLocalPort()), "no connection within 0.2 s");
+      judged(checker(Kind.HTTP, server.getLocalPort(), SHORT), "no connection within 0.2 s");
     }
   }
 

@@ -132,7 +132,7 @@ class MariadbGuestTest {
       recorder.await(r -> r.evidence().contains("4150"));
       recorder.forget();
       engine.apply(List.of(target(3, null)));
-      assertThat(recorder.first())
+      assertThat(recorder.await(r -> r.id().port() == 3 && r.outcome() != null))
           .satisfies(
               r -> assertThat(r.up()).isTrue(),
               r -> assertThat(r.evidence()).matches(".*refuses the user sluice: (4150|1129) .*"));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.ClientCertificate;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,10 +68,7 @@ class OpensslServersTest {
                       .formatted(key, certificate))
           .waitFor();
     }
-    int port;
-    try (var free = new ServerSocket(0, 1, Checks.LOOPBACK)) {
-      port = free.getLocalPort();
-    }
+    int port = Checks.reservePort();
     Process server =
         openssl(
             "s_server -quiet -www -accept 127.0.0.1:%d -cert %s -key %s %s"

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.check.Checker;
 import java.io.File;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,12 +64,6 @@ class RealServersTest {
     Assumptions.assumeTrue(root, "needs root: ./dev test");
   }
 
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, Checks.LOOPBACK)) {
-      return socket.getLocalPort();
-    }
-  }
-
   private Process start(String... command) throws IOException {
     File log = dir.resolve("log" + started.size()).toFile();
     Process p =
@@ -124,7 +117,7 @@ class RealServersTest {
   @Test
   void redis() throws Exception {
     needs("redis-server", "redis-server");
-    int port = freePort();
+    int port = Checks.reservePort();
     Process p =
         start(
             "redis-server",
@@ -146,7 +139,7 @@ class RealServersTest {
   @Test
   void memcached() throws Exception {
     needs("memcached", "memcached");
-    int port = freePort();
+    int port = Checks.reservePort();
     Process p = start("memcached", "-u", "nobody", "-l", "127.0.0.1", "-p", "" + port, "-U", "0");
     assertThat(up(greeting(Checker.Application.MEMCACHED, port, null, null)))
         .startsWith("VERSION 1.");
@@ -157,7 +150,7 @@ class RealServersTest {
   void ssh() throws Exception {
     needsRoot();
     needs("sshd", "openssh-server");
-    int port = freePort();
+    int port = Checks.reservePort();
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", dir.resolve("key").toString());
     Files.createDirectories(Path.of("/run/sshd"));
     Process p =
@@ -181,7 +174,7 @@ class RealServersTest {
   @Test
   void ldap() throws Exception {
     needs("slapd", "slapd");
-    int port = freePort();
+    int port = Checks.reservePort();
     Path config =
         Files.writeString(dir.resolve("slapd.conf"), "include /etc/ldap/schema/core.schema\n");
     Process p =
@@ -208,7 +201,7 @@ class RealServersTest {
       String[] as = {"setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
       String bin = "/usr/lib/postgresql/15/bin/";
       run(as[0], as[1], as[2], as[3], bin + "initdb", "-D", data.toString(), "-A", "trust", "-N");
-      int port = freePort();
+      int port = Checks.reservePort();
       Process p =
           start(
               as[0],
@@ -243,7 +236,7 @@ class RealServersTest {
   void pgbouncer(String method) throws Exception {
     needsRoot();
     needs("pgbouncer", "pgbouncer");
-    int port = freePort();
+    int port = Checks.reservePort();
     Path users = Files.writeString(Path.of("/tmp/slc-pgb-" + port + ".users"), "\"ann\" \"x\"\n");
     Path config =
         Files.writeString(
@@ -290,7 +283,7 @@ class RealServersTest {
       run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + data);
       Path init = Files.writeString(data.resolve("init"), "CREATE USER probe;\n");
       Path log = data.resolve("error.err");
-      int port = freePort();
+      int port = Checks.reservePort();
       Process p =
           start(
               "mariadbd",
@@ -321,7 +314,7 @@ class RealServersTest {
   @Test
   void dns() throws Exception {
     needs("dnsmasq", "dnsmasq-base");
-    int port = freePort();
+    int port = Checks.reservePort();
     Process p =
         start(
             "dnsmasq",
@@ -365,9 +358,9 @@ class RealServersTest {
         "key.pem",
         "-out",
         "cert.pem");
-    int plain = freePort();
-    int tls = freePort();
-    int old = freePort();
+    int plain = Checks.reservePort();
+    int tls = Checks.reservePort();
+    int old = Checks.reservePort();
     Files.write(dir.resolve("serving"), new byte[] {0, 0, 0, 0, 2, 8, 1});
     Files.writeString(dir.resolve("page"), "{\"status\":\"UP\"}" + " ".repeat(100_000));
     String config =

@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 class HttpApiTest {
@@ -200,7 +201,7 @@ class HttpApiTest {
 
   @Test
   void aTakenAddressIsSaidAndOpenedLater() throws Exception {
-    int port = Site.freePort();
+    int port = Site.reservePort();
     try (var site = new Site()) {
       HttpApi api = site.api;
       try (var _ = new ServerSocket(port, 1, Site.LOOPBACK)) {
@@ -229,7 +230,7 @@ class HttpApiTest {
     long end = System.nanoTime() + 60_000_000_000L;
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).isLessThan(end);
-      Thread.onSpinWait();
+      LockSupport.parkNanos(2_000_000);
     }
   }
 }

@@ -10,7 +10,7 @@ import dev.sluice.api.token.Tokens;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,13 +30,17 @@ public final class Site implements AutoCloseable {
   /** Metrics with what JSON would escape. */
   static final String METRICS = "# HELP a \"quoted\"\na{b=\"c\\\\d\"} 1\n";
 
+  /** Keeps the garbage collector from closing them. */
+  @SuppressWarnings("ModifiedButNotUsed")
+  private static final List<Socket> RESERVED = new CopyOnWriteArrayList<>();
+
   final int port;
   final HttpApi api;
   final Tokens tokens;
   private final Path folder;
 
   Site(DaemonApi daemon) throws IOException {
-    port = freePort();
+    port = reservePort();
     folder = Files.createTempDirectory("sluice-http");
     tokens = new Tokens(RuntimeDir.of(folder.toString(), Map.of()));
     api = new HttpApi(daemon, tokens);
@@ -63,10 +69,16 @@ public final class Site implements AutoCloseable {
             .formatted(state));
   }
 
-  static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, LOOPBACK)) {
-      return socket.getLocalPort();
-    }
+  /**
+   * A port that the kernel gives to nobody else while this JVM runs. It refuses connections until a
+   * server with SO_REUSEADDR listens on it.
+   */
+  public static int reservePort() throws IOException {
+    var socket = new Socket();
+    RESERVED.add(socket);
+    socket.setReuseAddress(true);
+    socket.bind(new InetSocketAddress(LOOPBACK, 0));
+    return socket.getLocalPort();
   }
 
   static void awaitOpen(int port) {
@@ -75,7 +87,7 @@ public final class Site implements AutoCloseable {
       try (var _ = new Socket(LOOPBACK, port)) {
         return;
       } catch (IOException e) {
-        Thread.onSpinWait();
+        LockSupport.parkNanos(2_000_000);
       }
     }
     throw new AssertionError("port " + port + " is not open");

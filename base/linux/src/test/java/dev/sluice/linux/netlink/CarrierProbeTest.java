@@ -21,7 +21,8 @@ class CarrierProbeTest {
               assertThat(probe.carrier("left", Way.IOCTL)).contains(true);
               String _ = TwoNamespaces.ip("-n", pair.right, "link", "set", "right", "down");
               assertThat(probe.carrier("left", Way.ETHTOOL)).contains(false);
-              assertThat(probe.carrier("left", Way.IOCTL)).contains(false);
+              TwoNamespaces.await(
+                  "the kernel to notice", () -> !probe.carrier("left", Way.IOCTL).orElseThrow());
               // A veth has no transceiver, and what does not exist has nothing.
               assertThat(probe.carrier("left", Way.MII)).isEmpty();
               assertThat(probe.carrier("nowhere", Way.ETHTOOL)).isEmpty();

@@ -91,7 +91,9 @@ class ProcessEventsTest {
     Process process = new ProcessBuilder("sleep", "301").start();
     try {
       int pid = (int) process.pid();
-      while (!Processes.of(pid).orElseThrow().name().equals("sleep")) {
+      // execve(2) sets the name before the arguments.
+      while (!Processes.of(pid).orElseThrow().name().equals("sleep")
+          || Processes.of(pid).orElseThrow().commandLine().size() < 2) {
         Thread.onSpinWait();
       }
       assertThat(Processes.of(pid).orElseThrow().commandLine()).containsExactly("sleep", "301");

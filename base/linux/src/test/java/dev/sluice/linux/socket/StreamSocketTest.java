@@ -13,6 +13,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
@@ -98,13 +99,13 @@ class StreamSocketTest {
 
   @Test
   void aRefusalIsAnAnswer() throws IOException {
-    int port;
-    try (ServerSocket server = listen(LOOPBACK)) {
-      port = server.getLocalPort();
-    }
-    try (StreamSocket socket = StreamSocket.connect(LOOPBACK, port, StreamSocket.Options.NONE)) {
-      await(socket, EventLoop.WRITE);
-      assertThat(socket.connectError()).isEqualTo(Errno.ECONNREFUSED);
+    try (var closed = new Socket()) {
+      closed.bind(new InetSocketAddress(LOOPBACK, 0)); // keeps the port, and does not listen
+      try (StreamSocket socket =
+          StreamSocket.connect(LOOPBACK, closed.getLocalPort(), StreamSocket.Options.NONE)) {
+        await(socket, EventLoop.WRITE);
+        assertThat(socket.connectError()).isEqualTo(Errno.ECONNREFUSED);
+      }
     }
   }
 

@@ -11,6 +11,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +39,18 @@ class UdpSocketTest {
     if (pair != null) {
       pair.close();
     }
+  }
+
+  /** Waits for a datagram, which may be held back until its neighbour is resolved. */
+  private static int next(IntSupplier receive) throws Exception {
+    int[] length = new int[1];
+    TwoNamespaces.await(
+        "a datagram",
+        () -> {
+          length[0] = receive.getAsInt();
+          return length[0] != -Errno.EAGAIN;
+        });
+    return length[0];
   }
 
   /** A raw socket that wants only some of what others receive. */
@@ -92,7 +105,7 @@ class UdpSocketTest {
       }
       PacketBuffer buffer = new PacketBuffer(arena, 100);
       for (int port = PORT; port <= PORT + 2; port++) {
-        assertThat(in.receive(buffer)).isEqualTo(29);
+        assertThat(next(() -> in.receive(buffer))).isEqualTo(29);
         assertThat(buffer.data().asByteBuffer().getShort(22)).isEqualTo((short) port);
       }
       assertThat(in.receive(buffer)).isEqualTo(-Errno.EAGAIN);
@@ -112,14 +125,14 @@ class UdpSocketTest {
       send(wanted, receiver, 199, 2);
       send(wanted, receiver, 200, 3);
       PacketBuffer buffer = new PacketBuffer(arena, 100);
-      assertThat(in.receive(buffer)).isEqualTo(1);
+      assertThat(next(() -> in.receive(buffer))).isEqualTo(1);
       assertThat(buffer.data().get(JAVA_BYTE, 0)).isEqualTo((byte) 3);
       assertThat(in.receive(buffer)).isEqualTo(-Errno.EAGAIN);
       assertThat(in.dropped()).isEqualTo(2);
       in.acceptAll();
       in.acceptAll();
       send(other, receiver, 1, 4);
-      assertThat(in.receive(buffer)).isEqualTo(1);
+      assertThat(next(() -> in.receive(buffer))).isEqualTo(1);
     }
   }
 

@@ -20,7 +20,7 @@ import dev.sluice.sync.machine.Timing;
 import dev.sluice.sync.simulation.MemoryStore;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,11 +56,16 @@ class SyncDriverTest {
     KeyChange.make(otherKey);
   }
 
+  /**
+   * The kernel gives a bound port to nobody else, but a server with SO_REUSEADDR may listen on it.
+   */
   @BeforeEach
-  void findPort() throws IOException {
-    try (var socket = new ServerSocket(0)) {
-      port = socket.getLocalPort();
-    }
+  void reservePort() throws IOException {
+    var socket = new Socket();
+    open.add(socket);
+    socket.setReuseAddress(true);
+    socket.bind(new InetSocketAddress(0));
+    port = socket.getLocalPort();
   }
 
   @AfterEach
@@ -93,6 +98,7 @@ class SyncDriverTest {
     two.with(key, port, ONE);
     until("in step", () -> one.inStep() && two.inStep());
     assertThat(one.store.all()).hasSize(30_000).isEqualTo(two.store.all());
+    until("its event", () -> !one.heard(SyncEvent.InStep.class).isEmpty());
     assertThat(one.heard(SyncEvent.InStep.class)).hasSize(1);
     assertThat(one.heard(SyncEvent.InStep.class).getFirst().snapshot()).isTrue();
     assertThat(one.heard(SyncEvent.Warning.class)).isEmpty();
@@ -212,7 +218,7 @@ class SyncDriverTest {
             !one.heard(SyncEvent.PeerRefused.class).isEmpty()
                 && !two.heard(SyncEvent.PeerRefused.class).isEmpty());
     assertThat(one.heard(SyncEvent.PeerRefused.class).toString()).contains("key");
-    assertThat(two.peer().taking().reason()).contains("key");
+    until("the reason", () -> two.peer().taking().reason().contains("key"));
     assertThat(two.store.size()).isZero();
 
     two.with(key, port, ONE);
@@ -233,6 +239,7 @@ class SyncDriverTest {
     one.with(changing, port, TWO);
     until("apart", () -> !one.inStep() && !two.inStep());
     until("refused", () -> two.peer().taking().reason().contains("key"));
+    until("its event", () -> !two.heard(SyncEvent.PeerLost.class).isEmpty());
     assertThat(two.heard(SyncEvent.PeerLost.class)).as("not when one was added").hasSize(1);
   }
 
@@ -244,7 +251,7 @@ class SyncDriverTest {
                 "-MIO::Socket::INET",
                 "-e",
                 "$s = IO::Socket::INET->new(LocalAddr => $ARGV[0], LocalPort => $ARGV[1],"
-                    + " Listen => 1); $| = 1; print \"here\\n\"; sleep 100",
+                    + " ReuseAddr => 1, Listen => 1); $| = 1; print \"here\\n\"; sleep 100",
                 ONE,
                 Integer.toString(port))
             .start();
@@ -259,7 +266,7 @@ class SyncDriverTest {
         .startsWith("perl (process " + holder.pid() + ") has TCP port " + port);
     holder.destroyForcibly();
     until("two takes", () -> two.inStep());
-    assertThat(one.driver.snapshot().fault()).isEmpty();
+    until("no fault", () -> one.driver.snapshot().fault().isEmpty());
     assertThat(one.heard(SyncEvent.Warning.class)).hasSize(1);
   }
 
@@ -272,7 +279,7 @@ class SyncDriverTest {
     until("one warning", () -> one.heard(SyncEvent.Warning.class).size() == 1);
     Files.copy(key, late);
     until("in step", () -> one.inStep() && two.inStep());
-    assertThat(one.driver.snapshot().fault()).isEmpty();
+    until("no fault", () -> one.driver.snapshot().fault().isEmpty());
   }
 
   @Test
@@ -348,11 +355,34 @@ class SyncDriverTest {
     until("others are served", () -> two.store.size() == 1_000_000);
   }
 
+  private static void confirmRound(PeerLink link) throws IOException {
+    Message first = link.read(Timing.PATIENCE);
+    while (first instanceof Message.NotYet) {
+      first = link.read(Timing.PATIENCE);
+    }
+    var round = (Message.Round) first;
+    assertThat(link.read(Timing.PATIENCE)).isInstanceOf(Message.End.class);
+    link.say(new Message.Have(round.table(), round.upTo()));
+  }
+
+  /** A silent director would lose its slot while a busy machine is still connecting the others. */
+  private static void confirmAllRounds(PeerLink link) {
+    try {
+      while (true) {
+        confirmRound(link);
+      }
+    } catch (IOException _) {
+      // The test has closed or replaced the connection.
+    }
+  }
+
   @Test
   void thereIsAMostOfThoseWhoTake() throws IOException {
     Node one = node(ONE, 1).with(key, port, TWO);
     for (int i = 1; i <= ConnectedReceivers.MOST; i++) {
-      PeerLink _ = director(i);
+      PeerLink link = director(i);
+      confirmRound(link); // shows that it has its slot
+      Thread _ = Thread.ofVirtual().start(() -> confirmAllRounds(link));
     }
     Node two = node(TWO, 1).with(key, port, ONE);
     until("refused", () -> two.peer().taking().reason().contains("which is the maximum"));

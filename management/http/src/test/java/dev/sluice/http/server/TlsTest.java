@@ -8,10 +8,10 @@ import dev.sluice.api.token.Token;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.http.CertificateSource;
 import dev.sluice.http.Listener;
+import dev.sluice.http.Site;
 import dev.sluice.http.answer.Desk;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,6 +75,8 @@ class TlsTest {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
                 "-genkeypair",
+                "-keysize",
+                algorithm.equals("RSA") ? "2048" : "256", // the defaults of certbot
                 "-alias",
                 name,
                 "-keyalg",
@@ -102,10 +104,7 @@ class TlsTest {
   }
 
   private OpenListener open(ServerTls tls) throws IOException {
-    int port;
-    try (var socket = new ServerSocket(0, 1, LOOPBACK)) {
-      port = socket.getLocalPort();
-    }
+    int port = Site.reservePort();
     return OpenListener.open(
         new Listener(LOOPBACK, port, List.of(), null, false), tls, desk::answer);
   }
