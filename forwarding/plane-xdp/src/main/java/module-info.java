@@ -6,4 +6,5 @@ module dev.sluice.plane.xdp {
 
   exports dev.sluice.plane.xdp;
   exports dev.sluice.plane.xdp.growth;
+  exports dev.sluice.plane.xdp.options;
 }

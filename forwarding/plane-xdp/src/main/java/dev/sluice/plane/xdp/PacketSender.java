@@ -8,6 +8,8 @@ import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.BpfSpec;
 import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.maps.BpfObjects;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Map;

@@ -5,6 +5,8 @@ import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.Clsact;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.plane.xdp.attach.PinDirectory;
+import dev.sluice.plane.xdp.options.Options;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 

@@ -1,6 +1,5 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
@@ -21,9 +20,41 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.plane.xdp.Programs.Part;
+import dev.sluice.plane.xdp.attach.Attachments;
+import dev.sluice.plane.xdp.attach.PinDirectory;
+import dev.sluice.plane.xdp.attach.PlaneDevices;
+import dev.sluice.plane.xdp.connection.ConnectionFilter;
+import dev.sluice.plane.xdp.connection.ConnectionTable;
+import dev.sluice.plane.xdp.connection.EndedServers;
+import dev.sluice.plane.xdp.connection.EvictionWatch;
+import dev.sluice.plane.xdp.connection.KeyCollisions;
+import dev.sluice.plane.xdp.flood.FloodMonitor;
+import dev.sluice.plane.xdp.flood.SynProxies;
+import dev.sluice.plane.xdp.flood.SynProxySwitch;
+import dev.sluice.plane.xdp.inspect.ServerQuestion;
+import dev.sluice.plane.xdp.inspect.TableReader;
+import dev.sluice.plane.xdp.inspect.Tracer;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.ServiceRecords;
+import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.MapSizes;
+import dev.sluice.plane.xdp.maps.PlaneClock;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.PlaneSettings;
+import dev.sluice.plane.xdp.maps.Programs;
+import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.maps.StartRefusal;
+import dev.sluice.plane.xdp.maps.TableResizer;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneSize;
+import dev.sluice.plane.xdp.route.IpsecRules;
+import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.service.ServiceTables;
+import dev.sluice.plane.xdp.service.TrafficCounters;
+import dev.sluice.plane.xdp.service.UnsupportedServices;
+import dev.sluice.plane.xdp.transfer.Migration;
+import dev.sluice.plane.xdp.transfer.SharedConnections;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -310,7 +341,7 @@ public final class XdpPlane implements Plane {
                   .filter(s -> UnsupportedServices.of(s).isEmpty())
                   .toList();
       carried = synProxies.possible(carried);
-      if (maps.hasFullNat() && carried.stream().anyMatch(XdpPlane::hasFullNat)) {
+      if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
         maps.programs().needFullNat();
       }
       ServiceTable table =
@@ -334,10 +365,6 @@ public final class XdpPlane implements Plane {
     } catch (BpfException e) {
       throw new PlaneException("the kernel refused a change of the plane: " + e.getMessage(), e);
     }
-  }
-
-  static boolean hasFullNat(ServiceTable.Service service) {
-    return service.reals().stream().anyMatch(r -> r.method() == ForwardingMethod.FULLNAT);
   }
 
   @Override
@@ -438,7 +465,7 @@ public final class XdpPlane implements Plane {
 
   /** The plane's size; an adopted plane may be larger than requested. */
   public PlaneSize size() {
-    return PlaneSize.of(maps);
+    return MapSizes.of(maps);
   }
 
   /** The memory of such a plane's tables, in bytes. */

@@ -20,6 +20,7 @@ import dev.sluice.plane.xdp.ClientAddressTest.Family;
 import dev.sluice.plane.xdp.ModelServer.Cookies;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.options.Options;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -10,6 +10,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.golden.IpvsVectors;
 import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -7,6 +7,8 @@ import dev.sluice.lvs.golden.IpvsVectors;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
+import dev.sluice.plane.xdp.options.Defence;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

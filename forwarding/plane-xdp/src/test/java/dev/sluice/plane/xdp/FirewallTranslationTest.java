@@ -12,6 +12,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -10,6 +10,7 @@ import dev.sluice.lvs.Plane.RealCounters;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -12,6 +12,8 @@ import dev.sluice.lvs.golden.RecordedTable;
 import dev.sluice.plane.xdp.ForwardNet.Heard;
 import dev.sluice.plane.xdp.ForwardVectors.Packet;
 import dev.sluice.plane.xdp.ForwardVectors.Vector;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,8 @@
 package dev.sluice.plane.xdp;
 
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.XdpMode;
+
 /** A plane on the devices of a {@link ForwardNet}'s director. To be used on that one's thread. */
 record ForwardPlane(XdpPlane plane, LoadedPrograms programs) implements AutoCloseable {
   static ForwardPlane open(XdpMode mode) {

@@ -10,6 +10,8 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.layout.XdpDevices;
+import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

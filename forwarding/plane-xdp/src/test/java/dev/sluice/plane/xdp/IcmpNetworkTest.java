@@ -12,6 +12,7 @@ import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.Probe;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.WebServer;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.Inet4Address;

@@ -9,6 +9,7 @@ import dev.sluice.lab.Command;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.ForwardNet.Heard;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Assumptions;

@@ -11,6 +11,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -4,7 +4,12 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.MapType;
-import dev.sluice.plane.xdp.Programs.Part;
+import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.ProgramSource;
+import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.options.Compatibility;
+import dev.sluice.plane.xdp.options.Options;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;

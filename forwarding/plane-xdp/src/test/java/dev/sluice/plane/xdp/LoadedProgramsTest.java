@@ -9,6 +9,8 @@ import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.MapType;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.Programs;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;

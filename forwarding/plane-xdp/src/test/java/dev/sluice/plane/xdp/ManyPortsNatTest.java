@@ -18,6 +18,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.ForwardNet.Heard;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

@@ -14,6 +14,8 @@ import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.TableDescription;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;

@@ -7,6 +7,8 @@ import dev.sluice.lab.LabProcess;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -12,6 +12,8 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
+import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.options.Options;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;

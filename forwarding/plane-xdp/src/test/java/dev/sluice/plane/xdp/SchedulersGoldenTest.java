@@ -23,6 +23,7 @@ import dev.sluice.lvs.golden.IpvsVectors.Vector;
 import dev.sluice.lvs.golden.RecordedTable;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;

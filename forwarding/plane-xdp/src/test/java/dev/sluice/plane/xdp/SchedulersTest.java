@@ -9,6 +9,8 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.options.Compatibility;
+import dev.sluice.plane.xdp.options.Options;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

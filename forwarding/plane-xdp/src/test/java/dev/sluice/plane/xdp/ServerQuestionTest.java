@@ -13,6 +13,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

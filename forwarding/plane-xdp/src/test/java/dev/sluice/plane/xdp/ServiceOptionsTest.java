@@ -15,6 +15,7 @@ import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

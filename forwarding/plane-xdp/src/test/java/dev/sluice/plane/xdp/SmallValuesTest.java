@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.maps.Machine;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

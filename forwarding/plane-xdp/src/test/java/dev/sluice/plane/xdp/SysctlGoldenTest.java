@@ -6,6 +6,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

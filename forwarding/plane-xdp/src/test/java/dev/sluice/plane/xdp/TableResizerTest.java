@@ -15,6 +15,7 @@ import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Event;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.TableResizer;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

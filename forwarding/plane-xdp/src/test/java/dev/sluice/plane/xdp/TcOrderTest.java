@@ -13,6 +13,7 @@ import dev.sluice.linux.bpf.IngressOrder;
 import dev.sluice.linux.bpf.Tcx;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.plane.xdp.attach.Attachments;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;

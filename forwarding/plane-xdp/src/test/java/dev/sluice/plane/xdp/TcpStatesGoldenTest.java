@@ -11,6 +11,7 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.golden.IpvsVectors;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,8 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
-import dev.sluice.plane.xdp.Programs.Part;
+import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

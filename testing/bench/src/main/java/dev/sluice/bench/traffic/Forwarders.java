@@ -12,7 +12,7 @@ import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.bpf.BpfLink;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
-import dev.sluice.plane.xdp.XdpMode;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;

@@ -12,7 +12,7 @@ import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfLink;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
-import dev.sluice.plane.xdp.XdpMode;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ServerSocket;

@@ -9,7 +9,7 @@ import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
 import dev.sluice.lab.LabProcess;
-import dev.sluice.plane.xdp.XdpMode;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp.growth;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.plane.xdp.PlaneSize;
+import dev.sluice.plane.xdp.options.PlaneSize;
 
 /** How large a plane has to become. Pure; {@link GrowingPlane} acts by it. */
 final class Growth {

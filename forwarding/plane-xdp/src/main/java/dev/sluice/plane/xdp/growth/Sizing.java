@@ -2,10 +2,10 @@ package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.plane.xdp.Compatibility;
-import dev.sluice.plane.xdp.IpvsSysctls;
-import dev.sluice.plane.xdp.Options;
-import dev.sluice.plane.xdp.PlaneSize;
+import dev.sluice.plane.xdp.options.Compatibility;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

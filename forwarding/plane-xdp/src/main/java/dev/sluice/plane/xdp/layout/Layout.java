@@ -91,6 +91,8 @@ public final class Layout {
   public static final int IPSEC_TO = 32770;
 
   public static final int IPSEC_FROM = 32772;
+
+  /** Bytes by which encryption makes a packet longer, at most. */
   public static final int IPSEC_BYTES = 128;
 
   public static final int ACCESS_KEY_BYTES = 24;

@@ -8,7 +8,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.PlaneSize;
+import dev.sluice.plane.xdp.options.PlaneSize;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.stream.IntStream;

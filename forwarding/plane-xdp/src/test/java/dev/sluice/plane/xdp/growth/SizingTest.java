@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
-import dev.sluice.plane.xdp.Options;
-import dev.sluice.plane.xdp.PlaneSize;
-import dev.sluice.plane.xdp.XdpMode;
 import dev.sluice.plane.xdp.XdpPlane;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.PlaneSize;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

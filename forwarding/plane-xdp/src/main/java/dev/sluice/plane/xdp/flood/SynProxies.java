@@ -1,0 +1,159 @@
+package dev.sluice.plane.xdp.flood;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.service.ProxiedNat;
+import dev.sluice.plane.xdp.service.Service;
+import dev.sluice.plane.xdp.service.ServiceTables;
+import dev.sluice.plane.xdp.service.TrafficCounters;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Which services can have a SYN proxy, and how the tables have them then. */
+public final class SynProxies {
+  private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
+
+  private final PlaneMaps maps;
+  private final ServiceTables tables;
+  private final TrafficCounters counting;
+
+  /** Why services have none, as the log has said. */
+  private Map<VirtualServer.Key, String> obstacles = Map.of();
+
+  /** Null: no service has had a SYN proxy. */
+  private @Nullable SynRetransmitter retransmitter;
+
+  private boolean used;
+  private boolean refused;
+  private boolean lacksRoom;
+
+  public SynProxies(PlaneMaps maps, ServiceTables tables, TrafficCounters counting) {
+    this.maps = maps;
+    this.tables = tables;
+    this.counting = counting;
+  }
+
+  /** These services, without a SYN proxy where there can be none; the log says why. */
+  public List<ServiceTable.Service> possible(List<ServiceTable.Service> services) {
+    Map<VirtualServer.Key, String> said = obstacles;
+    obstacles = new HashMap<>();
+    lacksRoom = false;
+    List<ServiceTable.Service> result = services.stream().map(this::possible).toList();
+    obstacles.forEach((service, why) -> {
+      if (!why.equals(said.get(service))) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "syn_proxy of {0} is off, and its servers receive every SYN: {1}",
+            service,
+            why);
+      }
+    });
+    return result;
+  }
+
+  /**
+   * Retransmits SYNs that servers have not answered; once a second.
+   *
+   * @param now jiffies
+   */
+  public void tick(int now, int jiffiesPerSecond) {
+    if (used && retransmitter == null) {
+      retransmitter = new SynRetransmitter(maps, now - jiffiesPerSecond);
+    }
+    if (retransmitter != null) {
+      retransmitter.tick(now, jiffiesPerSecond);
+    }
+  }
+
+  /** Whether a SYN proxy waits for a plane that has full NAT's tables. */
+  public boolean lacksRoom() {
+    return lacksRoom;
+  }
+
+  private ServiceTable.Service possible(ServiceTable.Service service) {
+    if (!service.features().synProxy().wanted()) {
+      return without(service);
+    }
+    ServiceTable.Service plain = service.with(service.features().withSynProxy(SynProxy.OFF));
+    if (!maps.hasFullNat()) {
+      lacksRoom = true;
+      return plain;
+    }
+    String obstacle = obstacle(service);
+    if (obstacle == null) {
+      used = true;
+      return withEach(service, ProxiedNat::of);
+    }
+    obstacles.put(service.key(), obstacle);
+    return without(plain);
+  }
+
+  /** Connections that a SYN proxy has opened go on when it is gone. */
+  private ServiceTable.Service without(ServiceTable.Service service) {
+    Service known = maps.hasFullNat() ? tables.service(service.key()) : null;
+    if (known == null || !known.fullNat) {
+      return service;
+    }
+    return withEach(
+        service,
+        real -> {
+          Service.Real there = known.reals.getOrDefault(real.key(), known.trash.get(real.key()));
+          return there != null && ProxiedNat.is(there.fullNat) && counting.hasEntries(there.number)
+              ? ProxiedNat.of(real)
+              : real;
+        });
+  }
+
+  private static ServiceTable.Service withEach(ServiceTable.Service s, UnaryOperator<Real> change) {
+    return new ServiceTable.Service(
+        s.key(),
+        s.scheduling(),
+        s.persistence(),
+        s.features(),
+        s.reals().stream().map(change).toList());
+  }
+
+  /** Servers that were added since the file was read may be of any kind. */
+  private @Nullable String obstacle(ServiceTable.Service service) {
+    int family = AddressBytes.family(service.key().address());
+    for (Real real : service.reals()) {
+      if (!real.method().translates()) {
+        return real.key() + " has neither NAT nor FNAT";
+      }
+      if (AddressBytes.family(real.key().address()) != family) {
+        return real.key() + " is of another IP version than its clients";
+      }
+      if (tables.isHere(real.key())) {
+        return real.key() + " is a program on this machine, which net.ipv4.tcp_syncookies protects";
+      }
+      if (real.method() == ForwardingMethod.NAT
+          && tables.ipsec().rules().mayDemand(null, real.key().address(), 0)) {
+        return "an IPsec policy demands encryption on the way to " + real.key();
+      }
+    }
+    return isLoaded() ? null : "this kernel makes no SYN cookies for it (Linux 6.0 and later do)";
+  }
+
+  /** Whether the kernel has taken the programs. */
+  private boolean isLoaded() {
+    if (!refused) {
+      try {
+        maps.programs().needFullNat();
+        maps.programs().needSynProxy();
+      } catch (BpfException e) {
+        refused = true;
+        LOG.log(System.Logger.Level.DEBUG, "no SYN proxy", e);
+      }
+    }
+    return !refused;
+  }
+}

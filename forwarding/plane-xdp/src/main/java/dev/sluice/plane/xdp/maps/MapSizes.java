@@ -1,0 +1,50 @@
+package dev.sluice.plane.xdp.maps;
+
+import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.options.PlaneSize;
+import java.util.Map;
+
+/** Reads how much a plane's existing maps can hold. */
+public final class MapSizes {
+  private MapSizes() {}
+
+  public static PlaneSize of(PlaneMaps maps) {
+    return new PlaneSize(
+        // There are two places for each.
+        (int) (maps.connections.byteSize() / Layout.CONN_BYTES / 2),
+        maps.serviceLimit() - 1,
+        maps.realLimit() - 1,
+        (int) (maps.pool.byteSize() / Integer.BYTES),
+        maps.hasFullNat());
+  }
+
+  /**
+   * Whether a plane's tables are large enough.
+   *
+   * @param maps that plane's
+   * @param wanted entries by table; where one is too small, none of the others becomes smaller than
+   *     it is there
+   */
+  static boolean suffices(Map<String, BpfMap> maps, Map<String, Integer> wanted) {
+    boolean suffices = true;
+    for (Layout.MapShape shape : Layout.MAPS) {
+      BpfMap map = maps.get(shape.name());
+      Integer entries = wanted.get(shape.name());
+      if (map != null && entries != null) {
+        suffices &= entries <= shape.entries(map.info());
+      }
+    }
+    if (!suffices) {
+      for (Layout.MapShape shape : Layout.MAPS) {
+        BpfMap map = maps.get(shape.name());
+        if (map != null) {
+          wanted.computeIfPresent(
+              shape.name(), (_, entries) -> Math.max(entries, shape.entries(map.info())));
+        }
+      }
+      PlaneMaps.matchFullNat(wanted);
+    }
+    return suffices;
+  }
+}

@@ -1,0 +1,507 @@
+package dev.sluice.plane.xdp.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.linux.KernelVersion;
+import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.linux.bpf.BpfFs;
+import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.linux.bpf.BpfObject;
+import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.linux.bpf.BpfSpec;
+import dev.sluice.plane.xdp.layout.KernelTables;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.ServiceIndex;
+import dev.sluice.plane.xdp.layout.TableDescription;
+import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.options.Options;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/** The plane's maps and programs, newly made or taken over from the pins of a running plane. */
+public final class PlaneMaps implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
+
+  /** The prefix of the files of pinned maps. */
+  static final String PIN = "map-";
+
+  /** Entries of the tables of full NAT where no server needs it. */
+  private static final int NO_FULL_NAT = 16;
+
+  /** So a lock is as seldom taken with many processors as with few. */
+  private static final int LOCKS_PER_PROCESSOR = 2048;
+
+  /** By the names of {@link Layout#MAPS}. */
+  private final Map<String, BpfMap> maps;
+
+  private final Programs programs;
+  private final boolean adopted;
+  private final boolean replaces;
+
+  public final MemorySegment serviceTable;
+  public final MemorySegment natTable;
+  public final MemorySegment services;
+  public final MemorySegment drops;
+  public final MemorySegment pool;
+  public final MemorySegment reals;
+  public final MemorySegment tunnels;
+  public final MemorySegment loads;
+  public final MemorySegment owns;
+  public final MemorySegment traffic;
+  public final MemorySegment connections;
+  public final MemorySegment embryos;
+  public final MemorySegment presence;
+  public final MemorySegment clients6;
+  public final MemorySegment embryos6;
+  public final MemorySegment devices;
+  public final MemorySegment sources;
+  public final MemorySegment localAddresses;
+  public final MemorySegment rules;
+  public final MemorySegment config;
+
+  private PlaneMaps(
+      Map<String, BpfMap> maps, Programs programs, boolean adopted, boolean replaces) {
+    this.maps = maps;
+    this.programs = programs;
+    this.adopted = adopted;
+    this.replaces = replaces;
+    serviceTable = map("service_table").mmap();
+    natTable = map("nat_table").mmap();
+    services = map("services").mmap();
+    drops = map("drops").mmap();
+    pool = map("pool").mmap();
+    reals = map("reals").mmap();
+    tunnels = map("tunnels").mmap();
+    loads = map("loads").mmap();
+    owns = map("owns").mmap();
+    traffic = map("traffic").mmap();
+    connections = map("conns").mmap();
+    embryos = map("embryos").mmap();
+    presence = map("presence").mmap();
+    clients6 = map("clients6").mmap();
+    embryos6 = map("embryos6").mmap();
+    devices = map("devices").mmap();
+    sources = map("sources").mmap();
+    localAddresses = map("local_addresses").mmap();
+    rules = map("rules").mmap();
+    config = map(Layout.CONFIG_MAP).mmap();
+  }
+
+  /**
+   * Takes over the plane that runs here, or makes one.
+   *
+   * @param fs null: nothing is pinned
+   * @param parts what is needed at once; all else is loaded when it is asked for
+   */
+  public static PlaneMaps open(
+      Options options, boolean testClock, @Nullable BpfFs fs, Path directory, Set<Part> parts) {
+    Map<String, Integer> sizes = sizes(options);
+    if (fs != null) {
+      Map<String, BpfMap> pinned = pinned(fs, directory, sizes);
+      if (!pinned.isEmpty()) {
+        return adopt(pinned, testClock, fs, directory, parts);
+      }
+    }
+    ProgramSource small = new ProgramSource(Machine.here(), false, testClock);
+    if (!KernelTables.canBeWhole(sizes)) {
+      return make(sizes, small, fs, directory, parts);
+    }
+    try {
+      ProgramSource whole = new ProgramSource(Machine.here(), true, testClock);
+      return make(sizes, whole, fs, directory, withDoubtful(parts));
+    } catch (BpfException e) {
+      // Before Linux 6.9 the verifier counts the stack in larger steps, and may find it too small.
+      PlaneMaps slower = make(sizes, small, fs, directory, parts);
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the plane forwards with its slower programs, as this kernel refuses the others: {0};"
+              + " Linux 6.9 or later should take them",
+          e.getMessage());
+      return slower;
+    }
+  }
+
+  /**
+   * Programs that the kernel may refuse have to be tried while the tables can still become others.
+   */
+  private static Set<Part> withDoubtful(Set<Part> parts) {
+    return KernelVersion.current().atLeast(6, 9) ? parts : Part.everywhere();
+  }
+
+  private static PlaneMaps adopt(
+      Map<String, BpfMap> pinned, boolean testClock, BpfFs fs, Path directory, Set<Part> parts) {
+    ProgramSource source =
+        new ProgramSource(Machine.here(), KernelTables.areWhole(pinned), testClock);
+    PlaneMaps made = new PlaneMaps(pinned, new Programs(source, pinned), true, false);
+    try {
+      made.programs.pinnedIn(fs, directory);
+      made.programs.need(parts);
+      return made;
+    } catch (RuntimeException e) {
+      made.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Makes new tables.
+   *
+   * @param sizes their entries by name
+   * @param source how they and their programs are made
+   */
+  public static PlaneMaps make(
+      Map<String, Integer> sizes,
+      ProgramSource source,
+      @Nullable BpfFs fs,
+      Path directory,
+      Set<Part> parts) {
+    boolean replaces = fs != null && !pins(fs, directory).isEmpty();
+    Set<Part> needed = EnumSet.of(Part.CLOCK);
+    needed.addAll(parts);
+    if (replaces) {
+      needed.add(Part.MIGRATION);
+      needed.add(Part.TOTALS);
+    }
+    PlaneMaps made = make(sizes, source, needed, replaces);
+    try {
+      made.programs.need(needed);
+      made.initialise();
+      if (fs != null && !replaces) {
+        made.pin(fs, directory);
+      } else if (fs != null) {
+        OldPlane.copySecrets(fs, directory, made);
+      }
+      return made;
+    } catch (RuntimeException e) {
+      made.close();
+      throw e;
+    }
+  }
+
+  /** The first object makes all maps but the large tables, so it has what is needed of it. */
+  private static PlaneMaps make(
+      Map<String, Integer> sizes, ProgramSource source, Set<Part> needed, boolean replaces) {
+    Map<String, BpfMap> tables = source.whole() ? KernelTables.create(sizes) : Map.of();
+    try {
+      BpfSpec spec = withMaps(source.spec(Part.CLOCK.object), tables);
+      for (var size : sizes.entrySet()) {
+        if (!tables.containsKey(size.getKey())) {
+          spec = spec.withMaxEntries(size.getKey(), size.getValue());
+        }
+      }
+      List<Part> first =
+          needed.stream().filter(part -> part.object.equals(Part.CLOCK.object)).toList();
+      BpfObject object = masks(spec, sizes).withPrograms(ProgramSource.names(first)).load();
+      Map<String, BpfMap> maps = new HashMap<>();
+      for (Layout.MapShape shape : Layout.MAPS) {
+        maps.put(shape.name(), object.map(shape.name()).duplicate());
+      }
+      Programs programs = new Programs(source, maps);
+      programs.add(object, first);
+      return new PlaneMaps(maps, programs, false, replaces);
+    } finally {
+      tables.values().forEach(BpfMap::close);
+    }
+  }
+
+  /**
+   * Programs and maps as they are, for another plane that is pinned nowhere; its maps are as new.
+   */
+  public PlaneMaps again() {
+    Map<String, BpfMap> same = new HashMap<>();
+    maps.forEach((name, map) -> same.put(name, map.duplicate()));
+    PlaneMaps made = new PlaneMaps(same, programs.duplicate(same), false, false);
+    made.initialise();
+    return made;
+  }
+
+  /** Programs for tables that exist. */
+  static BpfSpec reuse(BpfSpec spec, Map<String, BpfMap> existing) {
+    return masks(withMaps(spec, existing), entries(existing));
+  }
+
+  /** With existing maps in place of new ones. */
+  private static BpfSpec withMaps(BpfSpec spec, Map<String, BpfMap> existing) {
+    BpfSpec result = spec;
+    for (Layout.MapShape shape : Layout.MAPS) {
+      BpfMap map = existing.get(shape.name());
+      if (map != null && has(spec, shape)) {
+        result = result.withMap(shape.name(shape.isWhole(map.info())), map);
+      }
+    }
+    return result;
+  }
+
+  private static boolean has(BpfSpec spec, Layout.MapShape shape) {
+    // The variable in the section of the settings has a name of its own.
+    return spec.hasMap(shape.name()) || shape.name().equals(Layout.CONFIG_MAP);
+  }
+
+  /** How many entries tables have, by name. */
+  static Map<String, Integer> entries(Map<String, BpfMap> maps) {
+    Map<String, Integer> entries = new HashMap<>();
+    for (Layout.MapShape shape : Layout.MAPS) {
+      BpfMap map = maps.get(shape.name());
+      if (map != null) {
+        entries.put(shape.name(), shape.entries(map.info()));
+      }
+    }
+    return entries;
+  }
+
+  /** Programs that work on this plane's tables, where they have maps of the same names. */
+  public BpfSpec share(BpfSpec spec) {
+    BpfSpec result = spec;
+    Map<String, Integer> sizes = new HashMap<>();
+    for (Layout.MapShape shape : Layout.MAPS) {
+      if (has(spec, shape)) {
+        BpfMap map = map(shape.name());
+        result = result.withMap(shape.name(shape.isWhole(map.info())), map);
+        sizes.put(shape.name(), shape.entries(map.info()));
+      }
+    }
+    return masks(result, sizes);
+  }
+
+  /** The tables' sizes for the programs; of those that are not named the least. */
+  public static BpfSpec masks(BpfSpec spec, Map<String, Integer> sizes) {
+    BpfSpec result = spec;
+    for (var constant : constants(sizes).entrySet()) {
+      result = result.withConstant(constant.getKey(), constant.getValue());
+    }
+    return result;
+  }
+
+  /** The constants by their names in {@code include/maps.h}. */
+  static Map<String, Long> constants(Map<String, Integer> sizes) {
+    int reals = sizes.getOrDefault("reals", 16);
+    Map<String, Long> constants = new HashMap<>();
+    constants.put("service_mask", sizes.getOrDefault("service_table", 16) - 1L);
+    constants.put("nat_mask", sizes.getOrDefault("nat_table", 16) - 1L);
+    constants.put("services_mask", sizes.getOrDefault("services", 16) - 1L);
+    constants.put("pool_mask", sizes.getOrDefault("pool", 16) - 1L);
+    constants.put("real_mask", reals - 1L);
+    constants.put("traffic_row", (long) reals * Layout.TRAFFIC_BYTES);
+    constants.put("processor_mask", sizes.getOrDefault("traffic", reals) / reals - 1L);
+    constants.put("own_mask", sizes.getOrDefault("owns", 16) - 1L);
+    constants.put("lock_mask", sizes.getOrDefault("locks", 16) - 1L);
+    constants.put("conn_mask", sizes.getOrDefault("conns", 16) - 1L);
+    constants.put("presence_mask", sizes.getOrDefault("presence", 16) - 1L);
+    constants.put("embryo_mask", sizes.getOrDefault("embryos", 16) - 1L);
+    constants.put("source_mask", sizes.getOrDefault("sources", 16) - 1L);
+    constants.put("given_mask", sizes.getOrDefault("given_ports", 16) - 1L);
+    constants.put("given_embryo_mask", sizes.getOrDefault("given_embryos", 16) - 1L);
+    constants.put("local_mask", sizes.getOrDefault("local_ports", 16) - 1L);
+    return constants;
+  }
+
+  /** Entries of the tables by name. */
+  public static Map<String, Integer> sizes(Options o) {
+    Map<String, Integer> sizes = new LinkedHashMap<>();
+    sizes.put("service_table", ServiceIndex.bucketsFor(o.services()));
+    sizes.put("nat_table", ServiceIndex.bucketsFor(o.reals()));
+    int reals = KernelTables.power(o.reals() + 1);
+    sizes.put("services", KernelTables.power(o.services() + 1));
+    sizes.put("drops", KernelTables.power(o.services() + 1));
+    sizes.put("pool", KernelTables.power(o.poolPicks() / Layout.POOL_LINE));
+    sizes.put("reals", reals);
+    sizes.put("tunnels", reals);
+    sizes.put("loads", reals);
+    // A row for each processor that there may ever be.
+    int processors = Integer.highestOneBit(2 * BpfMap.possibleCpus() - 1);
+    sizes.put("traffic", Math.multiplyExact(reals, processors));
+    sizes.put("owns", Layout.OWN_SLOTS * processors);
+    sizes.put("busy_marks", Layout.OWN_SLOTS);
+    sizes.put("locks", LOCKS_PER_PROCESSOR * processors);
+    // Two places for each connection: then hardly any finds both of its sets full.
+    sizes.put("conns", 2 * o.connections() / Layout.WAYS);
+    sizes.put("embryos", o.embryonic() / Layout.WAYS);
+    // Two filters, a byte for each set, in words.
+    sizes.put("presence", 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
+    sizes.put("clients6", 2 * o.connections() / Layout.WAYS);
+    sizes.put("hints", o.connections() / Layout.WAYS);
+    sizes.put("embryos6", o.embryonic() / Layout.WAYS);
+    sizes.put("devices", Layout.DEVICES);
+    sizes.put("sources", o.fullNat() ? reals : NO_FULL_NAT);
+    sizes.put("local_addresses", Layout.LOCALS);
+    matchFullNat(sizes);
+    return sizes;
+  }
+
+  /** Gives the tables of full NAT the sizes that belong to the others', if there is any. */
+  static void matchFullNat(Map<String, Integer> sizes) {
+    boolean any = sizes.getOrDefault("sources", 0) > NO_FULL_NAT;
+    int sets = sizes.getOrDefault("conns", 16);
+    sizes.put("sources", any ? sizes.getOrDefault("reals", 16) : NO_FULL_NAT);
+    sizes.put("given_ports", any ? sets : NO_FULL_NAT);
+    sizes.put("given_embryos", any ? sizes.getOrDefault("embryos", 16) : NO_FULL_NAT);
+    int ports = any ? sets * Layout.WAYS / 2 : NO_FULL_NAT;
+    sizes.put("local_ports", ports);
+    sizes.put("proxied_ports", ports);
+  }
+
+  /** The memory that the tables of such a plane take. */
+  public static long bytes(Options options) {
+    Map<String, Integer> sizes = sizes(options);
+    return Layout.MAPS.stream()
+        .mapToLong(shape -> (long) sizes.getOrDefault(shape.name(), 0) * shape.valueSize())
+        .sum();
+  }
+
+  /**
+   * The maps of a running plane that our programs can work with; empty: there is none, or it has
+   * other tables, or smaller ones. Then it stays pinned until ours replaces it.
+   *
+   * @param sizes what ours need; where it has to be replaced for one of them, no other becomes
+   *     smaller than it is there
+   */
+  private static Map<String, BpfMap> pinned(BpfFs fs, Path directory, Map<String, Integer> sizes) {
+    Map<String, BpfMap> found = new LinkedHashMap<>();
+    String obstacle = null;
+    for (Layout.MapShape shape : Layout.MAPS) {
+      OptionalInt fd = fs.get(pin(directory, shape.pin()));
+      if (fd.isPresent()) {
+        BpfMap map = BpfMap.adopt(fd.getAsInt());
+        found.put(shape.name(), map);
+        if (!shape.matches(map.info())) {
+          obstacle = "its map " + shape.name() + " has another shape";
+        }
+      } else {
+        obstacle = "its map " + shape.name() + " is missing";
+      }
+    }
+    if (found.isEmpty()) {
+      return found;
+    }
+    BpfMap config = found.get(Layout.CONFIG_MAP);
+    if (obstacle == null && config != null) {
+      MemorySegment c = config.mmap();
+      int version = c.get(JAVA_INT, Layout.CONFIG_LAYOUT);
+      if (c.get(JAVA_INT, Layout.CONFIG_MAGIC) != Layout.MAGIC || version != Layout.VERSION) {
+        obstacle = "its tables have layout " + version + ", ours have " + Layout.VERSION;
+      }
+    }
+    if (obstacle == null && MapSizes.suffices(found, sizes)) {
+      return found;
+    }
+    found.values().forEach(BpfMap::close);
+    if (obstacle == null) {
+      LOG.log(System.Logger.Level.DEBUG, "the running plane is replaced by a larger one");
+    } else if (OldPlane.isReadable(fs, directory)) {
+      LOG.log(
+          System.Logger.Level.INFO,
+          "the running plane is replaced with the first table: {0}",
+          obstacle);
+    } else {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the running plane cannot be adopted and is replaced: {0}; its connections are" + " lost",
+          obstacle);
+    }
+    return Map.of();
+  }
+
+  public static Path pin(Path directory, String name) {
+    return directory.resolve(PIN + name);
+  }
+
+  /** Takes the place of the plane that is pinned there. */
+  public void pinInPlace(BpfFs fs, Path directory) {
+    unpin(fs, directory);
+    pin(fs, directory);
+  }
+
+  private void pin(BpfFs fs, Path directory) {
+    for (Layout.MapShape shape : Layout.MAPS) {
+      fs.pin(map(shape.name()).fd(), pin(directory, shape.pin()));
+    }
+    programs.pinnedIn(fs, directory);
+  }
+
+  /** Removes the pins of maps and programs, also of those that only another version has. */
+  public static void unpin(BpfFs fs, Path directory) {
+    for (Path pin : pins(fs, directory)) {
+      boolean _ = fs.unpin(pin);
+    }
+  }
+
+  /** The files of pinned maps, from any version. */
+  public static List<Path> pins(BpfFs fs, Path directory) {
+    return fs.list(directory).stream()
+        .filter(file -> file.startsWith(PIN))
+        .map(directory::resolve)
+        .toList();
+  }
+
+  private void initialise() {
+    config.set(JAVA_INT, Layout.CONFIG_MAGIC, Layout.MAGIC);
+    config.set(JAVA_INT, Layout.CONFIG_LAYOUT, Layout.VERSION);
+    config.set(JAVA_LONG, Layout.CONFIG_SEED, ThreadLocalRandom.current().nextLong());
+    drawFactors();
+    TableResizer.begin(this, 0);
+    TableDescription.ours().write(map(Layout.TABLE_DESCRIPTION).mmap());
+  }
+
+  /** Draws the factors for the hashes of clients, which decide where connections lie. */
+  public void drawFactors() {
+    for (long at = Layout.CONFIG_FACTORS; at < Layout.CONFIG_SETS_IN_USE; at += Long.BYTES) {
+      config.set(JAVA_LONG, at, ThreadLocalRandom.current().nextLong() | 1);
+    }
+  }
+
+  /** Whether a running plane was taken over. */
+  public boolean adopted() {
+    return adopted;
+  }
+
+  /** Whether another plane is pinned in our place, until ours has its first table. */
+  public boolean replaces() {
+    return replaces;
+  }
+
+  /** A program; one that nobody needed before is loaded now, which may take a second. */
+  public BpfProgram program(String name) {
+    return programs.get(name);
+  }
+
+  public Programs programs() {
+    return programs;
+  }
+
+  public BpfMap map(String name) {
+    BpfMap map = maps.get(name);
+    if (map == null) {
+      throw new IllegalArgumentException("no map " + name);
+    }
+    return map;
+  }
+
+  /** Whether there is room for the ports of full NAT. */
+  public boolean hasFullNat() {
+    return sources.byteSize() == (long) realLimit() * Layout.SOURCE_BYTES;
+  }
+
+  public int serviceLimit() {
+    return (int) (services.byteSize() / Layout.SERVICE_BYTES);
+  }
+
+  public int realLimit() {
+    return (int) (reals.byteSize() / Layout.REAL_BYTES);
+  }
+
+  @Override
+  public void close() {
+    programs.close();
+    maps.values().forEach(BpfMap::close);
+  }
+}

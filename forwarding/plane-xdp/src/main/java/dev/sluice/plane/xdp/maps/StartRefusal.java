@@ -1,0 +1,62 @@
+package dev.sluice.plane.xdp.maps;
+
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.PlaneException;
+import org.jspecify.annotations.Nullable;
+
+/** Why the kernel does not take a plane: the limits of a process or machine, with the remedy. */
+public final class StartRefusal {
+  private static final System.Logger LOG = System.getLogger(StartRefusal.class.getName());
+  private static final int ENFILE = 23;
+  private static final int EMFILE = 24;
+
+  private StartRefusal() {}
+
+  /**
+   * In words, the remedy behind {@code "; remedy: "}.
+   *
+   * @param bytes that the plane's tables take
+   */
+  public static PlaneException of(Throwable fault, long bytes) {
+    SyscallException refusal = refusal(fault);
+    String message = String.valueOf(fault.getMessage());
+    // The verifier's words are many lines, and nobody but a developer can use them.
+    boolean verbose = message.lines().count() > 1;
+    LOG.log(
+        verbose ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+        "the plane cannot start: {0}",
+        message);
+    String why =
+        switch (refusal == null ? 0 : refusal.errno()) {
+          case EMFILE ->
+              "the daemon may not open as many files as its tables need; remedy: restart it with"
+                  + " LimitNOFILE=524288 in its service, or after 'ulimit -n 524288'";
+          case ENFILE ->
+              "this machine has no more open files to give; remedy: sysctl -w"
+                  + " fs.file-max=1000000 && sluice reload";
+          case Errno.EPERM ->
+              "the daemon may not load its tables and programs; remedy: run it as root, or with"
+                  + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN";
+          case Errno.ENOMEM ->
+              "its tables take "
+                  + (bytes >> 20)
+                  + " MB, and there is not so much memory; remedy: free some, or allow the service"
+                  + " more (MemoryMax), then: sluice reload";
+          default ->
+              fault instanceof SyscallException s
+                  ? "the kernel refuses its tables and programs (" + Errno.text(s.errno()) + ")"
+                  : message.lines().findFirst().orElse(message);
+        };
+    return new PlaneException("nothing is forwarded: " + why, fault);
+  }
+
+  private static @Nullable SyscallException refusal(Throwable fault) {
+    for (Throwable t = fault; t != null; t = t.getCause()) {
+      if (t instanceof SyscallException found) {
+        return found;
+      }
+    }
+    return null;
+  }
+}

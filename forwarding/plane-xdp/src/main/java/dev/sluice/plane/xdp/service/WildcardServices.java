@@ -1,0 +1,233 @@
+package dev.sluice.plane.xdp.service;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import dev.sluice.config.PortRange;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.bpf.Jiffies;
+import dev.sluice.lvs.ServiceTable.MarkRule;
+import dev.sluice.lvs.ServiceTable.Ports;
+import dev.sluice.lvs.ServiceTable.Prefix;
+import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import java.lang.foreign.MemorySegment;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes what the programs try besides an exact match: match rules of firewall marks, FTP's data
+ * connections, services of all ports. Each has a bit in the programs' settings, so a plane without
+ * them spends no time on them.
+ */
+final class WildcardServices {
+  private static final String TOO_MANY_RULES =
+      "a plane holds " + Layout.RULES + " match rules of firewall marks, the first ones apply";
+
+  private final PlaneMaps maps;
+  private final RealServerRecords lines;
+  private List<MarkRule> rules = List.of();
+  private List<Integer> written = List.of();
+  private int found;
+  private final Ipsec ipsec;
+  private boolean traced;
+  private boolean tracked;
+  private boolean published;
+
+  WildcardServices(PlaneMaps maps, RealServerRecords lines, Ipsec ipsec) {
+    this.ipsec = ipsec;
+    this.maps = maps;
+    this.lines = lines;
+  }
+
+  /**
+   * Writes rules and bits for the services that the plane has now.
+   *
+   * @param capacity gets the services whose rules are too many
+   */
+  void write(Collection<Service> services, List<MarkRule> wanted, CapacityCheck capacity) {
+    Map<VirtualServer.Key, Integer> marks = new HashMap<>();
+    int bits = services.stream().mapToInt(s -> features(s, marks)).reduce(0, (a, b) -> a | b);
+    List<MarkRule> inUse =
+        wanted.stream()
+            .filter(r -> marks.containsKey(VirtualServer.Key.ofMark(r.mark(), r.ipVersion())))
+            .toList();
+    if (inUse.size() > Layout.RULES) {
+      inUse.stream()
+          .skip(Layout.RULES)
+          .map(r -> VirtualServer.Key.ofMark(r.mark(), r.ipVersion()))
+          .distinct()
+          .forEach(key -> capacity.leaveOut(key, TOO_MANY_RULES));
+      inUse = inUse.subList(0, Layout.RULES);
+    }
+    List<Integer> numbers = new ArrayList<>();
+    for (MarkRule r : inUse) {
+      numbers.add(marks.getOrDefault(VirtualServer.Key.ofMark(r.mark(), r.ipVersion()), 0));
+      numbers.add(ifindex(r.device()));
+    }
+    if (!inUse.equals(rules) || !numbers.equals(written)) {
+      // None while they change: a packet must not see half of one.
+      SharedMemory.putInt(maps.config, Layout.CONFIG_RULES, 0);
+      SharedMemory.letProgramsPass();
+      for (int i = 0; i < inUse.size(); i++) {
+        rule(i, inUse.get(i), numbers.get(2 * i), numbers.get(2 * i + 1));
+      }
+      SharedMemory.letProgramsPass();
+      SharedMemory.putInt(maps.config, Layout.CONFIG_RULES, inUse.size());
+      rules = inUse;
+      written = List.copyOf(numbers);
+    }
+    bits |= inUse.isEmpty() ? 0 : Layout.FEATURE_RULES;
+    found = bits;
+    write();
+    writeCommon(services);
+  }
+
+  /** The bits that a service needs; one of a firewall mark is added to {@code marks}. */
+  private static int features(Service s, Map<VirtualServer.Key, Integer> marks) {
+    int bits = s.fullNat ? Layout.FEATURE_FULL : 0;
+    if (s.removed) {
+      return bits;
+    }
+    if (s.key.mark() != 0) {
+      marks.put(s.key, s.number);
+    } else if (s.key.port() == 0) {
+      bits |= Layout.FEATURE_PORTS;
+    } else if (s.key.port() == 21
+        && s.key.protocol() == Protocol.TCP
+        && s.persistence.timeoutSeconds() > 0) {
+      bits |= Layout.FEATURE_FTP;
+    }
+    bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
+    return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
+  }
+
+  /** A service has got a server with full NAT since the last table. */
+  void enableFullNat() {
+    found |= Layout.FEATURE_FULL;
+    write();
+  }
+
+  /** The rules in force. */
+  List<MarkRule> rules() {
+    return rules;
+  }
+
+  /** Turns the fast path off while packets are traced. */
+  void trace(boolean on) {
+    traced = on;
+    write();
+  }
+
+  /**
+   * Goes by what the firewall does.
+   *
+   * @param asks conntrack is asked whose packets are that open nothing here yet
+   * @param sendsOn packets for servers on this machine may be sent on to others
+   */
+  void firewall(boolean asks, boolean sendsOn) {
+    tracked = asks;
+    published = sendsOn;
+    write();
+  }
+
+  /** Writes the bits again, as something else than services may have changed. */
+  void write() {
+    int bits =
+        found
+            | (traced ? Layout.FEATURE_TRACE : 0)
+            | (tracked ? Layout.FEATURE_TRACKED : 0)
+            | (published ? Layout.FEATURE_PUBLISHED : 0)
+            | (ipsec.rules().isEmpty() ? 0 : Layout.FEATURE_IPSEC);
+    SharedMemory.putInt(maps.config, Layout.CONFIG_FEATURES, bits);
+    lines.fastPath((bits & Layout.NO_FAST_PATH) == 0);
+  }
+
+  /** Writes which ports full NAT may use. */
+  void ports(PortRange ports) {
+    maps.config.set(JAVA_SHORT, Layout.CONFIG_FIRST_PORT, (short) PortRange.FIRST);
+    maps.config.set(JAVA_SHORT, Layout.CONFIG_GAP_FROM, (short) ports.gapFrom());
+    maps.config.set(JAVA_SHORT, Layout.CONFIG_GAP, (short) ports.gap());
+    SharedMemory.putInt(maps.config, Layout.CONFIG_PORTS, ports.count());
+  }
+
+  /**
+   * Writes the shortest timeout of any service: until then an entry has not expired, and
+   * stages/fast.h need not look up the service's own.
+   */
+  void writeCommon(Collection<Service> services) {
+    int common = Math.min(timeout(ConnectionState.ESTABLISHED), timeout(ConnectionState.UDP));
+    int own = services.stream().mapToInt(WildcardServices::shortestTimeout).min().orElse(common);
+    SharedMemory.putInt(maps.config, Layout.CONFIG_COMMON, Math.min(common, own));
+  }
+
+  private static int shortestTimeout(Service service) {
+    Timeouts own = service.features.timeouts();
+    return Math.min(jiffies(own.tcp()), jiffies(own.udp()));
+  }
+
+  private static int jiffies(int seconds) {
+    return seconds == 0 ? Integer.MAX_VALUE : seconds * Jiffies.perSecond();
+  }
+
+  private int timeout(ConnectionState state) {
+    return maps.config.get(JAVA_INT, Layout.CONFIG_TIMEOUT + state.number() * 4L);
+  }
+
+  /** 0: anywhere; -1: there is no such device now, so nothing fits. */
+  private static int ifindex(String device) {
+    if (device.isEmpty()) {
+      return 0;
+    }
+    try {
+      NetworkInterface found = NetworkInterface.getByName(device);
+      return found == null ? -1 : found.getIndex();
+    } catch (SocketException e) {
+      return -1;
+    }
+  }
+
+  private void rule(int place, MarkRule r, int service, int ifindex) {
+    long at = (long) place * Layout.RULE_BYTES;
+    MemorySegment line = maps.rules.asSlice(at, Layout.RULE_BYTES);
+    line.fill((byte) 0);
+    line.set(JAVA_INT, Layout.RULE_SERVICE, service);
+    line.set(JAVA_INT, Layout.RULE_IFINDEX, ifindex);
+    prefix(line, Layout.RULE_SOURCE, Layout.RULE_SOURCE_MASK, r.source());
+    prefix(line, Layout.RULE_DESTINATION, Layout.RULE_DESTINATION_MASK, r.destination());
+    ports(line, Layout.RULE_SOURCE_PORTS, r.sourcePorts());
+    ports(line, Layout.RULE_DESTINATION_PORTS, r.destinationPorts());
+    Protocol protocol = r.protocol();
+    line.set(JAVA_BYTE, Layout.RULE_PROTOCOL, (byte) (protocol == null ? 0 : protocol.number()));
+    line.set(JAVA_BYTE, Layout.RULE_FAMILY, (byte) r.ipVersion());
+  }
+
+  private static void prefix(
+      MemorySegment line, long addressAt, long maskAt, @Nullable Prefix prefix) {
+    if (prefix == null) {
+      return;
+    }
+    byte[] address = prefix.address().getAddress();
+    for (int i = 0; i < address.length; i++) {
+      int bits = Math.clamp(prefix.bits() - i * 8L, 0, 8);
+      line.set(JAVA_BYTE, addressAt + i, address[i]);
+      line.set(JAVA_BYTE, maskAt + i, (byte) (0xff00 >> bits));
+    }
+  }
+
+  private static void ports(MemorySegment line, long at, Ports ports) {
+    line.set(JAVA_SHORT, at, (short) ports.first());
+    line.set(JAVA_SHORT, at + 2, (short) ports.last());
+  }
+}

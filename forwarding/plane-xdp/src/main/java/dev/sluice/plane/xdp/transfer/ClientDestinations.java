@@ -1,0 +1,119 @@
+package dev.sluice.plane.xdp.transfer;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
+
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SharedConnection.Destination;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the virtual addresses that clients of a firewall mark's NAT servers connected to:
+ * answers are sent from there (stages/nat_service.h).
+ */
+final class ClientDestinations {
+  private static final int CLIENT = 0;
+  private static final int CLIENT_PORT = 20;
+  private static final int SERVER_PORT = 22;
+  private static final int PROTOCOL = 24;
+  private static final int ADDRESS = 0;
+  private static final int PORT = 16;
+
+  private final BpfMap map;
+
+  /** Read once for all pages of a round. */
+  private @Nullable Map<Client, Destination> known;
+
+  private record Client(long high, long low, int port, int real) {}
+
+  ClientDestinations(BpfMap map) {
+    this.map = map;
+  }
+
+  /** There may be others by now. */
+  void forget() {
+    known = null;
+  }
+
+  /** The virtual address that this client of a server connected to; null: not known. */
+  @Nullable Destination of(long high, long low, boolean ipv6, int port, int real) {
+    Map<Client, Destination> all = known;
+    if (all == null) {
+      all = read();
+      known = all;
+    }
+    Destination found = all.get(new Client(high, low, port, real));
+    return found == null || ipv6 != found.address() instanceof java.net.Inet6Address ? null : found;
+  }
+
+  private Map<Client, Destination> read() {
+    BpfMap.MapInfo info = map.info();
+    Map<Client, Destination> all = new HashMap<>();
+    try (Arena arena = Arena.ofConfined()) {
+      int most = info.maxEntries();
+      MemorySegment keys = arena.allocate((long) most * Layout.NAT_CLIENT_BYTES, 8);
+      MemorySegment values = arena.allocate((long) most * Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+      int count = map.lookupBatch(keys, values, most);
+      for (int i = 0; i < count; i++) {
+        long key = (long) i * Layout.NAT_CLIENT_BYTES;
+        long value = (long) i * Layout.VIRTUAL_ENDPOINT_BYTES;
+        // An IPv4 address fills the first four bytes, and a client is of its destination's family.
+        boolean ipv4 =
+            keys.get(JAVA_LONG_UNALIGNED, key + CLIENT + Long.BYTES) == 0
+                && keys.get(JAVA_INT_UNALIGNED, key + CLIENT + Integer.BYTES) == 0;
+        byte[] client =
+            AddressBytes.read(keys, key + CLIENT, ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6)
+                .getAddress();
+        all.put(
+            new Client(
+                AddressBytes.high(client),
+                AddressBytes.low(client),
+                port(keys, key + CLIENT_PORT),
+                keys.get(JAVA_INT_UNALIGNED, key + Layout.NAT_CLIENT_REAL)),
+            new Destination(
+                Protocol.of(keys.get(JAVA_INT_UNALIGNED, key + PROTOCOL)),
+                AddressBytes.read(
+                    values, value + ADDRESS, ipv4 ? Layout.FAMILY_IPV4 : Layout.FAMILY_IPV6),
+                port(values, value + PORT)));
+      }
+    }
+    return all;
+  }
+
+  private static int port(MemorySegment at, long offset) {
+    return Short.toUnsignedInt(Short.reverseBytes(at.get(JAVA_SHORT_UNALIGNED, offset)));
+  }
+
+  /**
+   * Stores the virtual address that a client connected to.
+   *
+   * @param real the number of its server
+   * @param persistent whether the service is: then the server has the port that the client asked
+   *     for
+   */
+  void put(SharedConnection c, int real, boolean persistent, Destination to) {
+    int port = c.server().real().port();
+    int serverPort = port == 0 || persistent ? to.port() : port;
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment key = arena.allocate(Layout.NAT_CLIENT_BYTES, 8);
+      MemorySegment value = arena.allocate(Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+      AddressBytes.write(key, CLIENT, AddressBytes.of(c.clientHigh(), c.clientLow(), to.address()));
+      key.set(JAVA_INT_UNALIGNED, Layout.NAT_CLIENT_REAL, real);
+      key.set(JAVA_SHORT_UNALIGNED, CLIENT_PORT, Short.reverseBytes((short) c.clientPort()));
+      key.set(JAVA_SHORT_UNALIGNED, SERVER_PORT, Short.reverseBytes((short) serverPort));
+      key.set(JAVA_INT_UNALIGNED, PROTOCOL, to.protocol().number());
+      AddressBytes.write(value, ADDRESS, to.address());
+      value.set(JAVA_SHORT_UNALIGNED, PORT, Short.reverseBytes((short) to.port()));
+      map.update(key, value);
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package dev.sluice.plane.xdp.transfer;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.SharedConnection.LocalPort;
+import dev.sluice.plane.xdp.layout.ServiceIndex;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.service.ServiceTables;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes connections of another plane into the tables: the plane's own programs do it ({@code
+ * stages/migrate.h} and {@code migrate_port.h}), for a packet full of them at a time.
+ */
+final class ConnectionWriter {
+  private static final int CLIENT = 0;
+  private static final int SERVICE = 16;
+  private static final int REAL = 20;
+  private static final int SEEN = 24;
+  private static final int PORT = 28;
+  private static final int STATE = 30;
+  private static final int KIND = 31;
+  private static final int NUMBERS = 32;
+  private static final int LOCAL_PORT = 52;
+  private static final int LOCAL_ADDRESS = 54;
+  private static final int SERVER_PORT = 56;
+  private static final int PROTOCOL = 58;
+  private static final int PROXIED = 59;
+  private static final int ANSWER_TIMESTAMP = 60;
+  private static final int FIRST = 64;
+  private static final int TOLD = 68;
+  private static final int HEADER = 70;
+  private static final int OUTCOME = 71;
+
+  /** As in {@code enum port_outcome}. */
+  private static final int NO_ROOM = 0;
+
+  private static final int CLASHED = 2;
+
+  /** A connection whose local port another one has here; the fields are as in memory. */
+  record Clash(long client, long clientRest, short port, int service, short localPort) {}
+
+  /** The kind of an entry; as in {@code stages/migrate.h}. */
+  enum Kind {
+    ESTABLISHED(0),
+    HALF_OPEN(1),
+    /** Another director's, whose clock runs a little differently. */
+    FOREIGN(2);
+
+    private final int number;
+
+    Kind(int number) {
+      this.number = number;
+    }
+  }
+
+  /** Connections that go into the tables together. */
+  private final class Batch {
+    private final String program;
+    private final int entryBytes;
+    private final int atOnce;
+    private final MemorySegment packet;
+    private int count;
+
+    /** The numbers are those of the program. */
+    Batch(String program, int entryBytes, int atOnce, Arena arena) {
+      this.program = program;
+      this.entryBytes = entryBytes;
+      this.atOnce = atOnce;
+      packet = arena.allocate((long) atOnce * entryBytes, 8);
+    }
+
+    long next() {
+      if (count == atOnce) {
+        flush();
+      }
+      return (long) count++ * entryBytes;
+    }
+
+    void flush() {
+      if (count > 0) {
+        MemorySegment full = packet.asSlice(0, (long) count * entryBytes);
+        if (this == withPorts) {
+          var _ = maps.program(program).testRun(full, full, MemorySegment.NULL, 1);
+          readOutcomes();
+        } else {
+          homeless +=
+              maps.program(program)
+                  .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
+                  .returned();
+        }
+        count = 0;
+      }
+    }
+
+    private void readOutcomes() {
+      for (long at = 0; at < (long) count * entryBytes; at += entryBytes) {
+        int outcome = packet.get(JAVA_BYTE, at + OUTCOME);
+        if (outcome == NO_ROOM) {
+          homeless++;
+        } else if (outcome == CLASHED) {
+          clashes.add(
+              new Clash(
+                  packet.get(JAVA_LONG, at + CLIENT),
+                  packet.get(JAVA_LONG, at + CLIENT + Long.BYTES),
+                  packet.get(JAVA_SHORT, at + PORT),
+                  packet.get(JAVA_INT, at + SERVICE),
+                  packet.get(JAVA_SHORT, at + LOCAL_PORT)));
+        }
+      }
+    }
+  }
+
+  private final PlaneMaps maps;
+  private final ServiceTables tables;
+  private final Batch plain;
+  private final Batch withPorts;
+  private final List<Clash> clashes = new ArrayList<>();
+  private int homeless;
+
+  ConnectionWriter(PlaneMaps maps, ServiceTables tables, Arena arena) {
+    this.maps = maps;
+    this.tables = tables;
+    plain = new Batch("sluice_inherit", 32, 96, arena);
+    withPorts = new Batch("sluice_inherit_ports", 72, 48, arena);
+  }
+
+  /**
+   * Writes an entry, now or with the next ones.
+   *
+   * @param client the address's first eight bytes as in memory; with IPv4 only four of them
+   * @param clientRest the others
+   * @param port as in memory
+   * @param service the service's number here
+   * @param real the server's number here
+   * @param seen jiffies
+   * @param local from where its server sees it; null: from the client
+   */
+  void add(
+      long client,
+      long clientRest,
+      short port,
+      int service,
+      int real,
+      ConnectionState state,
+      int seen,
+      Kind kind,
+      @Nullable LocalPort local) {
+    int address = local == null || !maps.hasFullNat() ? 0 : tables.localAddress(local.address());
+    Batch batch = address == 0 ? plain : withPorts;
+    long at = batch.next();
+    MemorySegment packet = batch.packet;
+    packet.set(JAVA_LONG, at + CLIENT, client);
+    packet.set(JAVA_LONG, at + CLIENT + Long.BYTES, clientRest);
+    packet.set(JAVA_INT, at + SERVICE, service);
+    packet.set(JAVA_INT, at + REAL, real);
+    packet.set(JAVA_INT, at + SEEN, seen);
+    packet.set(JAVA_SHORT, at + PORT, port);
+    packet.set(JAVA_BYTE, at + STATE, (byte) state.number());
+    packet.set(JAVA_BYTE, at + KIND, (byte) kind.number);
+    if (address != 0 && local != null) {
+      var numbers = local.numbers();
+      packet.set(JAVA_INT, at + NUMBERS, numbers.sequence());
+      packet.set(JAVA_INT, at + NUMBERS + 4, numbers.timestamp());
+      packet.set(JAVA_INT, at + NUMBERS + 8, numbers.answer());
+      packet.set(JAVA_INT, at + NUMBERS + 12, numbers.nextSequence());
+      packet.set(JAVA_INT, at + NUMBERS + 16, numbers.nextTimestamp());
+      packet.set(JAVA_SHORT, at + LOCAL_PORT, (short) ServiceIndex.port(local.port()));
+      packet.set(JAVA_SHORT, at + LOCAL_ADDRESS, (short) address);
+      packet.set(JAVA_SHORT, at + SERVER_PORT, (short) ServiceIndex.port(local.serverPort()));
+      packet.set(JAVA_BYTE, at + PROTOCOL, (byte) local.protocol().number());
+      packet.set(JAVA_BYTE, at + PROXIED, (byte) numbers.proxied());
+      packet.set(JAVA_INT, at + ANSWER_TIMESTAMP, numbers.answerTimestamp());
+      packet.set(JAVA_INT, at + FIRST, numbers.first());
+      packet.set(JAVA_SHORT, at + TOLD, (short) numbers.told());
+      packet.set(JAVA_BYTE, at + HEADER, (byte) numbers.told());
+    }
+  }
+
+  /** Writes those that still wait. */
+  void flush() {
+    plain.flush();
+    withPorts.flush();
+  }
+
+  /** How many found no room. */
+  int homeless() {
+    return homeless;
+  }
+
+  /** Those that were not entered because their local port is in use. */
+  List<Clash> clashes() {
+    return clashes;
+  }
+}

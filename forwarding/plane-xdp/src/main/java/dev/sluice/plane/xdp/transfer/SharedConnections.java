@@ -1,0 +1,505 @@
+package dev.sluice.plane.xdp.transfer;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.connection.SharedConnection.Destination;
+import dev.sluice.lvs.connection.SharedConnection.LocalPort;
+import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.plane.xdp.connection.ConnectionTable;
+import dev.sluice.plane.xdp.inspect.TableReader;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.layout.SipCalls;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.service.RealServerRecords;
+import dev.sluice.plane.xdp.service.Service;
+import dev.sluice.plane.xdp.service.ServiceTables;
+import java.lang.foreign.Arena;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The plane's connections for other directors. Connections of other directors are entered like
+ * those of a previous plane ({@link Migration}).
+ */
+public final class SharedConnections implements ConnectionStore {
+  /** Connections in a page at most; it also ends after a millisecond's walk. */
+  private static final int PAGE = 4096;
+
+  private static final int PAGE_WAYS = 1 << 16;
+
+  /** As many as a plane may have: a peer with more is wrong. */
+  private static final int MOST_MISSING = 1 << 16;
+
+  /** A client repeats its SYN after a second, and then after two. */
+  private static final int HALF_OPEN_SECONDS = 4;
+
+  /** In the place where a page begins: it is one of the list of changes. */
+  private static final long LISTED = 1L << 62;
+
+  private final PlaneMaps maps;
+  private final ConnectionTable table;
+  private final ConnectionTable embryonic;
+  private final ServiceTables tables;
+  private final TableReader readings;
+  private final IntSupplier clock;
+  private final Supplier<int[]> timeouts;
+  private final int jiffiesPerSecond;
+  private final ConnectionChanges marks;
+  private final SipCalls calls;
+  private final ClientDestinations destinations;
+  private final LocalPorts ports;
+  private final RealServerRecords reals;
+  private final long number = anyNumber();
+  private volatile long holding = number;
+
+  /** Services that peers have and this plane has not. Owned by the plane's thread. */
+  private final Set<VirtualServer.Key> missing = new HashSet<>();
+
+  /** By their numbers, as of these names. */
+  private @Nullable Server[] servers = new Server[0];
+
+  private TableReader.@Nullable Names serversOf;
+
+  private final PortClashes clashes = new PortClashes();
+  private final RemovedServers removals = new RemovedServers();
+  private final AtomicBoolean otherTables = new AtomicBoolean();
+
+  /** The services whose connections the last look could withhold. */
+  private Set<VirtualServer.Key> withheld = Set.of();
+
+  private long lastLook;
+  private boolean closed;
+
+  /**
+   * @param clock jiffies
+   * @param timeouts by state, in jiffies
+   */
+  public SharedConnections(
+      PlaneMaps maps,
+      ConnectionTable table,
+      ConnectionTable embryonic,
+      ServiceTables tables,
+      TableReader readings,
+      IntSupplier clock,
+      Supplier<int[]> timeouts,
+      int jiffiesPerSecond) {
+    this.maps = maps;
+    this.table = table;
+    this.embryonic = embryonic;
+    this.tables = tables;
+    this.readings = readings;
+    this.clock = clock;
+    this.timeouts = timeouts;
+    this.jiffiesPerSecond = jiffiesPerSecond;
+    marks = new ConnectionChanges(maps.connections, maps.config);
+    calls = new SipCalls(maps.map("calls"));
+    destinations = new ClientDestinations(maps.map("askers"));
+    ports = new LocalPorts(maps);
+    reals = new RealServerRecords(maps.reals);
+  }
+
+  private static long anyNumber() {
+    return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+  }
+
+  @Override
+  public long table() {
+    return number;
+  }
+
+  @Override
+  public long holding() {
+    return holding;
+  }
+
+  /**
+   * To be called when the services have changed: connections of a new service were not taken
+   * before, so peers have to send them once more.
+   */
+  public void servicesChanged() {
+    removals.mayBeMore();
+    if (missing.removeIf(key -> isHere(tables.service(key)))) {
+      holding = anyNumber();
+    }
+  }
+
+  /** To be called when a service may choose other servers: withheld connections may differ now. */
+  public void tablesChanged() {
+    otherTables.set(true);
+  }
+
+  private static boolean isHere(@Nullable Service service) {
+    return service != null && !service.removed;
+  }
+
+  @Override
+  public long look() {
+    return look(Set.of());
+  }
+
+  @Override
+  public synchronized long look(Set<VirtualServer.Key> wanted) {
+    if (!closed) {
+      Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
+      boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
+      withheld = byTable;
+      TableReader.Names names = readings.names();
+      int[] byState = timeouts.get();
+      lastLook =
+          marks.look(
+              clock.getAsInt(),
+              (key, meta) ->
+                  table.timeout(key, meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK, byState),
+              (way, key, meta) -> !byTable.isEmpty() && isByTable(names, way, key, meta),
+              anew);
+      removals.look(
+          lastLook,
+          maps.realLimit(),
+          this::isRemoved,
+          real -> {
+            long service = (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE;
+            return server(readings.names(), maps.reals.get(JAVA_INT, service), real);
+          });
+    }
+    return lastLook;
+  }
+
+  private boolean isByTable(TableReader.Names names, long way, long key, int meta) {
+    VirtualServer.Key service = names.service((int) (key >>> Layout.SERVICE_SHIFT));
+    return service != null
+        && withheld.contains(service)
+        && MaglevChoice.of(maps, way, key, service.ipv6()) == (meta & Layout.REAL_MASK);
+  }
+
+  /** The tables go. From now on nothing changes. */
+  public synchronized void close() {
+    closed = true;
+  }
+
+  @Override
+  public synchronized Page changed(long after, long from) {
+    if (closed) {
+      return new Page(List.of(), -1);
+    }
+    if (from == 0) {
+      destinations.forget();
+    }
+    var page = new PageBuilder((int) after);
+    long place = from == 0 ? begin((int) after) : from;
+    long next = (place & LISTED) != 0 ? listed(page, place & ~LISTED) : walk(page, place);
+    return new Page(page.found, next);
+  }
+
+  private long begin(int after) {
+    long listed = marks.listed(after);
+    return listed < 0 ? 0 : listed | LISTED;
+  }
+
+  /** Goes through the list of changes. */
+  private long listed(PageBuilder page, long from) {
+    long place = from;
+    for (; place < marks.changes() && page.found.size() < PAGE; place++) {
+      int way = marks.way(place);
+      if (way < 0) {
+        return walk(page, 0); // it was overwritten meanwhile
+      }
+      page.add(way);
+    }
+    return place < marks.changes() ? place | LISTED : -1;
+  }
+
+  /** Goes through the table. */
+  private long walk(PageBuilder page, long from) {
+    long end = Math.min(marks.marked(), from + PAGE_WAYS);
+    long way = from;
+    while (way < end && page.found.size() < PAGE) {
+      page.add(way++);
+    }
+    return way < marks.marked() ? way : -1;
+  }
+
+  private @Nullable Server server(TableReader.Names names, int service, int real) {
+    if (serversOf != names) {
+      serversOf = names;
+      servers = new Server[maps.realLimit()];
+    }
+    Server known = servers[real];
+    VirtualServer.Key of = names.service(service);
+    boolean removed = isRemoved(real);
+    if (known != null && known.service().equals(of) && known.removed() == removed) {
+      return known;
+    }
+    RealKey key = names.real(real);
+    if (of == null || key == null) {
+      return null;
+    }
+    Server made = new Server(of, key, reals.method(real), removed);
+    servers[real] = made;
+    return made;
+  }
+
+  private boolean isRemoved(int real) {
+    byte flags = maps.reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_FLAGS);
+    return (flags & Layout.REAL_REMOVED) != 0;
+  }
+
+  @Override
+  public synchronized List<Server> removed(long after) {
+    return removals.after(after);
+  }
+
+  /** Those of older clients lie there, too, whose handshake will hardly be completed any more. */
+  @Override
+  public synchronized List<SharedConnection> halfOpen() {
+    if (closed) {
+      return List.of();
+    }
+    List<SharedConnection> found = new ArrayList<>();
+    TableReader.Names names = readings.names();
+    int now = clock.getAsInt();
+    embryonic.walk(entry -> {
+      int idle = now - entry.seen();
+      Server server =
+          idle > HALF_OPEN_SECONDS * jiffiesPerSecond || entry.state().refused()
+              ? null
+              : server(names, entry.service(), entry.real());
+      // In a flood the programs write no IPv6 client down.
+      if (server != null && !entry.client().isAnyLocalAddress()) {
+        byte[] client = entry.client().getAddress();
+        found.add(
+            new SharedConnection(
+                server,
+                AddressBytes.high(client),
+                AddressBytes.low(client),
+                entry.clientPort(),
+                entry.state(),
+                (int) (Math.max(0, idle) * 100L / jiffiesPerSecond),
+                halfOpenPort(entry, server)));
+      }
+      return found.size() < PAGE;
+    });
+    return found;
+  }
+
+  private @Nullable LocalPort halfOpenPort(ConnectionTable.Entry entry, Server server) {
+    long key = SharedMemory.getLong(maps.embryos, entry.way() * Layout.CONN_BYTES);
+    return server.method() == ForwardingMethod.FULLNAT
+        ? ports.of(key, true, entry.way(), server, null)
+        : null;
+  }
+
+  /** Reads entries, each as it is now. */
+  private final class PageBuilder {
+    private final List<SharedConnection> found = new ArrayList<>();
+    private final int after;
+    private final TableReader.Names names = readings.names();
+    private final int now = clock.getAsInt();
+
+    PageBuilder(int after) {
+      this.after = after;
+    }
+
+    void add(long way) {
+      long at = way * Layout.CONN_BYTES;
+      if (!marks.changedAfter(way, after)) {
+        return;
+      }
+      long key = SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY);
+      if (key <= 0) {
+        return;
+      }
+      int meta = SharedMemory.getInt(maps.connections, at + Layout.CONN_META);
+      int seen = SharedMemory.getInt(maps.connections, at + Layout.CONN_SEEN);
+      ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
+      int real = meta & Layout.REAL_MASK;
+      Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
+      if (server == null) {
+        return;
+      }
+      SharedConnection made = connection(at, key, server, real, state, idle(now - seen));
+      SharedMemory.keepReadsInOrder();
+      if (made != null
+          && made.detail() instanceof LocalPort port
+          && port.numbers().proxied() == Layout.PROXIED_WAITS) {
+        marks.again(way); // its numbers are not known yet, and its state will not say when
+      } else if (made != null
+          && SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY) == key) {
+        found.add(made);
+      }
+    }
+
+    private int idle(int jiffies) {
+      return (int) (jiffies * 100L / jiffiesPerSecond);
+    }
+
+    private @Nullable SharedConnection connection(
+        long at, long key, Server server, int real, ConnectionState state, int idle) {
+      if (state.template() && table.isOfCalls(key)) {
+        return calls
+            .of(key, server.service().ipv6() ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4)
+            .map(call -> {
+              byte[] client = call.client().getAddress();
+              return new SharedConnection(
+                  server,
+                  AddressBytes.high(client),
+                  AddressBytes.low(client),
+                  0,
+                  state,
+                  idle,
+                  new SharedConnection.Call(call.id()));
+            })
+            .orElse(null);
+      }
+      boolean ipv6 = server.service().ipv6();
+      long high = ipv6 ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, at)) : 0;
+      long low =
+          ipv6
+              ? Long.reverseBytes(maps.clients6.get(JAVA_LONG, at + Long.BYTES))
+              : Integer.toUnsignedLong(Integer.reverseBytes((int) key));
+      int port = Short.toUnsignedInt(Short.reverseBytes((short) (key >>> Integer.SIZE)));
+      boolean asked =
+          server.service().mark() != 0 && server.method().translates() && !state.template();
+      Destination to = asked ? destinations.of(high, low, ipv6, port, real) : null;
+      LocalPort local =
+          server.method() == ForwardingMethod.FULLNAT && !state.template()
+              ? ports.of(key, false, at / Layout.CONN_BYTES, server, to)
+              : null;
+      return new SharedConnection(server, high, low, port, state, idle, local == null ? to : local);
+    }
+  }
+
+  // --- the way in --------------------------------------------------------------------------------
+
+  @Override
+  public Entered enter(List<SharedConnection> connections) {
+    if (isClosed()) {
+      return new Entered(0, 0, connections.size());
+    }
+    int now = clock.getAsInt();
+    int unknown = 0;
+    int crowded = 0;
+    Map<Server, Place> places = new HashMap<>();
+    try (Arena arena = Arena.ofConfined()) {
+      ConnectionWriter writer = new ConnectionWriter(maps, tables, arena);
+      for (SharedConnection c : connections) {
+        Place place = places.computeIfAbsent(c.server(), server -> place(server, now));
+        if (place.equals(Place.NONE)) {
+          unknown++;
+        } else if (place.equals(Place.FULL)) {
+          crowded++;
+        } else {
+          enter(c, place, writer, now);
+        }
+      }
+      writer.flush();
+      int homeless = crowded + writer.homeless();
+      int taken = connections.size() - unknown - homeless - writer.clashes().size();
+      return new Entered(taken, unknown, homeless, clashes.countNew(writer.clashes()));
+    }
+  }
+
+  private synchronized boolean isClosed() {
+    return closed;
+  }
+
+  /** A server's place in the tables. */
+  private record Place(int service, int real, boolean persistent) {
+    /** The service is not here. */
+    static final Place NONE = new Place(0, 0, false);
+
+    /** There is no room for it. */
+    static final Place FULL = new Place(0, -1, false);
+  }
+
+  private Place place(Server server, int now) {
+    Service service = tables.service(server.service());
+    if (service == null || service.removed) {
+      if (missing.size() < MOST_MISSING) {
+        missing.add(server.service());
+      }
+      return Place.NONE;
+    }
+    Service.Real real = find(service, server.real());
+    if (real == null && !tables.crowded()) {
+      tables.remember(server.service(), server.real(), server.method(), now);
+      real = find(service, server.real());
+    }
+    return real == null
+        ? Place.FULL
+        : new Place(service.number, real.number, service.persistence.timeoutSeconds() != 0);
+  }
+
+  private static Service.@Nullable Real find(Service service, RealKey key) {
+    Service.Real real = service.reals.get(key);
+    return real == null ? service.trash.get(key) : real;
+  }
+
+  private void enter(SharedConnection c, Place place, ConnectionWriter writer, int now) {
+    boolean ipv6 = c.server().service().ipv6();
+    long first =
+        ipv6
+            ? Long.reverseBytes(c.clientHigh())
+            : Integer.toUnsignedLong(Integer.reverseBytes((int) c.clientLow()));
+    long second = ipv6 ? Long.reverseBytes(c.clientLow()) : 0;
+    short port = Short.reverseBytes((short) c.clientPort());
+    if (c.detail() instanceof SharedConnection.Call(String id)) {
+      // As the programs make a template's key: stages/persist.h.
+      long call = SipCalls.hash(id, maps.config.get(JAVA_LONG, Layout.CONFIG_SEED));
+      long client = first;
+      first ^= Integer.toUnsignedLong((int) call);
+      port = (short) (call >>> Integer.SIZE);
+      calls.put(key(first, second, port, place.service, ipv6), client, second, id);
+    } else if (c.detail() instanceof Destination to) {
+      destinations.put(c, place.real, place.persistent, to);
+    }
+    LocalPort local = c.detail() instanceof LocalPort given ? given : null;
+    if (local != null && local.destination() != null) {
+      destinations.put(c, place.real, place.persistent, local.destination());
+    }
+    boolean halfOpen = c.state().begins() && !c.state().refused();
+    if (!halfOpen) {
+      marks.take(key(first, second, port, place.service, ipv6), place.real, c.state());
+    }
+    int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
+    writer.add(
+        first,
+        second,
+        port,
+        place.service,
+        place.real,
+        c.state(),
+        seen,
+        halfOpen ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.FOREIGN,
+        local);
+  }
+
+  /** The key of such an entry: {@code make_flow} in stages/flow.h. */
+  private long key(long first, long second, short port, int service, boolean ipv6) {
+    int client =
+        ipv6
+            ? AddressBytes.clientHash(first, second, AddressBytes.Secrets.of(maps.config))
+            : (int) first;
+    return Integer.toUnsignedLong(client)
+        | Short.toUnsignedLong(port) << Integer.SIZE
+        | (long) service << Layout.SERVICE_SHIFT;
+  }
+}
