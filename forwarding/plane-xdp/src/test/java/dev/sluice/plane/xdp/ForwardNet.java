@@ -198,15 +198,17 @@ final class ForwardNet implements AutoCloseable {
         });
   }
 
-  /** Takes in what comes until so many packets came, or none did for long. */
+  /** Takes in what comes until so many packets came. */
   void await(Heard heard, int toClient, int toServer) {
-    long end = System.nanoTime() + 2_000_000_000L;
-    while ((heard.client.size() < toClient || heard.server.size() < toServer)
-        && System.nanoTime() < end) {
-      boolean _ = drain(server, heard.server);
-      boolean _ = drain(client, heard.client);
-      java.util.concurrent.locks.LockSupport.parkNanos(200_000);
-    }
+    Await.until(
+        toClient + " packets to the client and " + toServer + " to the server",
+        PATIENCE,
+        () -> {
+          boolean _ = drain(server, heard.server);
+          boolean _ = drain(client, heard.client);
+          return heard.client.size() >= toClient && heard.server.size() >= toServer;
+        },
+        () -> heard.client.size() + " and " + heard.server.size());
   }
 
   /** Whether the last barrier came, too. */

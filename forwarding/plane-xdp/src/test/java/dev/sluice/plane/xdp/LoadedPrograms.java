@@ -8,7 +8,6 @@ import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.ProgramSource;
 import dev.sluice.plane.xdp.maps.Programs.Part;
-import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -30,8 +29,13 @@ final class LoadedPrograms implements AutoCloseable {
   /** Bytes of a section of global variables. */
   private static final int VARIABLES_AT_MOST = 512;
 
-  /** The options that the programs depend on. */
-  private record Kind(Options options, boolean testClock, boolean wholeTables, Machine machine) {}
+  /** What the programs depend on. Options that give the same tables share them. */
+  private record Kind(
+      Map<String, Integer> sizes,
+      boolean fullNat,
+      boolean testClock,
+      boolean wholeTables,
+      Machine machine) {}
 
   private static final Map<Kind, Deque<LoadedPrograms>> IDLE = new HashMap<>();
 
@@ -47,10 +51,8 @@ final class LoadedPrograms implements AutoCloseable {
   private LoadedPrograms(Kind kind) {
     this.kind = kind;
     ProgramSource source = new ProgramSource(kind.machine, kind.wholeTables, kind.testClock);
-    loaded =
-        PlaneMaps.make(
-            PlaneMaps.sizes(kind.options), source, null, Path.of("/"), Part.everywhere());
-    if (kind.options.fullNat()) {
+    loaded = PlaneMaps.make(kind.sizes, source, null, Path.of("/"), Part.everywhere());
+    if (kind.fullNat) {
       loaded.programs().needFullNat();
     }
     loaded.programs().objects().stream()
@@ -80,10 +82,7 @@ final class LoadedPrograms implements AutoCloseable {
       Options options, XdpPlane.Setting setting, boolean wholeTables, Machine machine) {
     Kind kind =
         new Kind(
-            options.withCompatibility(Compatibility.IPVS),
-            setting.testClock(),
-            wholeTables,
-            machine);
+            PlaneMaps.sizes(options), options.fullNat(), setting.testClock(), wholeTables, machine);
     synchronized (IDLE) {
       Deque<LoadedPrograms> idle = IDLE.get(kind);
       if (idle != null && !idle.isEmpty()) {
@@ -96,7 +95,9 @@ final class LoadedPrograms implements AutoCloseable {
   /** A new plane with these programs and nothing in its maps. */
   XdpPlane plane(Options options, XdpPlane.Setting setting) {
     maps.values().forEach(this::empty);
-    return XdpPlane.with(loaded.again(), options, setting);
+    PlaneMaps fresh = loaded.again();
+    HashSeeds.write(fresh);
+    return XdpPlane.with(fresh, options, setting);
   }
 
   private void empty(BpfMap map) {

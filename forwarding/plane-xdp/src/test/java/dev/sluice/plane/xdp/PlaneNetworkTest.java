@@ -143,6 +143,8 @@ class PlaneNetworkTest {
     try (Net net = new Net()) {
       LabProcess killed = net.daemon("run", "rr", "172.29.90.11=1");
       killed.awaitLog("ready", PATIENCE);
+      // Only a running daemon can enter the next hop, which may resolve after "ready".
+      assertThat(net.ask(1).failures()).isEmpty();
       killed.kill();
       assertThat(net.ask(1).failures()).isEmpty();
 
