@@ -156,7 +156,8 @@ renew_caches() {
   [ -n "$moved" ] || [ ! -x "$built_with/bin/java" ] ||
     { [ "$JAVA_HOME" = "$built_with" ] && [ "$jdk_version" != "$built_version" ]; } || return 0
   [ -w "$app" ] && [ -w "$root/.build/lock" ] || return 0
-  (setsid nice -n 19 "$root/tools/train" </dev/null >/dev/null 2>&1 &)
+  # Where the kernel schedules by groups, 'nice' ranks a process only within its own: sched(7).
+  (setsid nice -n 19 sh -c 'echo 19 >/proc/self/autogroup; exec "$0"' "$root/tools/train" </dev/null >/dev/null 2>&1 &)
 }
 
 has_program() { PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin command -v "$1" >/dev/null; }
