@@ -320,7 +320,17 @@ class ArchitectureTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"api", "config.model", "director", "hooks", "diagnose", "report", "daemon", "sim"})
+      strings = {
+        "api",
+        "config.model",
+        "plane.xdp",
+        "director",
+        "hooks",
+        "diagnose",
+        "report",
+        "daemon",
+        "sim"
+      })
   void noCyclesBetweenThePackagesOf(String module) {
     // The pattern takes the module's root package as a slice, too.
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));
