@@ -71,7 +71,8 @@ final class TestReport {
   }
 
   private void count(Element test) {
-    String type = test.getAttribute("classname").replaceFirst(".*\\.", "");
+    // Without the package, and without the name of a nested class.
+    String type = test.getAttribute("classname").replaceAll(".*\\.|\\$.*", "");
     String name = type + "#" + test.getAttribute("name").replaceFirst("[(\\[].*", "");
     for (String tag : List.of("failure", "error")) {
       if (test.getElementsByTagName(tag).item(0) instanceof Element problem) {

@@ -102,7 +102,7 @@ build() {
   [ "$kind" != checked ] || touch "$root/.build/checked"
   if [ $status != 0 ]; then
     restore_ownership
-    grep -E '^\[ERROR\]|^\[WARNING\] .*\.java|error( TS[0-9]+)?:|dev setup' "$log" | head -30 >&2
+    grep -E '^\[ERROR\]|^\[WARNING\] .*\.java|error( TS[0-9]+)?:|dev setup|npm could not' "$log" | head -30 >&2
     ! grep -q spotless:apply "$log" || say "'$root/dev fmt' formats the sources"
     die "the build failed; the whole log is in $log"
   fi

@@ -28,6 +28,15 @@ prepare_machine() {
   want_dashboard
 }
 
+# One run at a time: a second one would replace the classes and the reports of the first.
+lock_tests() {
+  demand_writable "tests write their classes and reports into the checkout"
+  as_owner mkdir -p .build
+  as_owner touch .build/test-lock
+  exec 7<.build/test-lock
+  flock -n 7 || die "tests are already running in this checkout: wait for them, or use another clone"
+}
+
 # The tests tagged 'long', as Surefire names them: path/Class, or path/Class#method. One that this misses
 # is not excluded, so it runs every time.
 long_tests() {
@@ -49,8 +58,7 @@ choose_long_tests() {
   esac
   share=$((share % long_shares))
   echo "the long tests of this commit, share $((share + 1)) of $long_shares:"
-  # Surefire's default, which a file replaces.
-  echo "**/*\$*" >"$1"
+  : >"$1"
   while read -r test; do
     if ((i++ % long_shares == share)); then echo "  ${test##*/}"; else echo "$test" >>"$1"; fi
   done < <(long_tests)
@@ -58,7 +66,7 @@ choose_long_tests() {
 
 # Failed tests do not stop Maven, so that all modules are tested: the report decides.
 maven_tests() {
-  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true "$@" 8<&-
+  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true "$@" 7<&-
 }
 
 # run_stage NAME MODULES-AT-A-TIME OPTION...: tests the modules whose pom has skipTests=${skip.NAME}.
@@ -80,8 +88,8 @@ run_suite() {
   local verb=$1 status=0 notes=()
   shift
   prepare_machine
+  lock_tests
   if [ "$verb" = test ]; then
-    as_owner mkdir -p .build
     notes+=("$(choose_long_tests .build/excluded-tests)")
     say "${notes[0]}"
     set -- -DexcludedGroups=none "-Dsurefire.excludesFile=$root/.build/excluded-tests" "$@"
@@ -138,6 +146,7 @@ run_selected() {
   else
     provide build
   fi
+  lock_tests
   case $module in */lab | */plane-xdp) fetch_test_tools || true ;; esac
   # The scenarios start ./sluice.
   if [ "$module" = app/lab ]; then

@@ -27,7 +27,7 @@ compile() {
   source=$1
   object=$out/$2.bpf.o
   shift 2
-  if [ -e "$object" ] && [ -z "$(find . -type f -newer "$object" | head -n 1)" ]; then
+  if [ -e "$object" ] && [ -z "$(find . -newer "$object" | head -n 1)" ]; then
     return
   fi
   clang -g -O2 -target bpf -mcpu=v3 -Wall -Wextra -Wno-unused-parameter -Wno-missing-field-initializers \

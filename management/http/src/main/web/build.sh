@@ -17,7 +17,7 @@ for tool in node npm; do
     exit 0
   fi
 done
-is_fresh() { [ -e "$1" ] && [ -z "$(find . -type f -newer "$1" | head -n 1)" ]; }
+is_fresh() { [ -e "$1" ] && [ -z "$(find . -newer "$1" | head -n 1)" ]; }
 
 # The type checker and the browser's driver are for the tests.
 omit=
@@ -28,11 +28,12 @@ if ! cmp -s package-lock.json "$tools/installed" || { [ -z "$omit" ] && [ ! -e "
   cp package.json package-lock.json .npmrc "$tools/"
   if ! (cd "$tools" && npm ci --ignore-scripts --loglevel=error $omit) >"$tools/npm.log" 2>&1; then
     echo "http: the dashboard is left out, because npm could not install what builds it: see management/http/target/web/npm.log" >&2
+    [ "$kind" != checked ] || exit 1
     exit 0
   fi
   cp package-lock.json "$tools/installed"
 fi
-ln -sfn "$tools/node_modules" node_modules
+[ -L node_modules ] || ln -sfn "$tools/node_modules" node_modules
 
 if [ "$kind" = checked ] && ! is_fresh "$tools/checked"; then
   node_modules/.bin/tsc -p . >&2

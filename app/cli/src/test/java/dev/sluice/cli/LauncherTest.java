@@ -278,7 +278,7 @@ class LauncherTest {
             """);
     assertThat(shares.out().lines().filter(line -> line.startsWith(" ")))
         .containsExactlyInAnyOrder("  SlowTest", "  MixedTest#slow");
-    assertThat(checkout.resolve("excluded")).hasContent("**/*$*\na/SlowTest\n");
+    assertThat(checkout.resolve("excluded")).hasContent("a/SlowTest\n");
   }
 
   /** A machine with all packages, whose Maven records how it was called. */
