@@ -247,7 +247,7 @@ class SitesTest {
     assertThat(refused.status()).isEqualTo(3);
     assertThat(refused.err()).contains("but names site nort,");
 
-    Files.createDirectories(typo.runtimeDirectory().resolve("sites/in-the-way"));
+    Files.createDirectories(typo.runtimeDirectory().resolve("state/sites/in-the-way"));
     Files.createDirectories(typo.runtimeDirectory().resolve("drained/in-the-way"));
     Command.Result site = typo.verb("drain", "site", "nort", "--force");
     assertThat(site.out()).contains("by full NAT only");
