@@ -82,8 +82,36 @@ class DemoTest {
   void proxiesWatchedByKeepalived(Lab lab) {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
+    assumeKeepalivedSeesProcesses(lab);
     var demo = new ProxyDemo(lab, Requirements.keepalived(), new DemoOutput(out, false));
     assertThat(demo.run()).as(shown.toString(StandardCharsets.UTF_8)).isZero();
     System.out.println(shown.toString(StandardCharsets.UTF_8));
+  }
+
+  /** keepalived needs the process connector in its own namespace; sluice can do without. */
+  private static void assumeKeepalivedSeesProcesses(Lab lab) {
+    String configuration =
+        """
+        vrrp_track_process any {
+          process keepalived
+        }
+        vrrp_instance trial {
+          interface eth0
+          virtual_router_id 1
+          virtual_ipaddress {
+            192.0.2.100
+          }
+          track_process {
+            any
+          }
+        }
+        """;
+    Host host = lab.segment("aside").join(lab.host("trial"), "192.0.2.1/24");
+    LabProcess keepalived =
+        Director.of(host, Requirements.keepalived(), configuration).start().process();
+    keepalived.awaitLog("VRRP sockpool", Lab.PATIENCE);
+    Assumptions.assumeFalse(
+        keepalived.log().contains("Failed to set/clear process event listen"),
+        "this kernel has no process connector in a network namespace");
   }
 }

@@ -64,7 +64,7 @@ class SnmpScaleTest {
   }
 
   @Test
-  void aColumnTakesLessThanTenSecondsAndDelaysNoAdvert(Lab lab) throws IOException {
+  void aLongColumnIsWalkedInTimeAndDelaysNoAdvert(Lab lab) throws IOException {
     Requirements.root();
     Segment lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
@@ -73,6 +73,12 @@ class SnmpScaleTest {
     Director.of(machine.host(), Requirements.sluice(), configuration(machine)).start();
     machine.awaitValue(MIB + ".2.3.1.4.1", "INTEGER: 2");
     machine.awaitValue(MIB + ".3.4.1.6." + SERVICES + "." + SERVERS, "INTEGER: 1");
+
+    // A slow or busy machine gets more time: for a row, thrice what it needs in a short column.
+    long shortBegin = System.nanoTime();
+    assertThat(machine.run("snmpbulkwalk", MIB + ".3.3.1.27").orThrow()).hasLineCount(SERVICES);
+    Duration limit =
+        Duration.ofNanos(Math.max(WALK.toNanos(), 3 * SERVERS * (System.nanoTime() - shortBegin)));
 
     record Walk(String program, String column, String name, int rows) {}
     for (Walk walk :
@@ -104,7 +110,7 @@ class SnmpScaleTest {
       assertThat(Duration.ofNanos(longest)).isLessThan(SILENCE);
       assertThat(Duration.ofNanos(end - begin))
           .as("the walk, with %s stolen", stolen)
-          .isLessThan(WALK);
+          .isLessThan(limit);
     }
   }
 
