@@ -106,7 +106,20 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 	return 1;
 }
 
-/* 1; 0: there was no room. */
+/*
+ * Does the flow go to this server by full NAT, from a port of ours? A director that reaches the server by another
+ * method keeps no port in its copy. If that copy came back and replaced the entry, the next packet would get
+ * another port, and the server would reset the connection.
+ */
+__noinline int has_port_to(struct flow *f, __u32 real)
+{
+	struct holder h = {};
+
+	return f && is_full_server(real) && find_holder(f, &h) && (READ(h.conn->meta) & REAL_MASK) == real &&
+	       read_given(h.given).owner == h.owner;
+}
+
+/* Enters a connection that comes without a local port. 1; 0: there was no room. */
 __noinline int migrate_conn(struct migrated_conn *h)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
@@ -118,7 +131,7 @@ __noinline int migrate_conn(struct migrated_conn *h)
 	lock = lock_key(&f);
 	if (!lock)
 		return 0;
-	there = enter_migrated(&f, h);
+	there = (config.features & FEATURE_FULL && has_port_to(&f, h->real)) || enter_migrated(&f, h);
 	unlock_key(lock);
 	if (is_nat(h->real))
 		remember_server(&f, h->real); /* else its next reply would go through all services */

@@ -320,4 +320,26 @@ class FullNatTakeoverTest {
       assertThat(continued(other.xdp)).isEqualTo(seen);
     }
   }
+
+  /** A site borrows servers by full NAT, which their own site reaches without local ports. */
+  @Test
+  void aCopyThatComesBackWithoutItsPortChangesNothing() {
+    Options options = Rig.options().withFullNat(true);
+    try (Rig borrower = Rig.open(options);
+        Rig lender = Rig.open(options)) {
+      borrower.apply(table());
+      lender.apply(
+          new ServiceTable(
+              List.of(
+                  service(VIP, 81, ForwardingMethod.NAT, "10.3.0."),
+                  service(VIP6, 81, ForwardingMethod.NAT, "2001:db8:2::"))));
+      List<String> seen = connect(borrower.xdp);
+      var _ = lender.plane.connectionStore().enter(shared(borrower.plane.connectionStore()));
+      List<SharedConnection> copies = shared(lender.plane.connectionStore());
+      assertThat(copies).isNotEmpty().allMatch(copy -> copy.detail() == null);
+      assertThat(borrower.plane.connectionStore().enter(copies))
+          .isEqualTo(new ConnectionStore.Entered(copies.size(), 0, 0));
+      assertThat(continued(borrower.xdp)).isEqualTo(seen);
+    }
+  }
 }
