@@ -144,7 +144,7 @@ final class TestReport {
       System.out.println("and " + (failed.size() - LISTED) + " more");
     }
     if (passed == 0 && failed.isEmpty()) {
-      System.out.println("no test ran");
+      System.out.println("no test ran: none has that name or tag, or all were skipped");
     }
     System.out.println(
         passed + " passed, " + failed.size() + " failed, " + skipped.size() + " skipped");

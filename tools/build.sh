@@ -64,7 +64,8 @@ build_checked() {
 
 # Passes on a line for each module that Maven begins.
 show_progress() {
-  sed -unE 's|^\[INFO\] Building sluice-([a-z-]+) .* (\[[0-9]+/[0-9]+\])$|sluice:   \2 \1|p' >&2
+  sed -unE 's|^\[INFO\] Building sluice-([a-z-]+) .* (\[[0-9]+/[0-9]+\])$|sluice:   \2 \1|p
+    s|^\[INFO\] --- .*:exec \(bpf\) .*|sluice:   the BPF programs, which can take longer than all modules|p' >&2
 }
 
 # logged_maven LOG WORD...

@@ -88,6 +88,7 @@ is_missing() {
     libnginx-mod-stream)
       ! compgen -G "$sign" >/dev/null && ! nginx -V 2>&1 | grep -qE -- '--with-stream( |$)' || return 1
       ;;
+    libbpf1) has_apt || ! compgen -G '/usr/lib/*/libbpf.so.1' >/dev/null || return 1 ;;
     # There is none for other processors.
     user-mode-linux) [ "$HOSTTYPE" = x86_64 ] || return 1 ;;
   esac
@@ -132,6 +133,7 @@ apt_offers() {
 provide() {
   local wanted jdk=() missing
   read -ra wanted <<<"$(packages_for "$@")"
+  [ -z "${JAVA_HOME:-}" ] || is_jdk25 "$JAVA_HOME" || say "JAVA_HOME is ignored: $JAVA_HOME is no JDK 25"
   if ! locate_jdk; then
     read -ra jdk <<<"$(packages_for jdk)"
     if has_apt && ! is_root; then

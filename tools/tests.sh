@@ -30,7 +30,7 @@ prepare_machine() {
 
 # One run at a time: a second one would replace the classes and the reports of the first.
 lock_tests() {
-  demand_writable "tests write their classes and reports into the checkout"
+  [ -w . ] || die "tests write into the checkout, which $(id -un) may not: use a clone of your own"
   as_owner mkdir -p .build
   as_owner touch .build/test-lock
   exec 7<.build/test-lock
@@ -81,7 +81,11 @@ run_stage() {
   return $status
 }
 
-report_tests() { run_tool TestReport "$root"; }
+report_tests() {
+  # Debian's Maven ends with escape codes on an unfinished line.
+  echo
+  run_tool TestReport "$root"
+}
 
 # run_suite VERB OPTION...
 run_suite() {
@@ -122,9 +126,9 @@ select_tests() {
     [ -n "$selected" ] || die "the module $name has no tests of its own; the scenarios are in 'lab'"
     return
   done
-  mapfile -t files < <(find ./*/*/src/test/java -path "*/${name//.//}.java" | LC_ALL=C sort)
+  mapfile -t files < <(find ./*/*/src/test/java -ipath "*/${name//.//}.java" | LC_ALL=C sort)
   case ${#files[@]} in
-    0) die "there is no module or test class '$name'; try './dev test director' or './dev test ArchitectureTest'" ;;
+    0) die "there is no module or test class '$name'; name one as in 'director', 'ArchitectureTest' or 'ArchitectureTest#noCycles'" ;;
     1) ;;
     *) die "several test classes are called $name; name one of them:"$'\n'"$(printf '  %s\n' "${files[@]##*/dev/sluice/}" | sed 's/.java$//; s|/|.|g')" ;;
   esac

@@ -248,6 +248,7 @@ class LauncherTest {
     installEverything();
     write("checkout/app/daemon/src/test/java/dev/sluice/a/SameTest.java", "");
     write("checkout/app/daemon/src/test/java/dev/sluice/b/SameTest.java", "");
+    assertThat(dev("test", "--help").out()).contains("test NAME");
     assertThat(dev("test", "demon").err()).contains("no module or test class 'demon'");
     assertThat(dev("test", "SameTest").err()).contains("a.SameTest", "b.SameTest");
     assertThat(dev("test", "daemon").status()).isZero();

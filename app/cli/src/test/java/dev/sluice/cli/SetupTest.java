@@ -195,6 +195,7 @@ class SetupTest {
     var builder =
         new ProcessBuilder(
             "bash", "-c", script, "dev", REPOSITORY.toString(), machine + "/policy-rc.d");
+    builder.environment().remove("JAVA_HOME");
     builder.environment().put("PATH", machine + "/bin:/usr/bin:/bin");
     Process process = builder.redirectErrorStream(true).start();
     process.getOutputStream().close();
