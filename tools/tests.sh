@@ -107,7 +107,7 @@ run_suite() {
   notes+=("set-up, build and static checks: $SECONDS s")
   rm -rf ./*/*/target/surefire-reports
   run_stage shared 3 "$@" || status=1
-  run_stage timed 3 "$@" || status=1
+  run_stage timed 2 "$@" || status=1
   run_stage exclusive 1 "$@" || status=1
   printf '%s\n' "${notes[@]}"
   report_tests || status=1

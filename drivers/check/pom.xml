@@ -12,8 +12,8 @@
   <properties>
     <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
     <forkCount>2</forkCount>
-    <!-- Its checks time out within fractions of a second: no busy module is tested meanwhile. -->
-    <skipTests>${skip.timed}</skipTests>
+    <!-- Its checks time out within fractions of a second: no other module is tested meanwhile. -->
+    <skipTests>${skip.exclusive}</skipTests>
   </properties>
 
   <dependencies>
