@@ -76,7 +76,10 @@ public final class TrackScripts {
 
   /** Scripts whose last run could not begin, with reason and remedy; from any thread. */
   public Map<String, String> notRun() {
-    return new TreeMap<>(notRun);
+    // TreeMap's copy constructor relies on size(), and throws if an entry is removed meanwhile.
+    var copy = new TreeMap<String, String>();
+    notRun.forEach(copy::put);
+    return copy;
   }
 
   /** Runs that have not ended for a while; from any thread. */
