@@ -19,6 +19,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * a second leg, then NAT by the default route, and a client that gives up after two seconds.
  */
 @Tag("netns")
+@Isolated("its client gives up after two seconds")
 @ExtendWith(LabExtension.class)
 class IpvsadmTest {
   private static final String VIP = "207.175.44.110";
@@ -55,6 +57,8 @@ class IpvsadmTest {
     client.ip("route", "add", VIP + "/32", "via", "10.0.1.1");
     LabProcess daemon = daemon(lab, director);
     WebServer.start(server, 8080, 0);
+    // A server's first answer is slow, and must not use up the client's two seconds.
+    assertThat(answer(server, SERVER, 30)).contains("200 OK");
 
     expect(director, 0, "", "-A", "-t", SERVICE, "-s", "rr");
     expect(director, 0, "", "-a", "-t", SERVICE, "-r", SERVER + ":8080");
@@ -81,14 +85,16 @@ class IpvsadmTest {
     // Killed and started again it has the rules, and a good end takes them away.
     daemon.kill();
     assertThat(ipvsadm(director, "-Ln").status()).isEqualTo(255);
-    assertThat(answer(client, VIP)).as("without a daemon").contains("200 OK");
+    assertThat(answer(client, VIP, 30)).as("without a daemon").contains("200 OK");
     daemon = daemon(lab, director);
     expect(
         director,
         0,
         "-A -t %s -s rr%n-a -t %s -r %s:8080 -m -w 1%n".formatted(SERVICE, SERVICE, SERVER),
         "-Sn");
-    assertThat(answer(client, VIP)).as("after the restart\n%s", lab.logs(40)).contains("200 OK");
+    assertThat(answer(client, VIP, 30))
+        .as("after the restart\n%s", lab.logs(40))
+        .contains("200 OK");
     daemon.terminate(Lab.PATIENCE);
     daemon = daemon(lab, director);
     expect(director, 0, "", "-Sn");
