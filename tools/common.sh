@@ -95,7 +95,9 @@ restore_ownership() {
 # What the build depends on: tracked sources of the daemon, a path a line.
 tracked_sources() {
   if [ -e "$root/.git" ] && command -v git >/dev/null; then
-    git -c safe.directory='*' -C "$root" ls-files -- pom.xml '*/pom.xml' '*/src/main/*' .mvn
+    # Without those deleted but not yet staged, or no build would ever be fresh.
+    git -c safe.directory='*' -C "$root" ls-files -- pom.xml '*/pom.xml' '*/src/main/*' .mvn |
+      while IFS= read -r file; do [ ! -e "$root/$file" ] || echo "$file"; done
   else
     (cd "$root" && find pom.xml .mvn ./*/*/pom.xml ./*/*/src/main -type f | LC_ALL=C sort)
   fi
