@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -66,8 +67,32 @@ class SplitTest {
           // It has to check them again before it can judge the loser's connections.
           List.of(SERVERS).forEach(server -> a.awaitRealEverywhere(server, "down"));
         },
-        () -> pair.lan.readmit(a.host()));
+        busy -> heal(pair, line.equals("use_vmac") ? busy : List.of()));
     freeze(pair, line.equals("use_vmac"));
+  }
+
+  /**
+   * A virtual MAC draws clients to the winner with its first advert, a moment before the loser's
+   * answer starts the hold (docs/concepts/failover.md). The paused clients skip that moment.
+   */
+  private static void heal(SyncedPair pair, List<LabProcess> paused) {
+    paused.forEach(clients -> clients.signal("STOP"));
+    pair.lab.await(
+        "their last segments to be acknowledged",
+        () ->
+            paused.isEmpty()
+                || (isQuiet(pair.client) && pair.servers.stream().allMatch(SplitTest::isQuiet)));
+    pair.lan.readmit(pair.a.host());
+    if (!paused.isEmpty()) {
+      pair.a.process().awaitLog("won a conflict", Lab.PATIENCE);
+    }
+    paused.forEach(clients -> clients.signal("CONT"));
+  }
+
+  private static boolean isQuiet(Host host) {
+    return !host.exec(
+            "ss", "-Htin", "state", "established", "( src " + VIP + "/31 or dst " + VIP + "/31 )")
+        .contains("unacked:");
   }
 
   private static void freeze(SyncedPair pair, boolean virtualMac) throws IOException {
@@ -81,7 +106,7 @@ class SplitTest {
             a.host().sysctl(ARP_IGNORE, "8"); // the connections have to begin at b
           }
         },
-        () -> {
+        _ -> {
           if (virtualMac) {
             drawClientsToFrozenMaster(pair);
           }
@@ -107,7 +132,8 @@ class SplitTest {
   }
 
   /** Opens connections at b while a is away; some are busy when a returns, some idle. */
-  private static void outlive(SyncedPair pair, String fault, Runnable begin, Runnable end)
+  private static void outlive(
+      SyncedPair pair, String fault, Runnable begin, Consumer<List<LabProcess>> end)
       throws IOException {
     // Else the connections might reach the winner before their next packets do, by luck.
     Host winner = pair.a.host();
@@ -122,7 +148,7 @@ class SplitTest {
     LabProcess idle = hold(pair, VIP, gate);
     idle.signal("STOP");
 
-    end.run();
+    end.accept(busy);
     awaitMaster(pair.a);
     pair.lab.await("b to yield", () -> !pair.b.holds(VIP) && !pair.b.holds(SECOND_VIP));
     List.of(SERVERS).forEach(server -> pair.a.awaitRealEverywhere(server, "up"));
