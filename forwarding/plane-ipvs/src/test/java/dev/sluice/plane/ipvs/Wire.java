@@ -36,11 +36,12 @@ final class Wire implements AutoCloseable {
   private static final int EXPERIMENTAL = 253;
   private static final int IFINDEX = 50;
 
+  /** Only the end that comes up last sends at once, and our markers must not get lost. */
   private static final String SETUP =
       """
       link add c0 index 50 type veth peer name d0 index 51 address 02:00:00:00:00:fe
-      link set c0 up
       link set d0 up
+      link set c0 up
       address add 10.2.0.254/24 dev d0
       address add 192.0.2.10/32 dev d0
       route add 198.51.100.0/24 dev d0
