@@ -330,6 +330,8 @@
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sluice.root>${maven.multiModuleProjectDirectory}</sluice.root>
+            <!-- A script that is being killed may still write into its test's folder: warn, do not fail. -->
+            <junit.jupiter.tempdir.deletion.strategy.default>org.junit.jupiter.api.io.TempDirDeletionStrategy$IgnoreFailures</junit.jupiter.tempdir.deletion.strategy.default>
           </systemPropertyVariables>
         </configuration>
       </plugin>

@@ -78,7 +78,7 @@ class IpvsadmTest {
     lab.await("no answer without the address", () -> answer(client, VIP).isEmpty());
     director.ip("address", "add", VIP + "/32", "dev", "lo", "label", "lo:1");
     // Asked at once: a client that comes before the daemon asks again, and is not refused.
-    assertThat(answer(client, VIP, 30)).as("by NAT\n%s", lab.logs(40)).contains("200 OK");
+    assertThat(answer(client, VIP)).as("by NAT\n%s", lab.logs(40)).contains("200 OK");
     assertThat(ipvsadm(director, "-Ln", "--stats").out())
         .containsPattern("TCP  207.175.44.110:8080 +[1-9]");
 
@@ -92,9 +92,7 @@ class IpvsadmTest {
         0,
         "-A -t %s -s rr%n-a -t %s -r %s:8080 -m -w 1%n".formatted(SERVICE, SERVICE, SERVER),
         "-Sn");
-    assertThat(answer(client, VIP, 30))
-        .as("after the restart\n%s", lab.logs(40))
-        .contains("200 OK");
+    assertThat(answer(client, VIP)).as("after the restart\n%s", lab.logs(40)).contains("200 OK");
     daemon.terminate(Lab.PATIENCE);
     daemon = daemon(lab, director);
     expect(director, 0, "", "-Sn");

@@ -80,12 +80,10 @@ class CheckEngineScriptTest {
 
   @Test
   void aScriptOverItsTimeoutIsEndedAndFails() throws Exception {
-    Path mark = dir.resolve("pid");
-    String path = script("echo $$ > " + mark + "; exec sleep 600");
+    String path = script("exec sleep 600");
     run(Checks.misc(pace(), false, Duration.ofSeconds(2), path));
     CheckResult down = recorder.await(r -> r.changed() && !r.up());
     assertThat(down.evidence()).isEqualTo("no result within 2 s");
-    // The mark may be of a later run; the failed one had ended before it was reported.
     assertThat(down.durationNanos()).isGreaterThanOrEqualTo(2_000_000_000L);
   }
 
