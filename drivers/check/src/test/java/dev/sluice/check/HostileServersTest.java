@@ -347,14 +347,23 @@ class HostileServersTest {
       CheckResult down = recorder.await(r -> r.id().port() == HOSTILE && r.changed() && !r.up());
       assertThat(down.evidence()).matches(evidence);
       assertThat(down.durationNanos()).isLessThan(20_000_000_000L);
-      // Delays count from now on: the first try also loads and links classes.
-      EngineLoad before = engine.load();
-      long runs = engine.snapshot().getFirst().runs();
-      recorder.await(_ -> engine.snapshot().getFirst().runs() > runs + 20);
-      assertThat(engine.load().latenessNanos(before, 0.5)).isLessThan(50_000_000L);
+      awaitPunctualTries(engine, recorder);
       assertThat(recorder.all()).noneMatch(r -> r.id().port() == GOOD && !r.up());
       assertThat(engine.load().underWay()).isLessThanOrEqualTo(2);
     }
+  }
+
+  /** Cold code and a busy machine delay tries for a while, a blocked event loop for good. */
+  private static void awaitPunctualTries(CheckEngine engine, Recorder recorder) {
+    long deadline = System.nanoTime() + 30_000_000_000L;
+    long median;
+    do {
+      EngineLoad before = engine.load();
+      long runs = engine.snapshot().getFirst().runs();
+      recorder.await(_ -> engine.snapshot().getFirst().runs() > runs + 20);
+      median = engine.load().latenessNanos(before, 0.5);
+    } while (median >= 50_000_000L && System.nanoTime() - deadline < 0);
+    assertThat(median).isLessThan(50_000_000L);
   }
 
   @ParameterizedTest(name = "{0}")

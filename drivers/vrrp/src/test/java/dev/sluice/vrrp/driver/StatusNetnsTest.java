@@ -72,7 +72,8 @@ class StatusNetnsTest {
   }
 
   private static VrrpDesired desired(String name) {
-    Conf other = Conf.of(100).name("other").vrid(52).vips("10.77.0.101");
+    // With fast adverts, a pause of the JVM would count as a contest of this one.
+    Conf other = Conf.of(100).name("other").version(2).vrid(52).vips("10.77.0.101");
     return new VrrpDesired(
         List.of(Conf.of(150).name(name).version(2).build(), other.build()),
         List.of(),
