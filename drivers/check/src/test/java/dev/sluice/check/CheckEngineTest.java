@@ -243,6 +243,11 @@ class CheckEngineTest {
     }
   }
 
+  /** Skips tries in which the server's thread was too late to send anything. */
+  private CheckResult downAfterAnAnswerBegan() {
+    return recorder.await(r -> !r.up() && !r.evidence().startsWith("no answer within"));
+  }
+
   @Test
   void httpThatStopsInTheMiddleTimesOut() {
     try (var server =
@@ -251,8 +256,7 @@ class CheckEngineTest {
           LoopbackServer.waitForEnd(c);
         })) {
       run(get(server.port(), SHORT, Checks.url("/", null)));
-      assertThat(recorder.await(r -> !r.up()).evidence())
-          .isEqualTo("the answer stopped for 0.15 s");
+      assertThat(downAfterAnAnswerBegan().evidence()).isEqualTo("the answer stopped for 0.15 s");
     }
   }
 
@@ -274,7 +278,7 @@ class CheckEngineTest {
       Duration timeout = Duration.ofMillis(400);
       run(get(server.port(), timeout, Checks.url("/", null)));
       // A machine that stalls may make the drip look like silence; either way it ends.
-      assertThat(recorder.await(r -> !r.up()).evidence())
+      assertThat(downAfterAnAnswerBegan().evidence())
           .matches("the answer (was not complete within 1.6 s|stopped for 0.4 s)");
     }
   }

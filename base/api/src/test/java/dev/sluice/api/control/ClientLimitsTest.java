@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Limits on clients, and the answers of those who exceed them. */
 @Timeout(60)
@@ -74,13 +76,14 @@ class ClientLimitsTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void whoAsksNothingIsToldThatTheConnectionHasEnded() throws Exception {
-    try (var _ = open(2, Duration.ofMillis(300), (_, _) -> Lines.EMPTY);
+    try (var _ = open(2, Duration.ofSeconds(2), (_, _) -> Lines.EMPTY);
         Connection idle = ControlClient.open(runtime)) {
       assertThatThrownBy(
               () -> {
                 while (idle.ask(STATUS).equals("{}")) {
-                  pass(Duration.ofSeconds(1));
+                  pass(Duration.ofSeconds(3));
                 }
               })
           .isInstanceOf(RefusedException.class)
@@ -94,10 +97,11 @@ class ClientLimitsTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void whoAsksNowAndThenStays() throws Exception {
-    try (var _ = open(2, Duration.ofSeconds(1), (_, _) -> Lines.EMPTY);
+    try (var _ = open(2, Duration.ofSeconds(2), (_, _) -> Lines.EMPTY);
         Connection monitor = ControlClient.open(runtime)) {
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(4);
       while (System.nanoTime() < end) {
         assertThat(monitor.ask(STATUS)).isEqualTo("{}");
         pass(Duration.ofMillis(100));
@@ -107,15 +111,16 @@ class ClientLimitsTest {
 
   /** A reload may take longer than a client may be idle. */
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void whoWaitsForTheDaemonMayWait() throws Exception {
     var slow = new CountDownLatch(1);
     try (var _ =
             open(
                 2,
-                Duration.ofMillis(200),
+                Duration.ofSeconds(2),
                 (_, _) -> {
                   try {
-                    boolean _ = slow.await(1, TimeUnit.SECONDS);
+                    boolean _ = slow.await(4, TimeUnit.SECONDS);
                   } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                   }

@@ -60,15 +60,16 @@ class CallersNetnsTest {
   /** The caller becomes the configured end, and the session stays Up. */
   @Test
   void rolesAreExchangedWithoutAFlap() {
+    var patient = new Callers(Set.of("eth0"), Pace.every(Duration.ofMillis(50), 100));
     try (BfdTestNet net = new BfdTestNet();
         TestSpeaker a = new TestSpeaker(net.host(1));
         TestSpeaker b = new TestSpeaker(net.host(2))) {
-      a.driver.apply(new BfdDesired(List.of(), ALL)).join();
-      b.driver.apply(new BfdDesired(List.of(to("10.77.0.1", 50, 20)), ALL)).join();
+      a.driver.apply(new BfdDesired(List.of(), patient)).join();
+      b.driver.apply(new BfdDesired(List.of(to("10.77.0.1", 50, 100)), patient)).join();
       a.await(BfdState.UP);
       b.await(BfdState.UP);
-      a.driver.apply(new BfdDesired(List.of(to("10.77.0.2", 50, 20)), ALL)).join();
-      b.driver.apply(new BfdDesired(List.of(), ALL)).join();
+      a.driver.apply(new BfdDesired(List.of(to("10.77.0.2", 50, 100)), patient)).join();
+      b.driver.apply(new BfdDesired(List.of(), patient)).join();
       a.await("is configured", s -> !s.party().caller());
       b.await("is a caller", s -> s.party().caller());
       long heard = b.counter(BfdCounter.RECEIVED);

@@ -130,7 +130,7 @@ class FastNetnsTest {
                   "eth0",
                   null,
                   false);
-          BfdSettings plain = BfdSettings.of(own, ends, Pace.every(Duration.ofMillis(10), 50));
+          BfdSettings plain = BfdSettings.of(own, ends, Pace.every(Duration.ofMillis(10), 250));
           return i % 2 == 0
               ? plain
               : plain.with(

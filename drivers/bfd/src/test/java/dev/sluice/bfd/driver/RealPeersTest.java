@@ -119,16 +119,17 @@ class RealPeersTest {
   @ParameterizedTest
   @EnumSource
   void theirIntervalsChangeWhileItIsUp(Kind kind) {
-    Wish wish = Wish.every(50, PATIENT);
+    int multiplier = 2 * PATIENT; // a peer may be silent while it reloads
+    Wish wish = Wish.every(50, multiplier);
     try (Pair pair = Pair.of(kind, wish)) {
-      TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, PATIENT));
-      speaker.awaitUp(DETECTION);
+      TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, multiplier));
+      speaker.awaitUp(FIFTY.multipliedBy(multiplier));
       if (kind == Kind.FRR) {
         pair.peer().vtysh("bfd", "peer 10.77.0.1 local-address 10.77.0.2", "transmit-interval 300");
       } else {
-        pair.peer().reload(new Wish(THEM, "10.77.0.1", 300, 50, PATIENT, false, ""));
+        pair.peer().reload(new Wish(THEM, "10.77.0.1", 300, 50, multiplier, false, ""));
       }
-      speaker.await("slower", s -> s.detection().equals(Duration.ofMillis(300L * PATIENT)));
+      speaker.await("slower", s -> s.detection().equals(Duration.ofMillis(300L * multiplier)));
       assertThat(speaker.events).hasSize(1).first().isInstanceOf(BfdEvent.Up.class);
     }
   }

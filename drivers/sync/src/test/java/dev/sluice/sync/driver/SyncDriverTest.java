@@ -156,8 +156,9 @@ class SyncDriverTest {
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = new Node(TWO, new MemoryStore(1), cable::plug);
     open.add(two);
-    two.with(key, port, ONE);
+    // Filled first, so that the status that says "in step" has counted them all.
     fill(one, 0, 5_000);
+    two.with(key, port, ONE);
     until("taken", () -> two.store.size() == 5_000 && two.inStep());
     long before = two.peer().taking().connections();
     for (int cut = 2; cut < 6; cut++) {
@@ -420,7 +421,7 @@ class SyncDriverTest {
     driver.apply(new SyncDesired(key, port, List.of(InetAddress.ofLiteral(TWO))));
     fill(one, 0, 100);
     Node two = node(TWO, 1).with(key, port, ONE);
-    until("an event", () -> !events.isEmpty());
+    until("a warning", () -> events.stream().anyMatch(SyncEvent.Warning.class::isInstance));
     fails.set(false);
     until("in step", () -> two.inStep());
     assertThat(two.store.size()).isEqualTo(100);

@@ -2,10 +2,12 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.vrrp.GarpSettings;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.driver.TestRouter.Conf;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -209,7 +211,10 @@ class KeeperNetnsTest {
       for (int i = 0; i < 1000; i++) {
         excluded.add("10.80." + i / 250 + "." + (i % 250 + 1));
       }
-      one.apply(Conf.of(150).excluded(excluded.toArray(String[]::new)));
+      // No second burst: it would raise the counter past the awaited value.
+      var once =
+          new GarpSettings(Duration.ZERO, 5, Duration.ZERO, 1, Duration.ZERO, 1, Duration.ZERO);
+      one.apply(Conf.of(150).garp(once).excluded(excluded.toArray(String[]::new)));
       one.await(VrrpState.MASTER);
       TestNet.await(
           "all there and announced five times",

@@ -87,16 +87,17 @@ class ManyInstancesTest {
 
   @Test
   void someStartTogetherWithoutAFightAndTakeOverTogether() {
-    startAndTakeOver(SOME);
+    // A lead of 0.6 s: on a busy machine one driver may start later than the other.
+    startAndTakeOver(SOME, 254);
   }
 
   @Test
   @Tag("long")
   void manyStartTogetherWithoutAFightAndTakeOverTogether() {
-    startAndTakeOver(MANY);
+    startAndTakeOver(MANY, 150);
   }
 
-  private static void startAndTakeOver(int instances) {
+  private static void startAndTakeOver(int instances, int priority) {
     try (TestNet net = new TestNet()) {
       String first = net.host(1);
       String second = net.host(2);
@@ -121,7 +122,7 @@ class ManyInstancesTest {
       }
       try (Side one = new Side(first);
           Side two = new Side(second)) {
-        var better = TestNet.in(first, () -> TestRouter.desired(conf(instances, 150)));
+        var better = TestNet.in(first, () -> TestRouter.desired(conf(instances, priority)));
         var worse = TestNet.in(second, () -> TestRouter.desired(conf(instances, 100)));
         var applied = one.driver.apply(better);
         two.driver.apply(worse).join();

@@ -129,13 +129,14 @@ class StallNetnsTest {
           "the other hears",
           () -> InetAddress.ofLiteral("10.77.0.1").equals(other.instance().master()),
           other::instance);
+      long before = master.instance().counters().getOrDefault(VrrpCounter.OVERSLEPT, 0L);
       master.apply(Conf.of(150).nopreempt(), held());
       master.stands.await();
       other.await(VrrpState.MASTER);
       master.gate.countDown();
       master.await(VrrpState.BACKUP);
       assertThat(other.state()).isEqualTo(VrrpState.MASTER);
-      assertThat(master.instance().counters().get(VrrpCounter.OVERSLEPT)).isEqualTo(1);
+      assertThat(master.instance().counters().get(VrrpCounter.OVERSLEPT)).isEqualTo(before + 1);
       assertThat(master.instance().election().decisions())
           .anySatisfy(each ->
               assertThat(each.text()).contains("took over while this director was stalled"));

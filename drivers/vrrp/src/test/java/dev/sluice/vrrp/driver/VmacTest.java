@@ -433,10 +433,11 @@ class VmacTest {
             one.namespace,
             () -> {
               try (Nftables others = Nftables.open()) {
-                others.delete(Firewall.TABLE);
                 if (copy) {
                   // An old copy of ours stood in the file of the firewall.
                   others.replace(new NftTable(Firewall.TABLE, List.of(), List.of()));
+                } else {
+                  others.delete(Firewall.TABLE);
                 }
                 return true;
               }

@@ -23,10 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 class ScriptsTest {
   @TempDir Path folder;
   private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
+  private final ScheduledExecutorService intervals = Executors.newSingleThreadScheduledExecutor();
   private final ScriptRunner runner = new ScriptRunner(timers);
 
   @AfterEach
   void end() {
+    intervals.shutdownNow();
     timers.shutdownNow();
   }
 
@@ -56,15 +58,23 @@ class ScriptsTest {
     assertThat(outcome.evidence()).isNotEmpty();
   }
 
+  /** Keeps time limits from expiring until a script has set its trap and made this file. */
+  private void holdLimitsUntil(Path file) {
+    timers.execute(() -> Eventually.until("the script's trap", () -> linesOf(file) > 0));
+  }
+
   @Test
   void aSlowScriptIsEndedAndFails() throws Exception {
     Path mark = folder.resolve("mark");
+    Path ready = folder.resolve("ready");
+    holdLimitsUntil(ready);
     ScriptRunner.Outcome outcome =
         runner
             .run(
                 script(
                     "slow",
-                    "trap 'echo ended > " + mark + "; exit' TERM\nwhile :; do sleep 0.1; done"),
+                    "trap 'echo ended > %s; exit' TERM\necho > %s\nwhile :; do sleep 0.1; done"
+                        .formatted(mark, ready)),
                 List.of(),
                 Duration.ofMillis(300))
             .get(30, TimeUnit.SECONDS);
@@ -146,9 +156,11 @@ class ScriptsTest {
   void aRunThatStillGoesIsNotJoinedByAnother() throws Exception {
     Path starts = folder.resolve("starts");
     Queue<String> results = new ConcurrentLinkedQueue<>();
-    var track = new TrackScripts(runner, timers, (_, success, why) -> results.add(success + why));
+    holdLimitsUntil(starts);
+    var track =
+        new TrackScripts(runner, intervals, (_, success, why) -> results.add(success + why));
     Script stubborn =
-        script("stubborn", "echo $$ >> " + starts + "\ntrap '' TERM\nwhile :; do sleep 0.05; done");
+        script("stubborn", "trap '' TERM\necho $$ >> " + starts + "\nwhile :; do sleep 0.05; done");
     long begun = System.nanoTime();
     track.apply(List.of(tracked(stubborn, Duration.ofMillis(20), Duration.ofMillis(100), 0)));
     Eventually.until("a second run", () -> linesOf(starts) >= 2);
