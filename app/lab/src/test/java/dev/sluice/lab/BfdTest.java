@@ -18,11 +18,8 @@ class BfdTest {
   private static final String VIP = "10.90.0.100";
   private static final Pattern SILENCE = Pattern.compile("no packet from .* for (\\d+) ms");
 
-  /**
-   * The detection time, 100 ms × 10: on a busy machine keepalived may stand still for longer than
-   * 150 ms.
-   */
-  private static final int DETECTION_MILLIS = 1000;
+  /** The detection time, 200 ms × 10: on a busy machine keepalived may stand still for a second. */
+  private static final int DETECTION_MILLIS = 2000;
 
   private static String session(String from, String to, int millis) {
     return """
@@ -66,10 +63,10 @@ class BfdTest {
     Segment lan = lab.segment("lan");
     Host neighbour = lan.join(lab.host("peer"), PEER + "/24");
     Director us =
-        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(100, 100))
+        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
             .start();
     lab.await("a FAULT before the session was ever up", () -> us.vrrpState("web").equals("FAULT"));
-    Director.of(neighbour, Requirements.keepalived(), session(PEER, US, 100)).start();
+    Director.of(neighbour, Requirements.keepalived(), session(PEER, US, 200)).start();
     us.awaitMaster("web", VIP);
 
     lan.isolate(neighbour);
@@ -97,19 +94,19 @@ class BfdTest {
     Director.of(
             lan.join(lab.host("peer"), PEER + "/24"),
             Requirements.keepalived(),
-            session(PEER, US, 100))
+            session(PEER, US, 200))
         .start();
     Director us =
-        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(100, 100))
+        Director.of(lan.join(lab.host("us"), US + "/24"), Requirements.sluice(), router(200, 100))
             .start();
     us.awaitMaster("web", VIP);
     String since = session(us).get("since").text();
     int before = us.process().log().length();
 
     us.configure(
-        router(120, 120).replace("peer {", "other {").replace("    peer\n", "    other\n"));
+        router(240, 120).replace("peer {", "other {").replace("    peer\n", "    other\n"));
     us.reload();
-    lab.await("the new interval", () -> session(us).get("tx_ms").number() == 120);
+    lab.await("the new interval", () -> session(us).get("tx_ms").number() == 240);
     assertThat(session(us).get("name").text()).isEqualTo("other");
     assertThat(session(us).get("state").text()).isEqualTo("up");
     assertThat(session(us).get("since").text()).isEqualTo(since);

@@ -16,7 +16,7 @@ class DevicesTest {
   private static final String VIP = "10.95.1.100";
   private static final String WEB = "10.95.2.11";
   private static final String CONFIGURATION =
-      ConfigBlocks.service(VIP, "NAT", "TCP_CHECK {\nconnect_timeout 1\nretry 0\n}", WEB);
+      ConfigBlocks.service(VIP, "NAT", "TCP_CHECK {\nconnect_timeout 3\nretry 0\n}", WEB);
 
   /** NAT needs the program on both devices, so a request that is answered proves them. */
   @Test

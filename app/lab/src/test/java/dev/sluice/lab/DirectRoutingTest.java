@@ -32,6 +32,10 @@ class DirectRoutingTest {
 
     assertThat(all.failures()).isEmpty();
     assertThat(all.perServer()).isEqualTo(DirectRouting.exactShares(60, 3, 2, 1));
+    // nginx logs a request after it has answered.
+    lab.await(
+        "all requests to be logged",
+        () -> servers.stream().mapToInt(server -> server.accessLog().size()).sum() >= 60);
     for (int i = 0; i < servers.size(); i++) {
       // The checks ask at the server's own address and send no request; all the rest came to the
       // VIP.

@@ -72,7 +72,9 @@ class TwoMachineSiteTest {
   }
 
   private static String configuration(int priority) {
-    return ConfigBlocks.instance(priority, "0.2", VIP + "/24")
+    // The backup is to take over when the master stops, not when it stalls.
+    String patience = priority == 100 ? "down_timer_adverts 10" : "";
+    return ConfigBlocks.instance(priority, "0.2", VIP + "/24", patience)
         + DirectRouting.EACH_IN_TURN
         + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n}", "10.92.0.1", "10.92.0.2");
   }

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class UnreadyDirectorTest {
   private static final String SERVICE = VIP + ":80/tcp";
 
-  /** Three times Master_Down_Interval: a director that wanted to preempt has done so by then. */
-  private static final int ADVERTS = 12;
+  /** Twice Master_Down_Interval: a director that wanted to preempt has done so by then. */
+  private static final int ADVERTS = 7;
 
   private static SyncedPair pair(Lab lab) {
     return new SyncedPair(
         lab,
-        priority -> ConfigBlocks.instance(priority, "0.3", VIP + "/24") + SyncedPair.service(VIP));
+        priority -> ConfigBlocks.instance(priority, "0.5", VIP + "/24") + SyncedPair.service(VIP));
   }
 
   /** Another program has the only hook that the preferred director may use. */

@@ -15,7 +15,7 @@ class WhyCommandTest {
   @Test
   void bothTellWhoIsMasterAndWhy(Lab lab) {
     Segment lan = lab.segment("lan");
-    Director low = router(lan, lab.host("low"), "10.90.0.1", 100);
+    Director low = router(lan, lab.host("low"), "10.90.0.1", 100, "down_timer_adverts 20");
     assertThat(low.verb("why", "instance", "web"))
         .satisfies(r -> assertThat(r.status()).isEqualTo(1))
         .satisfies(r -> assertThat(r.err()).contains("no daemon answers at"));
@@ -55,10 +55,11 @@ class WhyCommandTest {
         .orElse(new Json(null));
   }
 
-  private static Director router(Segment lan, Host host, String address, int priority) {
+  private static Director router(
+      Segment lan, Host host, String address, int priority, String... lines) {
     return Director.of(
         lan.join(host, address + "/24"),
         Requirements.sluice(),
-        ConfigBlocks.instance(priority, "0.3", VIP + "/24"));
+        ConfigBlocks.instance(priority, "0.3", VIP + "/24", lines));
   }
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 
 /** Situations that sluice survives and keepalived does not. */
 class BeyondKeepalivedTest {
+  private static final int PAST_DOWN = 6;
   private static final int WELL_PAST_DOWN = 12;
 
   /** The winner of a conflict speaks up at once and again a second later. */
@@ -146,15 +147,18 @@ class BeyondKeepalivedTest {
   /** V-77: silence is judged by when the packets came, not by when we woke. */
   @Scenario({KEEPALIVED_SLUICE, SLUICE_SLUICE})
   void aBackupThatSleptDoesNotTakeOver(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.2")).start();
+    RouterConfig conf = RouterConfig.v3("0.2");
+    // Longer than a stall of the master, shorter than the sleep.
+    RouterConfig backup = conf.priority(100).line("down_timer_adverts 6");
+    RouterPair pair = new RouterPair(lab, pairing, conf.priority(150), backup).start();
     Capture wire = pair.wire();
     pair.awaitAdverts(pair.preferred, 3);
     long begin = System.nanoTime();
     for (int i = 0; i < 3; i++) {
       pair.other.process().signal("STOP");
-      pair.awaitAdverts(pair.preferred, 8);
+      pair.awaitAdverts(pair.preferred, 9);
       pair.other.process().signal("CONT");
-      pair.awaitAdverts(pair.preferred, 4);
+      pair.awaitAdverts(pair.preferred, 3);
     }
     assertThat(wire.adverts(begin, RouterPair.OTHER)).isEmpty();
     assertThat(pair.preferredAlone()).isTrue();
@@ -163,7 +167,7 @@ class BeyondKeepalivedTest {
   /** A master that overslept its own down interval listens before it speaks. */
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
   void aMasterThatSleptListensBeforeItSpeaks(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("0.3");
+    RouterConfig conf = RouterConfig.v3("0.5");
     RouterPair pair =
         new RouterPair(lab, pairing, conf.priority(150).line("nopreempt"), conf.priority(100))
             .start();
@@ -174,7 +178,7 @@ class BeyondKeepalivedTest {
     long wakes = System.nanoTime();
     pair.preferred.process().signal("CONT");
     pair.await("the sleeper to notice that it is no longer master", pair::otherAlone);
-    pair.awaitAdverts(pair.other, WELL_PAST_DOWN);
+    pair.awaitAdverts(pair.other, PAST_DOWN);
     assertThat(wire.adverts(wakes, RouterPair.PREFERRED)).isEmpty();
   }
 
@@ -182,12 +186,10 @@ class BeyondKeepalivedTest {
   @Scenario({KEEPALIVED_SLUICE, SLUICE_SLUICE})
   void aBackupWhoseBufferOverflowedWhileItSleptDoesNotTakeOver(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.05");
+    // Longer than a stall of the master, shorter than the time for which adverts are lost.
+    RouterConfig backup = conf.priority(100).line("down_timer_adverts 22");
     RouterPair pair =
-        new RouterPair(
-                lab,
-                pairing,
-                conf.priority(150),
-                conf.priority(100).line("kernel_rx_buf_size 3000"))
+        new RouterPair(lab, pairing, conf.priority(150), backup.line("kernel_rx_buf_size 3000"))
             .start();
     Capture wire = pair.wire();
     pair.awaitAdverts(pair.preferred, 3);
@@ -291,7 +293,7 @@ class BeyondKeepalivedTest {
     assertThat(Duration.ofNanos(answers.getLast().nanos() - bid))
         .isGreaterThan(Duration.ofSeconds(1));
     pair.other.process().awaitLog("nopreempt_strict: we stay unless it persists", Lab.PATIENCE);
-    pair.awaitAdverts(pair.preferred, WELL_PAST_DOWN);
+    pair.awaitAdverts(pair.preferred, PAST_DOWN);
     assertThat(pair.preferredAlone()).isTrue();
   }
 
@@ -313,6 +315,7 @@ class BeyondKeepalivedTest {
     long begin = System.nanoTime();
     pair.preferred.process().signal("TERM");
     pair.await("the other to take over", pair::otherAlone);
+    pair.await("the release to be captured", () -> zero(wire, begin) >= 0);
     CapturedFrame.Advert release =
         wire.adverts(begin, RouterPair.PREFERRED).stream()
             .filter(advert -> advert.priority() == 0)

@@ -93,7 +93,9 @@ class DynamicInterfaceTest {
     // The socket is the new device's: another router hears us, and stays BACKUP.
     Host second = at.segment.join(lab.host("two"), "late0", "10.90.0.2/24");
     Director other =
-        Director.of(second, Requirements.sluice(), configuration("priority 50")).start();
+        Director.of(
+                second, Requirements.sluice(), configuration("priority 50\ndown_timer_adverts 20"))
+            .start();
     at.await(
         "the other to hear it", () -> other.vrrp("web").get("master").text().equals("10.90.0.1"));
     assertThat(second.holds(VIP)).isFalse();

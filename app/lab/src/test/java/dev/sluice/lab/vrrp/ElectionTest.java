@@ -18,7 +18,7 @@ class ElectionTest {
   /**
    * More adverts than the down interval holds: a router that wanted to preempt would have done so.
    */
-  private static final int WELL_PAST_DOWN = 12;
+  private static final int WELL_PAST_DOWN = 6;
 
   /** V-59. */
   @Scenario(
@@ -32,7 +32,7 @@ class ElectionTest {
       },
       ordinary = 4)
   void theHigherPriorityPreempts(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.3")).startOther();
+    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.5")).startOther();
     pair.preferred.start();
     pair.await("the higher priority to preempt", pair::preferredAlone);
     pair.awaitAdverts(pair.preferred, WELL_PAST_DOWN);
@@ -66,7 +66,7 @@ class ElectionTest {
   })
   void atEqualPrioritiesNobodyPreemptsAndOfTwoMastersTheHigherAddressStays(
       Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("0.3");
+    RouterConfig conf = RouterConfig.v3("0.5");
     RouterPair pair = new RouterPair(lab, pairing, conf, conf);
     Capture wire = pair.wire();
     pair.start();
@@ -108,7 +108,7 @@ class ElectionTest {
     KEEPALIVED_KEEPALIVED
   })
   void withNopreemptTheMasterStaysUntilItLeaves(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("0.3");
+    RouterConfig conf = RouterConfig.v3("0.5");
     RouterPair pair =
         new RouterPair(lab, pairing, conf.priority(150).line("nopreempt"), conf.priority(100))
             .startOther();

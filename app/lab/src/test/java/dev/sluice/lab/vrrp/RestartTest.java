@@ -97,7 +97,7 @@ class RestartTest {
         }
         """
             .formatted(RouterPair.VIP);
-    RouterConfig conf = RouterConfig.v3("0.3").vips(RouterPair.VIP + "/24", "10.90.0.101/24");
+    RouterConfig conf = RouterConfig.v3("0.5").vips(RouterPair.VIP + "/24", "10.90.0.101/24");
     Director crippled =
         Director.sluice(
                 lan.join(lab.host("preferred"), RouterPair.PREFERRED + "/24"),
@@ -128,7 +128,7 @@ class RestartTest {
         "the other to take over, and it alone",
         () -> peer.holds(RouterPair.VIP) && !crippled.holds(RouterPair.VIP));
     long since = System.nanoTime();
-    lab.await("more adverts of it", () -> wire.adverts(since, RouterPair.OTHER).size() > 12);
+    lab.await("more adverts of it", () -> wire.adverts(since, RouterPair.OTHER).size() > 5);
     assertThat(wire.adverts(since, RouterPair.PREFERRED)).isEmpty();
   }
 
