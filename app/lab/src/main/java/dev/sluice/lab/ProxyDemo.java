@@ -106,11 +106,12 @@ final class ProxyDemo {
 
   private String proxied(Probe probe) {
     awaitThrough(probe, DemoNetwork.DIRECTOR1, System.nanoTime(), 90);
-    Probe.Summary summary = probe.summary(Long.MIN_VALUE);
-    if (summary.perServer().size() != network.webs.size()) {
-      throw new LabException("not every web server answered: " + summary.perServer());
-    }
-    return DemoNetwork.shares(summary);
+    Await.until(
+        "every web server to answer",
+        DEADLINE,
+        () -> probe.summary(Long.MIN_VALUE).perServer().size() == network.webs.size(),
+        () -> probe.summary(Long.MIN_VALUE).toString());
+    return DemoNetwork.shares(probe.summary(Long.MIN_VALUE));
   }
 
   private String nginxDies(Probe probe) {

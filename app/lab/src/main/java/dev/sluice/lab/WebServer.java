@@ -4,7 +4,10 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.sluice.linux.Addresses;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -70,7 +73,17 @@ public final class WebServer {
     http.createContext("/", server::answer);
     http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     http.start();
+    warmUp(http.getAddress().getPort());
     System.out.println(READY);
+  }
+
+  /** The first answer loads hundreds of classes, which takes seconds on a busy machine. */
+  private static void warmUp(int port) throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      byte[] request = "GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8);
+      socket.getOutputStream().write(request);
+      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+    }
   }
 
   private void answer(HttpExchange exchange) throws IOException {
