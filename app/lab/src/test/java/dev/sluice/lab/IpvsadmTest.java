@@ -78,14 +78,14 @@ class IpvsadmTest {
     lab.await("no answer without the address", () -> answer(client, VIP).isEmpty());
     director.ip("address", "add", VIP + "/32", "dev", "lo", "label", "lo:1");
     // Asked at once: a client that comes before the daemon asks again, and is not refused.
-    assertThat(answer(client, VIP)).as("by NAT\n%s", lab.logs(40)).contains("200 OK");
+    assertThat(answer(client, VIP, 30)).as("by NAT\n%s", lab.logs(40)).contains("200 OK");
     assertThat(ipvsadm(director, "-Ln", "--stats").out())
         .containsPattern("TCP  207.175.44.110:8080 +[1-9]");
 
     // Killed and started again it has the rules, and a good end takes them away.
     daemon.kill();
     assertThat(ipvsadm(director, "-Ln").status()).isEqualTo(255);
-    assertThat(answer(client, VIP, 30)).as("without a daemon").contains("200 OK");
+    assertThat(answer(client, VIP)).as("without a daemon").contains("200 OK");
     daemon = daemon(lab, director);
     expect(
         director,

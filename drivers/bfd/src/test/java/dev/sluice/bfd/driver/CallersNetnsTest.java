@@ -73,7 +73,7 @@ class CallersNetnsTest {
       a.await("is configured", s -> !s.party().caller());
       b.await("is a caller", s -> s.party().caller());
       long heard = b.counter(BfdCounter.RECEIVED);
-      b.await("goes on", s -> s.count(BfdCounter.RECEIVED) > heard + 20);
+      b.await("outlasts the detection time", s -> s.count(BfdCounter.RECEIVED) > heard + 140);
       assertThat(a.events).hasOnlyElementsOfType(BfdEvent.Up.class).hasSize(1);
       assertThat(b.events).hasOnlyElementsOfType(BfdEvent.Up.class).hasSize(1);
     }
