@@ -93,7 +93,7 @@ public final class Host {
   /** Starts a long-lived process here with additions to the environment. */
   public LabProcess start(
       String processName, List<String> command, Map<String, String> environment) {
-    return lab.start(name + "-" + processName, inside(command), environment);
+    return lab.start(name + "-" + processName, entering(command), environment);
   }
 
   /** Gives {@code device} an address, as {@code 172.29.88.224/24}. */
@@ -215,6 +215,10 @@ public final class Host {
 
   /** The command that runs {@code command} in this namespace. */
   List<String> inside(List<String> command) {
+    return lab.withFairShare(entering(command));
+  }
+
+  private List<String> entering(List<String> command) {
     List<String> full = new ArrayList<>(List.of("nsenter", "--net=" + namespaceFile()));
     String program = command.getFirst();
     full.add(

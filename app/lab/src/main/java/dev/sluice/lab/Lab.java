@@ -36,6 +36,7 @@ public final class Lab implements AutoCloseable {
   private final List<LabProcess> processes = new ArrayList<>();
   private final List<String> leftBehind = new ArrayList<>();
   private volatile boolean interrupted;
+  private volatile boolean sharesMachine;
   private boolean closed;
 
   /** A thing that must be removed, and how. */
@@ -161,7 +162,7 @@ public final class Lab implements AutoCloseable {
     int number = processes.size() + 1;
     Path log = folder("logs").resolve("%02d-%s.log".formatted(number, name));
     ProcessBuilder builder =
-        Command.resolved(DefaultSignals.with(command))
+        Command.resolved(withFairShare(DefaultSignals.with(command)))
             .redirectErrorStream(true)
             .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
             .redirectOutput(log.toFile());
@@ -177,6 +178,19 @@ public final class Lab implements AutoCloseable {
       throw new LabException(
           "cannot start %s: %s".formatted(String.join(" ", command), e.getMessage()));
     }
+  }
+
+  /**
+   * From now on each program gets an equal share of the processors. Otherwise the starting daemons
+   * of other labs, which run at nice -10, starve this lab's clients and servers.
+   */
+  void shareMachine() {
+    sharesMachine = true;
+  }
+
+  /** A nice value counts only within an autogroup, and setsid makes a new one: sched(7). */
+  List<String> withFairShare(List<String> command) {
+    return sharesMachine ? Stream.concat(Stream.of("setsid"), command.stream()).toList() : command;
   }
 
   private synchronized String namespace(String name) {

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -39,6 +40,9 @@ public final class LabExtension
   public Lab resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Requirements.root();
     Lab lab = Lab.open();
+    if (!context.getRequiredTestClass().isAnnotationPresent(Isolated.class)) {
+      lab.shareMachine();
+    }
     context.getStore(STORE).put("lab", lab);
     return lab;
   }

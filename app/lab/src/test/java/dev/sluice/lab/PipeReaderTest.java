@@ -138,12 +138,12 @@ class PipeReaderTest {
         Director.of(host, Requirements.sluice(), CONFIGURATION.formatted(folder, "")).start();
     Await.until(
         "the pipe", Lab.PATIENCE, () -> Files.exists(Path.of(fifo)), director.process()::log);
-    host.start("reader", List.of("setsid", "-w", reader, fifo));
+    host.start("reader", List.of(reader, fifo));
     long first = informed(log, 1, director);
     assertThat(heard(log, first)).contains("GROUP \"G\" BACKUP 0");
     ProcessHandle.of(first).orElseThrow().destroyForcibly();
     lab.await("the first reader to end", () -> ProcessHandle.of(first).isEmpty());
-    host.start("reader", List.of("setsid", "-w", reader, fifo));
+    host.start("reader", List.of(reader, fifo));
     long second = informed(log, 2, director);
     assertThat(heard(log, second))
         .containsExactly("starts", STATES.get(0), STATES.get(1), STATES.get(2));
