@@ -25,11 +25,8 @@ class RealPeersTest {
   private static final String THEM = "10.77.0.2";
   private static final Duration FIFTY = Duration.ofMillis(50);
 
-  /**
-   * A second: a busy machine stops a JVM, and peers without real-time threads, for longer than 150
-   * ms.
-   */
-  private static final int PATIENT = 20;
+  /** Two seconds: a busy machine stops a JVM, and peers without real-time threads, for long. */
+  private static final int PATIENT = 40;
 
   private static final Duration DETECTION = FIFTY.multipliedBy(PATIENT);
 

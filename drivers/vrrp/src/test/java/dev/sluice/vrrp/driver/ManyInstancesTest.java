@@ -87,17 +87,16 @@ class ManyInstancesTest {
 
   @Test
   void someStartTogetherWithoutAFightAndTakeOverTogether() {
-    // A lead of 0.6 s: on a busy machine one driver may start later than the other.
-    startAndTakeOver(SOME, 254);
+    startAndTakeOver(SOME);
   }
 
   @Test
   @Tag("long")
   void manyStartTogetherWithoutAFightAndTakeOverTogether() {
-    startAndTakeOver(MANY, 150);
+    startAndTakeOver(MANY);
   }
 
-  private static void startAndTakeOver(int instances, int priority) {
+  private static void startAndTakeOver(int instances) {
     try (TestNet net = new TestNet()) {
       String first = net.host(1);
       String second = net.host(2);
@@ -122,7 +121,8 @@ class ManyInstancesTest {
       }
       try (Side one = new Side(first);
           Side two = new Side(second)) {
-        var better = TestNet.in(first, () -> TestRouter.desired(conf(instances, priority)));
+        // A lead of 0.6 s: on a busy machine one driver may start later than the other.
+        var better = TestNet.in(first, () -> TestRouter.desired(conf(instances, 254)));
         var worse = TestNet.in(second, () -> TestRouter.desired(conf(instances, 100)));
         var applied = one.driver.apply(better);
         two.driver.apply(worse).join();

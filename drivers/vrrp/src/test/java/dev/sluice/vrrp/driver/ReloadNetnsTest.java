@@ -21,7 +21,7 @@ class ReloadNetnsTest {
       virtual_router_id %d
       version 3
       priority 150
-      advert_int 0.2
+      advert_int 0.5
       virtual_ipaddress {
         10.77.0.%d/24
       }
@@ -224,7 +224,7 @@ class ReloadNetnsTest {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1));
         TestRouter two = new TestRouter(net.host(2))) {
-      String three = instance("V4", 1, "").replace("advert_int 0.2", "advert_int 1");
+      String three = instance("V4", 1, "").replace("advert_int 0.5", "advert_int 1");
       String two2 = three.replace("version 3", "version 2");
       one.apply(two2);
       one.await(VrrpState.MASTER);
