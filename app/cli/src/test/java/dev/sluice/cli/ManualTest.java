@@ -65,6 +65,7 @@ class ManualTest {
           "VIP", "192.0.2.10",
           "VIP:PORT", "192.0.2.10:80",
           "NAME", "web",
+          "CODE", "service_down",
           "VERB", "status");
 
   private static final Pattern STANDS_ALONE =
@@ -142,15 +143,15 @@ class ManualTest {
   }
 
   @Test
-  void pagesStayShort() throws IOException {
+  void pagesOutsideTheReferenceStayShort() throws IOException {
     List<ManualPage> written =
-        ManualPage.all().stream().filter(p -> !p.name().endsWith("/configuration.md")).toList();
+        ManualPage.all().stream().filter(p -> !p.name().startsWith("docs/reference/")).toList();
     for (ManualPage page : written) {
       assertThat(page.words())
           .as(page.name())
           .isLessThanOrEqualTo(page.name().equals("README.md") ? 900 : 2_000);
     }
-    assertThat(written.stream().mapToLong(ManualPage::words).sum()).isLessThanOrEqualTo(30_000);
+    assertThat(written.stream().mapToLong(ManualPage::words).sum()).isLessThan(25_000);
   }
 
   /** Everything that {@code sluice check} says about a text, including warnings. */
