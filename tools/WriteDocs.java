@@ -1,3 +1,4 @@
+import dev.sluice.cli.verbs.ProblemDocs;
 import dev.sluice.config.KeywordDocs;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,5 +8,6 @@ class WriteDocs {
   public static void main(String[] args) throws Exception {
     Path docs = Path.of(args[0], "docs", "reference");
     Files.writeString(docs.resolve("configuration.md"), KeywordDocs.markdown());
+    Files.writeString(docs.resolve("problems.md"), ProblemDocs.markdown());
   }
 }

@@ -151,12 +151,12 @@ class MainTest {
               demo               [nginx]             a whole cluster on this machine, with a failover
 
             About sluice:
-              help               [VERB]              show this page, or the help of one verb
+              help               [VERB|CODE]         show this page, or explain a verb or a problem
               version                                print the version
 
             Every verb accepts --runtime-dir DIR (or SLUICE_RUNTIME_DIR) to pick a daemon.
             Exit codes: 0 ok, 1 failed, 2 bad usage, 3 the answer is no.
-            'sluice help VERB' explains one verb.
+            'sluice help VERB' explains one verb. 'sluice help problems' lists the codes.
             """);
   }
 
@@ -195,7 +195,7 @@ class MainTest {
       value = {
         "stauts | there is no verb 'stauts'; did you mean 'status'?",
         "frobnicate | there is no verb 'frobnicate'; 'sluice help' lists them",
-        "help nope | there is no verb 'nope'",
+        "help nope | there is no verb or problem code 'nope'",
         "status --jsn | status: there is no option '--jsn'; did you mean '--json'?",
         "status extra | status: unexpected 'extra'",
         "status -o yaml | -o 'yaml': expected table, wide or json",

@@ -1,6 +1,5 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
@@ -42,7 +41,7 @@ public final class AnnounceText {
                   + String.join(" ", a.exportedTo())
                   + (a.aggregate() == null ? "" : " in " + a.aggregate()),
           a.others().isEmpty() ? "" : "also by " + String.join(" ", a.others()),
-          wanted ? "" : Remedy.cut(a.reason()));
+          wanted ? "" : a.reason());
     }
     return table.text();
   }
@@ -57,21 +56,22 @@ public final class AnnounceText {
             .append(" for ")
             .append(HumanUnits.since(a.since(), now))
             .append(": ")
-            .append(Remedy.cut(a.reason()))
+            .append(a.reason())
             .append(withdrawn || !a.exportedTo().isEmpty() ? "" : "; but it is not exported")
             .append('\n')
             .append(TroubleText.paragraphs(why.signs(), "  ! "))
             .append('\n');
     var terms = new TextTable("");
     for (Why.Term term : why.chain()) {
-      terms.row((term.decides() ? "  > " : "    ") + term.name(), Remedy.cut(term.text()));
-      Remedy.in(term.text()).ifPresent(remedy -> terms.row("", "remedy: " + remedy));
+      terms.row((term.decides() ? "  > " : "    ") + term.name(), term.text());
+      if (term.remedy() != null) {
+        terms.row("", "remedy: " + term.remedy());
+      }
     }
     text.append(terms.text());
     if (!why.history().isEmpty()) {
       var history = new TextTable("  ");
-      why.history()
-          .forEach(c -> history.row(c.at(), c.from() + " -> " + c.to(), Remedy.cut(c.cause())));
+      why.history().forEach(c -> history.row(c.at(), c.from() + " -> " + c.to(), c.cause()));
       text.append("\nHistory, newest first\n").append(history.text());
     }
     return text.toString();

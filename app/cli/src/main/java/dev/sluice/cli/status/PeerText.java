@@ -1,17 +1,21 @@
 package dev.sluice.cli.status;
 
+import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.text.TextTable;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The section <i>Peers</i> of {@code status}: a line for each, and its own Trouble below. */
 public final class PeerText {
   private PeerText() {}
 
   /** The lines; {@code wide}: with counters. */
-  public static String of(List<StatusReport.Peer> peers, boolean wide) {
+  public static String of(List<StatusReport.Peer> peers, Instant now, boolean wide) {
     var table = new TextTable("  ");
     for (StatusReport.Peer peer : peers) {
       PeerState state = peer.state();
@@ -19,7 +23,7 @@ public final class PeerText {
           state == null || state.name() == null
               ? peer.address()
               : state.name() + " (" + peer.address() + ")",
-          state == null ? ways(peer) : state.text().replace(state.name() + " is down", "down"),
+          state == null ? ways(peer) : state.text(),
           state == null || state.version() == null ? "" : "sluice " + state.version(),
           state == null ? "" : services(state),
           wide ? some("received ", peer.taking().connections(), "") : "",
@@ -27,9 +31,7 @@ public final class PeerText {
           some("", peer.unknown(), " of services that are not here"),
           some("", peer.homeless(), " found no room"),
           some("", peer.clashed(), " lost to port clashes"));
-      if (state != null) {
-        trouble(state).forEach(line -> table.row("    " + line));
-      }
+      troubleRows(table, state, now);
       if (state != null && state.sync().equals("down")) {
         table.row("    " + peer.taking().reason());
       } else if (state != null && state.sync().equals("syncing")) {
@@ -40,7 +42,7 @@ public final class PeerText {
   }
 
   /** The table of {@code get peers}. Scripts wait for its words, so they stay as released. */
-  static String table(List<StatusReport.Peer> peers, boolean wide) {
+  static String table(List<StatusReport.Peer> peers, Instant now, boolean wide) {
     var table = new TextTable("  ");
     for (StatusReport.Peer peer : peers) {
       table.row(
@@ -52,6 +54,7 @@ public final class PeerText {
           some("", peer.unknown(), " of services that are not here"),
           some("", peer.homeless(), " found no room"),
           some("", peer.clashed(), " lost to port clashes"));
+      troubleRows(table, peer.state(), now);
     }
     return table.text();
   }
@@ -69,14 +72,23 @@ public final class PeerText {
     };
   }
 
-  private static List<String> trouble(PeerState state) {
-    List<String> lines = new ArrayList<>();
-    state.trouble().forEach(warning -> lines.add("its Trouble: " + warning));
-    int more = state.troubleCount() == null ? 0 : state.troubleCount() - lines.size();
-    if (more > 0) {
-      lines.add("and " + more + " more: run 'sluice status' there");
+  private static void troubleRows(TextTable table, @Nullable PeerState state, Instant now) {
+    if (state == null) {
+      return;
     }
-    return lines;
+    int more = Objects.requireNonNullElse(state.troubleCount(), 0);
+    for (ProblemGroup group : state.problemGroups()) {
+      table.row("    its Trouble: " + group.line());
+      table.row(
+          "        "
+              + new ProblemEntry(group, null).heading(now)
+              + "; remedy there: "
+              + group.problem().remedy());
+      more -= group.count();
+    }
+    if (more > 0) {
+      table.row("    and " + more + " more: run 'sluice status' there");
+    }
   }
 
   private static String ways(StatusReport.Peer peer) {

@@ -1,6 +1,5 @@
 package dev.sluice.cli.status;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.status.ServerTrouble;
@@ -59,7 +58,7 @@ public final class StatusText {
 
   /**
    * @param now for "since" as lengths of time
-   * @param wide with counters
+   * @param wide with counters, and with every problem
    */
   public StatusText(StatusReport report, Instant now, boolean wide) {
     this.report = report;
@@ -79,7 +78,10 @@ public final class StatusText {
   public void print(PrintStream to) {
     var out = new StringBuilder();
     out.append(head());
-    TroubleText.write(report, out);
+    String trouble = TroubleText.of(report, now, wide);
+    if (!trouble.isEmpty()) {
+      section(out, "Trouble", trouble);
+    }
     if (report.announce() == null || !report.vrrp().isEmpty()) {
       section(out, "VRRP", vrrpTold());
     }
@@ -99,7 +101,7 @@ public final class StatusText {
       section(out, "BFD", bfd());
     }
     if (!report.peers().isEmpty()) {
-      section(out, "Peers", PeerText.of(report.peers(), wide));
+      section(out, "Peers", PeerText.of(report.peers(), now, wide));
     }
     to.print(out.append("\nServices\n"));
     services(to);
@@ -573,9 +575,7 @@ public final class StatusText {
   }
 
   private static String result(Check check) {
-    return check.type()
-        + ": "
-        + (check.evidence().isEmpty() ? "not yet" : Remedy.cut(check.evidence()));
+    return check.type() + ": " + (check.evidence().isEmpty() ? "not yet" : check.evidence());
   }
 
   private static String traffic(long packets, long bytes) {
@@ -714,6 +714,6 @@ public final class StatusText {
 
   /** The other directors, a line each. */
   String peers() {
-    return PeerText.table(report.peers(), wide);
+    return PeerText.table(report.peers(), now, wide);
   }
 }

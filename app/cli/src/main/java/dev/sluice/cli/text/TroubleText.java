@@ -1,103 +1,99 @@
 package dev.sluice.cli.text;
 
-import dev.sluice.api.Remedy;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Symptom;
-import java.util.HashSet;
+import java.time.Instant;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 
 /** The section <i>Trouble</i> of {@code status} and {@code why}. */
 public final class TroubleText {
-  /** The most signs, and the most warnings, that are shown: the state of VRRP comes below. */
-  private static final int MOST = 30;
+  /** The most entries that are shown: the state of VRRP comes below. */
+  private static final int MOST = 10;
+
+  private static final Map<Subject.Kind, String> WHY_KINDS =
+      Map.of(
+          Subject.Kind.SERVICE,
+          "service",
+          Subject.Kind.ADDRESS,
+          "vip",
+          Subject.Kind.INSTANCE,
+          "instance");
 
   private TroubleText() {}
 
   /**
-   * The section that comes first; nothing when nothing is wrong.
+   * The problems, worst first; empty when nothing is wrong.
    *
    * <pre>
-   * Trouble
-   *   192.0.2.10:80/tcp: 8 of 8 connections in the last 9 s were never completed
-   *       probably  …
+   *   CRITICAL service_down for 41s
+   *       192.0.2.10:80/tcp is down: …
    *       remedy    …
    * </pre>
+   *
+   * @param all neither folded nor cut off
    */
-  public static void write(StatusReport report, StringBuilder out) {
-    String title = "\nTrouble\n";
-    List<Symptom> signs = report.signs();
-    int shown = 0;
-    for (Symptom sign : signs) {
-      if (shown++ < MOST) {
-        out.append(title).append(paragraph(sign, "  ", false));
-        title = "";
-      }
+  public static String of(StatusReport report, Instant now, boolean all) {
+    List<ProblemEntry> entries = ProblemEntry.of(report, all);
+    if (entries.isEmpty()) {
+      return "";
     }
-    if (shown > 0) {
-      String vip = signs.getFirst().vip();
-      out.append("  ")
-          .append(shown > MOST ? "and " + (shown - MOST) + " more; " : "")
-          .append("evidence and other fixes: sluice why ")
-          .append(signs.getFirst().service() == null ? "vip " : "service ")
-          .append(vip == null ? "ADDRESS" : vip)
-          .append('\n');
+    List<ProblemEntry> shown = all ? entries : entries.stream().limit(MOST).toList();
+    var out = new StringBuilder();
+    for (ProblemEntry entry : shown) {
+      out.append("  ").append(entry.heading(now)).append('\n');
+      out.append("      ").append(entry.group().line()).append('\n');
+      out.append(remedyLine(entry.problem().remedy()));
     }
-    shown = 0;
-    for (String warning : unexplained(report)) {
-      if (shown++ < MOST) {
-        out.append(title).append("  ").append(onTwoLines(warning)).append('\n');
-        title = "";
-      }
+    long hidden = report.problems().size() - shown.stream().filter(e -> e.peer() == null).count();
+    if (hidden > 0) {
+      out.append("  " + hidden + " not shown: sluice status -o wide\n");
     }
-    if (shown > MOST) {
-      out.append("  and " + (shown - MOST) + " more: see sluice status --json\n");
-    }
+    return out.append(details(entries.getFirst())).toString();
   }
 
-  /** The warnings that do not just repeat a sign. */
-  public static List<String> unexplained(StatusReport report) {
-    // Both may be ten thousand.
-    Set<String> told = new HashSet<>();
-    Set<String> remedies = new HashSet<>();
-    for (Symptom sign : report.signs()) {
-      told.add(sign.fact());
-      remedies.add(sign.remedy());
-    }
-    return report
-        .trouble()
-        .filter(warning -> {
-          // "SUBJECT: FACT. Probably …"
-          int fact = warning.indexOf(": ") + 2;
-          int end = warning.indexOf(". Probably ", fact);
-          return end < 0
-              ? Remedy.in(warning).filter(remedies::contains).isEmpty()
-              : !told.contains(warning.substring(fact, end));
-        })
-        .toList();
+  /** The commands that say more about an entry. */
+  private static String details(ProblemEntry entry) {
+    Subject subject = entry.problem().subject();
+    // Their subjects are a listener, and an instance with a sender: 'why' knows neither.
+    boolean unknownToWhy =
+        entry.problem().is(ProblemCode.API_FAILED)
+            || entry.problem().is(ProblemCode.ADVERT_DROPPED);
+    String kind = unknownToWhy ? null : WHY_KINDS.get(subject.kind());
+    return "  details"
+        + entry.where()
+        + ": sluice help "
+        + entry.problem().code()
+        + (kind == null ? "" : "; sluice why " + kind + " " + quoted(subject.id()))
+        + "\n";
   }
 
-  public static String onTwoLines(String warning) {
-    return Remedy.cut(warning) + Remedy.in(warning).map(r -> "\n      remedy    " + r).orElse("");
+  private static String quoted(String word) {
+    return word.matches("[\\w.:/-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
+  /** The line below a fact. */
+  public static String remedyLine(String remedy) {
+    return "      remedy    " + remedy + "\n";
   }
 
   /** A paragraph for each, with all that is known. */
   public static String paragraphs(List<Symptom> signs, String indent) {
     var text = new StringBuilder();
-    signs.forEach(sign -> text.append(paragraph(sign, indent, true)));
+    signs.forEach(sign -> text.append(paragraph(sign, indent)));
     return text.toString();
   }
 
-  private static String paragraph(Symptom sign, String indent, boolean all) {
+  private static String paragraph(Symptom sign, String indent) {
 
     var table = new TextTable(" ".repeat(indent.length() + 4));
     table.row("probably", sign.likely());
-    if (all) {
-      table.row("proof", sign.proof());
-    }
+    table.row("proof", sign.proof());
     table.row("remedy", sign.remedy());
-    if (all && !sign.otherwise().isEmpty()) {
+    if (!sign.otherwise().isEmpty()) {
       table.row("or", sign.otherwise());
     }
     return indent + sign.subject() + ": " + sign.fact() + "\n" + table.text();

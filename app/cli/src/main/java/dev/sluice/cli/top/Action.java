@@ -16,7 +16,7 @@ enum Action {
   OPEN("open", "show the servers of a service, or hide them", "Enter"),
   DRAIN("drain", "drain or undrain this server or service, after confirmation", "d"),
   WHY("why", "explain this line, as 'sluice why' does", "y"),
-  WARNINGS("warnings", "show all warnings", "w"),
+  PROBLEMS("problems", "show all problems, worst first", "w"),
   UP("", "a line up", "k", "Up"),
   DOWN("", "a line down", "j", "Down"),
   PAGE_UP("", "a page up", "PgUp"),

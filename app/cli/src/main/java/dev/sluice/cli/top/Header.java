@@ -1,6 +1,5 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.SiteReport;
@@ -11,6 +10,7 @@ import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Plane;
 import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.top.Line.Span;
 import dev.sluice.cli.top.Line.Style;
 import java.time.Instant;
@@ -42,7 +42,9 @@ final class Header {
     int columns = top.columns();
     return List.of(
         Line.ofParts(director(top.reading()), columns),
-        age.isEmpty() ? warnings(head, columns) : Line.of(age, Style.BAD, columns),
+        age.isEmpty()
+            ? worstProblem(head, top.reading().at(), columns)
+            : Line.of(age, Style.BAD, columns),
         Line.ofParts(addresses(head, top.reading().at(), columns), columns),
         Line.ofParts(traffic(top), columns));
   }
@@ -76,7 +78,7 @@ final class Header {
     return Span.of("plane " + plane.kind() + (hooks.isEmpty() ? "" : " (" + hooks + ")"));
   }
 
-  /** The page of warnings has the rest. */
+  /** The page of problems has the rest. */
   static Span peer(Peer peer) {
     PeerState state = peer.state();
     if (state == null) {
@@ -90,7 +92,10 @@ final class Header {
         Objects.requireNonNullElse(state.name(), peer.address())
             .replaceFirst("^(\\D[^.]*)\\..*", "$1");
     if (state.sync().equals("down")) {
-      return new Span(name + " is DOWN", Style.BAD);
+      return new Span(name + " NO ANSWER", Style.BAD);
+    }
+    if (!ProblemEntry.criticalOf(peer).isEmpty()) {
+      return new Span(name + " CRITICAL", Style.BAD);
     }
     int trouble = Objects.requireNonNullElse(state.troubleCount(), 0);
     boolean calm = state.sync().equals("in_sync") && state.drifted() == 0 && trouble == 0;
@@ -104,14 +109,29 @@ final class Header {
         calm ? Style.PLAIN : Style.WARNING);
   }
 
-  private static Line warnings(StatusReport head, int columns) {
-    List<String> warnings = head.trouble().toList();
-    return warnings.isEmpty()
-        ? Line.of("no warnings", Style.GOOD, columns)
-        : Line.of(
-            "warnings " + warnings.size() + " (w): " + Remedy.cut(warnings.getFirst()),
-            Style.WARNING,
-            columns);
+  /** Code and remedy are on the page of problems: this line needs its room for the summary. */
+  private static Line worstProblem(StatusReport head, Instant now, int columns) {
+    List<ProblemEntry> entries = ProblemEntry.of(head, false);
+    if (entries.isEmpty()) {
+      return Line.of("no problems", Style.GOOD, columns);
+    }
+    ProblemEntry worst = entries.getFirst();
+    String age = HumanUnits.since(worst.problem().since(), now);
+    int more = ProblemEntry.count(entries) - 1;
+    Style style =
+        switch (worst.problem().severity()) {
+          case CRITICAL -> Style.BAD;
+          case WARNING -> Style.WARNING;
+          case NOTICE -> Style.PLAIN;
+        };
+    return Line.of(
+        worst.severityWord()
+            + worst.where()
+            + (age.isEmpty() ? "" : " " + age)
+            + (more == 0 ? " (w): " : " (w: " + more + " more): ")
+            + worst.problem().summary(),
+        style,
+        columns);
   }
 
   private static List<Span> addresses(StatusReport head, Instant now, int columns) {

@@ -1,6 +1,5 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Real;
@@ -127,7 +126,7 @@ public record ServiceLine(
   }
 
   private static String trouble(Service s, List<Symptom> signs) {
-    String servers = Remedy.cut(ServerTrouble.servers(s));
+    String servers = ServerTrouble.servers(s);
     if (!signs.isEmpty()) {
       return signs.getFirst().fact();
     }

@@ -4,8 +4,10 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.status.PeerText;
+import dev.sluice.cli.text.TroubleText;
 import dev.sluice.cli.top.Listing.Row;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -189,7 +191,8 @@ final class Top {
         return row == null ? List.of() : List.of(Order.Explain.of(row.place()));
       }
       case HELP -> mode = new Mode.Reading("keys", help(), 0);
-      case WARNINGS -> mode = new Mode.Reading("warnings", warnings(reading.head()), 0);
+      case PROBLEMS ->
+          mode = new Mode.Reading("problems", problems(reading.head(), reading.at()), 0);
       case FILTER -> mode = new Mode.Filtering(listing.filter());
       case FAULTS -> listing.toggleFaults();
       case SORT -> listing.sort();
@@ -222,7 +225,7 @@ final class Top {
       case PAGE_DOWN -> first += height - KEPT;
       case FIRST -> first = 0;
       case LAST -> first = lines;
-      case BACK, HELP, WHY, WARNINGS, OPEN -> {
+      case BACK, HELP, WHY, PROBLEMS, OPEN -> {
         mode = new Mode.Browsing();
         return List.of();
       }
@@ -234,11 +237,11 @@ final class Top {
     return List.of();
   }
 
-  private static String warnings(StatusReport head) {
-    String own = String.join("\n", head.trouble().toList());
-    return head.peers().isEmpty()
-        ? own
-        : (own + "\n\nPeers\n" + PeerText.of(head.peers(), false)).strip();
+  private static String problems(StatusReport head, Instant now) {
+    String trouble = TroubleText.of(head, now, true);
+    String peers =
+        head.peers().isEmpty() ? "" : "\nPeers\n" + PeerText.of(head.peers(), now, false);
+    return ((trouble.isEmpty() ? "  none\n" : trouble) + peers).stripTrailing();
   }
 
   private static String help() {

@@ -142,7 +142,7 @@ final class Completion {
       case "drain", "undrain" -> List.of("real", "service", DirectorCall.KIND, DirectorCall.SITE);
       case "maintenance", "set", "add", "remove" -> ServiceChangeCall.KINDS;
       case "reset" -> List.of("real", "service", "all");
-      case "help" -> Verbs.names();
+      case "help" -> HelpVerb.topics();
       case "ipvsadm" -> IpvsadmCommand.longOptions();
       case "token" -> TokenVerb.ACTIONS;
       case "realserver" -> List.of("add", "remove");

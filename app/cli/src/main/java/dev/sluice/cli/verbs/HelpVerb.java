@@ -1,6 +1,8 @@
 package dev.sluice.cli.verbs;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.Suggestion;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
@@ -11,23 +13,26 @@ import dev.sluice.cli.why.WhyVerb;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
-/** {@code sluice help [VERB]}. */
+/** {@code sluice help [VERB|CODE]}. */
 final class HelpVerb implements Verb {
   @Override
   public void declare(CommandSpec spec) {
-    spec.usageMessage().description("Lists the verbs, or explains one.");
+    spec.usageMessage().description("Lists the verbs, or explains a verb or a problem code.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("0..1")
-            .paramLabel("VERB")
+            .paramLabel("VERB|CODE")
             .type(String.class)
-            .description("the verb to explain")
+            .description("what to explain; 'problems' lists the codes")
             .build());
     spec.addOption(
         OptionSpec.builder("--completion")
@@ -62,12 +67,36 @@ final class HelpVerb implements Verb {
       context.terminal().out().print(HelpPage.text());
       return ExitCode.OK;
     }
-    Verb verb = Verbs.create(name);
-    if (verb == null) {
-      throw Verbs.unknown(name);
-    }
-    context.terminal().out().print(VerbLine.usage(name, verb));
+    context.terminal().out().print(explain(name));
     return ExitCode.OK;
+  }
+
+  /** All that can be explained. */
+  static List<String> topics() {
+    return Stream.concat(Verbs.names().stream(), ProblemDocs.topics().stream()).toList();
+  }
+
+  private static String explain(String name) {
+    Verb verb = Verbs.create(name);
+    if (verb != null) {
+      return VerbLine.usage(name, verb);
+    }
+    return name.equals(ProblemDocs.LIST)
+        ? ProblemDocs.list()
+        : ProblemDocs.entry(ProblemCode.named(name).orElseThrow(() -> unknown(name)));
+  }
+
+  private static CommandException unknown(String name) {
+    String meant =
+        Suggestion.to(name.toLowerCase(Locale.ROOT), topics())
+            .map(m -> "did you mean '" + m + "'? ")
+            .orElse("");
+    return CommandException.usage(
+        "there is no verb or problem code '"
+            + name
+            + "'; "
+            + meant
+            + "'sluice help' and 'sluice help problems' list them");
   }
 
   private static int write(Path share, Context context) {

@@ -112,7 +112,8 @@ public final class Verbs {
           new Group(
               "About sluice",
               List.of(
-                  new Entry("help", "[VERB]", "show this page, or the help of one verb"),
+                  new Entry(
+                      "help", "[VERB|CODE]", "show this page, or explain a verb or a problem"),
                   new Entry("version", "", "print the version"))));
 
   private Verbs() {}

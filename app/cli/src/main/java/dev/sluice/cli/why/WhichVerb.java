@@ -10,7 +10,6 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
-import dev.sluice.cli.text.TroubleText;
 import dev.sluice.linux.ObjectNames;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -108,7 +107,7 @@ public final class WhichVerb implements Verb {
                 + answer.method()
             : "no server")
         + "\n  "
-        + TroubleText.onTwoLines(answer.explanation())
+        + answer.explanation()
         + "\n";
   }
 }

@@ -1,11 +1,13 @@
 package dev.sluice.cli.why;
 
 import dev.sluice.api.status.ServerTrouble;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.StatusText;
 import dev.sluice.cli.text.TroubleText;
 import dev.sluice.linux.Addresses;
+import java.util.stream.Collectors;
 
 /** {@code sluice why service ADDRESS[:PORT]}: whether its clients are served. */
 final class WhyServiceText {
@@ -24,7 +26,7 @@ final class WhyServiceText {
           .append(TroubleText.ofService(p.signs()))
           .append(
               notForwarded != null
-                  ? ", but " + TroubleText.onTwoLines(notForwarded) + "\n"
+                  ? ", but " + notForwarded + "\n"
                   : p.signs().isEmpty() ? withoutSign(s, why) : fallback(s) + "\n")
           .append(TroubleText.paragraphs(p.signs(), "  ! "))
           .append(whoGoesTogether(s))
@@ -113,8 +115,9 @@ final class WhyServiceText {
   /** Those that are down, and the command that has the history of the first. */
   private static String whichServers(Service s) {
     String servers = ServerTrouble.servers(s);
-    return (servers.isEmpty() ? "" : ": " + TroubleText.onTwoLines(servers))
+    return (servers.isEmpty() ? "" : ": " + servers)
         + "\n"
+        + remedy(s)
         + s.reals().stream()
             .filter(r -> r.state().equals("down"))
             .findFirst()
@@ -123,6 +126,20 @@ final class WhyServiceText {
                     + Addresses.endpoint(r.address(), r.port())
                     + "\n")
             .orElse("");
+  }
+
+  /** For servers that are unusable or drained. The remedy for the others points to this command. */
+  private static String remedy(Service s) {
+    boolean unusable =
+        s.reals().stream().anyMatch(r -> r.check() != null && r.check().remedy() != null);
+    boolean drained =
+        s.condition() != ServiceCondition.DEGRADED
+            && s.reals().stream().anyMatch(r -> r.drain() != null);
+    return unusable || drained
+        ? ServerTrouble.of(StatusText.serviceName(s), s).stream()
+            .map(p -> TroubleText.remedyLine(p.remedy()))
+            .collect(Collectors.joining())
+        : "";
   }
 
   /** Checks speak for a service that is down; its clients are not looked at. */

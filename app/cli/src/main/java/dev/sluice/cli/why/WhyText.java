@@ -49,6 +49,9 @@ final class WhyText {
     var terms = new TextTable("");
     for (Why.Term term : why.chain()) {
       terms.row((term.decides() ? "  > " : "    ") + term.name().replace('_', ' '), term.text());
+      if (term.remedy() != null) {
+        terms.row("", "remedy: " + term.remedy());
+      }
     }
     text.append(terms.text());
     if (!why.decisions().isEmpty()) {

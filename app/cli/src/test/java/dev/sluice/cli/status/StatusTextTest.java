@@ -14,6 +14,7 @@ import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.SyncGroup;
 import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.cli.text.ProblemReports;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -225,7 +226,10 @@ public class StatusTextTest {
             sluice 0.1  pid 4242  up 3d2h  generation 3  /etc/keepalived/keepalived.conf
 
             Trouble
-              VI_LONG_NAME is in FAULT: interface eth1 is down
+              warning unclassified
+                  VI_LONG_NAME is in FAULT: interface eth1 is down
+                  remedy    see 'sluice status' and the log on that director
+              details: sluice help unclassified
 
             VRRP
               VI_1          MASTER  for 2m30s  priority 90 of 110  on eth0
@@ -314,6 +318,22 @@ public class StatusTextTest {
     assertThat(HumanUnits.since("yesterday", NOW)).isEmpty();
   }
 
+  @Test
+  void getPeersListsTheirProblemsWorstFirst() {
+    var report =
+        ProblemReports.report(List.of(), ProblemReports.peer("in_sync", ProblemReports.outage()));
+    assertThat(new StatusText(report, ProblemReports.NOW, false).peers())
+        .isEqualTo(
+            """
+              192.0.2.2  its connections here: in step  ours there: in step
+                  its Trouble: shop is down
+                      CRITICAL service_down for 41s; remedy there: start its servers
+                  its Trouble: 192.0.2.1:443/tcp: 1 of 2 servers is down (and 198 more like it)
+                      warning servers_down for 2h; remedy there: start it
+                  and 1 more: run 'sluice status' there
+            """);
+  }
+
   /** With all servers behind a router, each service has a sign. */
   @Test
   void theSignsAreNotGoneThroughForEachService() {
@@ -397,8 +417,8 @@ public class StatusTextTest {
     assertThat(text.lines().filter(line -> line.contains("clients not served"))).hasSize(size);
     assertThat(text)
         .as("the first signs, each once")
-        .contains("192.0.2.0:80/tcp: it refuses\n", "and 70 more; ")
-        .doesNotContain("Probably");
+        .containsOnlyOnce("192.0.2.0:80/tcp: it refuses")
+        .contains("90 not shown: ");
     assertThat(reads[0]).isLessThanOrEqualTo(5 * size);
   }
 

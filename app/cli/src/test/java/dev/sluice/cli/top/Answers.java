@@ -2,6 +2,9 @@ package dev.sluice.cli.top;
 
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.ConnectionTable;
@@ -14,7 +17,6 @@ import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.status.StatusReport.Vrrp;
 import dev.sluice.api.status.StatusReport.Way;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -184,10 +186,12 @@ final class Answers {
   }
 
   private static StatusReport head(List<Service> services) {
-    var warnings = new ArrayList<String>();
-    services.stream()
-        .filter(s -> s.state().equals("degraded"))
-        .forEach(s -> warnings.add(ServiceLine.name(s) + ": 1 of 3 servers is down"));
+    List<Problem> problems =
+        services.stream()
+            .filter(s -> s.state().equals("degraded"))
+            .map(s -> Subject.of(Subject.Kind.SERVICE, ServiceLine.name(s)))
+            .map(s -> ProblemCode.SERVERS_DOWN.of(s, s.id() + ": 1 of 3 servers is down"))
+            .toList();
     @Nullable String nothing = null;
     var step = new Way("in_step", "", 7, null);
     return new StatusReport(
@@ -213,7 +217,7 @@ final class Answers {
             new ConnectionTable(812_345, 4_194_304, false),
             false),
         List.of(),
-        warnings,
+        List.of(),
         new StatusReport.VrrpLoop(true, 1, 0, 0, 0, Map.of()),
         List.of(),
         Map.of(),
@@ -238,6 +242,7 @@ final class Answers {
         List.of(),
         List.of(),
         null,
-        List.of());
+        List.of(),
+        problems);
   }
 }

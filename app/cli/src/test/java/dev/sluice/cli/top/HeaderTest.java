@@ -37,6 +37,7 @@ class HeaderTest {
             drifted,
             List.of(),
             trouble,
+            List.of(),
             List.of());
     return Header.peer(new StatusReport.Peer("192.0.2.2", way, way, 0, 0, 0, state)).text();
   }
@@ -45,6 +46,7 @@ class HeaderTest {
   void aPeerIsShownWithVersionStateAndTrouble() {
     assertThat(peer("in_sync", "in sync", 0, 0)).isEqualTo("lb2 1.0 in sync");
     assertThat(peer("in_sync", "in sync", 1, 2)).isEqualTo("lb2 1.0 differs, trouble 2");
-    assertThat(peer("down", "lb2 is down: there is no backup", 0, 0)).isEqualTo("lb2 is DOWN");
+    assertThat(peer("down", "lb2 does not answer on the sync port", 0, 0))
+        .isEqualTo("lb2 NO ANSWER");
   }
 }

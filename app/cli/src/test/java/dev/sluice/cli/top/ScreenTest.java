@@ -3,9 +3,12 @@ package dev.sluice.cli.top;
 import static dev.sluice.cli.top.Answers.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.cli.text.ProblemReports;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -37,13 +40,36 @@ class ScreenTest {
         .collect(Collectors.joining());
   }
 
+  private static Top showing(StatusReport head) {
+    var top = new Top(new Reading(0, ProblemReports.NOW, "lb1", head, List.of(), Map.of()));
+    List<Order> _ = top.on(new Event.Resized(80, 24), 0);
+    return top;
+  }
+
+  @Test
+  void oneDeadServiceComesBefore200MinorProblems() {
+    Top top = showing(ProblemReports.report(ProblemReports.outage()));
+    assertThat(picture(top).lines()).contains("CRITICAL 41s (w: 200 more): shop is down");
+    press(top, "w");
+    assertThat(picture(top))
+        .containsSubsequence(
+            "problems\n  CRITICAL service_down for 41s", "start its servers", "192.0.2.2:443/tcp");
+  }
+
+  @Test
+  void aBackupShowsTheOutageOfItsMaster() {
+    var master = ProblemReports.peer("in_sync", ProblemReports.outage());
+    assertThat(picture(showing(ProblemReports.report(ProblemReports.minor(), master))))
+        .contains("lb2 CRITICAL\nCRITICAL on lb2 41s (w: 200 more): shop is down\n");
+  }
+
   @Test
   void theUsualTerminal() {
     assertThat(picture(top(80, 24)))
         .isEqualTo(
             """
             sluice 1.0  lb1  generation 42  plane xdp (native)  192.0.2.2 in sync
-            warnings 1 (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
+            warning (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
             in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M  out  2.0M pkt/s 15.7G bit/s
               SERVICE            STATE                 CONN/S  PKT/S ACTIVE WEIGHT  BIT/S
@@ -137,7 +163,7 @@ class ScreenTest {
         .isEqualTo(
             """
             sluice 1.0  lb1  generation 42  plane xdp (native)
-            warnings 1 (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
+            warning (w): 192.0.2.10:443/tcp: 1 of 3 servers is down
             VRRP  dns FAULT 1m4s  web MASTER 3d  shop BACKUP 2h
             in  2.2M pkt/s  1.7G bit/s  table  812k/4.2M
               SERVICE            STATE                 CONN/S  PKT/S

@@ -38,6 +38,7 @@ class CompletionTest {
 
   @Test
   void verbsKindsAndNames() throws IOException {
+    assertThat(offers("sluice", "help", "service_d")).containsExactly("service_down");
     assertThat(offers("sluice", "wh")).containsExactly("why", "which");
     assertThat(offers("sluice", "why", "in")).containsExactly("instance");
     assertThat(offers("sluice", "why", "instance", ""))

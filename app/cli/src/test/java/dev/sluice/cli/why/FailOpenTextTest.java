@@ -2,6 +2,7 @@ package dev.sluice.cli.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport.Check;
 import dev.sluice.api.status.StatusReport.Real;
@@ -55,7 +56,8 @@ class FailOpenTextTest {
 
   @Test
   void inTheTroubleOfStatus() {
-    assertThat(ServerTrouble.of(service(true)))
+    assertThat(ServerTrouble.of("192.0.2.1:80/tcp", service(true)))
+        .extracting(Problem::summary)
         .containsExactly(
             "192.0.2.1:80/tcp is down: 1 of 1 server is down (10.0.0.11: connection refused); "
                 + SAID);

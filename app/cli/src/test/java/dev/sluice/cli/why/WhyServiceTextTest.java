@@ -107,8 +107,7 @@ class WhyServiceTextTest {
     assertThat(WhyServiceText.of(why))
         .isEqualTo(
             """
-            192.0.2.1:80/tcp is up, but nothing is forwarded: no memory
-                  remedy    buy some
+            192.0.2.1:80/tcp is up, but nothing is forwarded: no memory; remedy: buy some
             """);
   }
 

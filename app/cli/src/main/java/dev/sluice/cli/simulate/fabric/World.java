@@ -179,12 +179,11 @@ final class World implements Observer, Reach, Clients.Network {
       case Effect.Event(JournalEvent.Pool(PoolEvent.RealDown down, var names)) ->
           tell(machine.name() + " finds " + ObjectNames.label(names.real(), down.real()) + " down");
       case Effect.Event(JournalEvent.Announce(AnnounceEvent.Changed to)) -> {
-        String reason = to.cause().split("; remedy: ", -1)[0];
         lines.add(
             new Outcome.Line(
                 now(),
                 to.address(),
-                machine.name() + " " + RouteClass.word(to.to()) + ": " + withNames(reason)));
+                machine.name() + " " + RouteClass.word(to.to()) + ": " + withNames(to.cause())));
       }
       default -> {}
     }

@@ -1,0 +1,70 @@
+package dev.sluice.cli.text;
+
+import static dev.sluice.cli.text.ProblemReports.NOW;
+import static dev.sluice.cli.text.ProblemReports.minor;
+import static dev.sluice.cli.text.ProblemReports.outage;
+import static dev.sluice.cli.text.ProblemReports.peer;
+import static dev.sluice.cli.text.ProblemReports.report;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class TroubleTextTest {
+  @Test
+  void oneDeadServiceComesBefore200MinorProblems() {
+    assertThat(TroubleText.of(report(outage()), NOW, false))
+        .isEqualTo(
+            """
+              CRITICAL service_down for 41s
+                  shop is down
+                  remedy    start its servers
+              warning servers_down for 2h
+                  192.0.2.1:443/tcp: 1 of 2 servers is down (and 198 more like it)
+                  remedy    start it
+              notice config_edited for 2h
+                  the file was edited
+                  remedy    reload it
+              198 not shown: sluice status -o wide
+              details: sluice help service_down; sluice why service 192.0.2.10:80/tcp
+            """);
+  }
+
+  @Test
+  void wideListsEveryProblem() {
+    assertThat(TroubleText.of(report(outage()), NOW, true))
+        .startsWith("  CRITICAL service_down")
+        .contains(outage().stream().map(Problem::summary).toList())
+        .doesNotContain("more");
+  }
+
+  @Test
+  void theListIsCutAfterItIsSorted() {
+    List<Problem> all = new ArrayList<>();
+    minor().forEach(p -> all.add(Problem.ofOlderVersion(p.sentence())));
+    all.add(outage().getLast());
+    assertThat(TroubleText.of(report(all), NOW, false))
+        .startsWith("  CRITICAL service_down")
+        .contains("  191 not shown: ");
+  }
+
+  @Test
+  void aBackupShowsTheOutageOfItsMasterFirst() {
+    assertThat(TroubleText.of(report(minor(), peer("in_sync", outage())), NOW, false))
+        .startsWith("  CRITICAL service_down on lb2 for 41s\n      shop is down\n")
+        .contains("  details on lb2: ");
+    assertThat(TroubleText.of(report(List.of(), peer("in_sync", minor())), NOW, false)).isEmpty();
+    assertThat(TroubleText.of(report(List.of(), peer("down", outage())), NOW, false)).isEmpty();
+  }
+
+  @Test
+  void theSuggestedCommandCanBePastedIntoAShell() {
+    Problem fault = ProblemCode.INSTANCE_FAULT.of(Subject.of(Subject.Kind.INSTANCE, "<web>"), "");
+    assertThat(TroubleText.of(report(List.of(fault)), NOW, false))
+        .endsWith("sluice why instance '<web>'\n");
+  }
+}
