@@ -10,6 +10,7 @@ export type Overview = {
   config_file: string | null;
   directors: Director[];
   warnings: string[];
+  problem_groups?: ProblemGroup[];
   more_warnings?: boolean;
   changes?: number;
   plane: Plane;
@@ -21,6 +22,22 @@ export type Overview = {
   /** Whether changes are replicated to the other directors. */
   shares_changes?: boolean;
 };
+
+export type Severity = "critical" | "warning" | "notice";
+
+export type Subject = { kind: string; id: string; name: string | null };
+
+export type Problem = {
+  code: string;
+  severity: Severity;
+  subject: Subject;
+  since: string | null;
+  summary: string;
+  remedy: string;
+};
+
+/** The first of `count` problems with the same code and severity. */
+export type ProblemGroup = { problem: Problem; count: number };
 
 export type Site = {
   name: string;
@@ -37,7 +54,7 @@ export type PeerState = {
   text: string;
   services: string;
   drifted: number;
-  trouble: string[];
+  problem_groups?: ProblemGroup[];
   trouble_count: number | null;
   /** The instances of this director that it could take over. */
   backup_of: string[];
@@ -166,6 +183,7 @@ export type Check = {
   type: string;
   up: boolean;
   evidence: string;
+  remedy?: string | null;
   duration_ms: number;
   since: string | null;
 };
@@ -194,9 +212,7 @@ export type Status = {
   started_at: string;
   vrrp: Vrrp[];
   plane: Plane;
-  warnings: string[];
-  refusal: string | null;
-  file_faults: string[];
+  problems?: Problem[];
   overrides: Override[];
   edited_files?: string[];
 };

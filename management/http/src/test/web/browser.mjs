@@ -102,6 +102,17 @@ await person(async (page) => {
   await page.goto(`${HOME}#/services`);
   say("the daemon is back");
 
+  // 200 services have lost a server, and the last one in the file has lost all.
+  const alerts = page.getByRole("region", { name: "Alerts" });
+  await alerts.getByText(/1 of 2 servers is down.*\(and (199|200) more like it\)/).waitFor();
+  const worst = alerts.locator(".warning").first();
+  await worst.getByText("10.90.0.100:1200/tcp is down").waitFor();
+  await worst.getByText(/critical · service_down · for \d/).waitFor();
+  await worst.getByText("Fix: ").waitFor();
+  assert.equal(await worst.getByRole("link").getAttribute("href"), "#/service/10.90.0.100%3A1200%2Ftcp");
+  await barrierFree(page, "an outage");
+  say("the dead service comes first");
+
   // Ten thousand services: only what is seen is in the document, and a filter finds the last.
   // While it takes them over, the daemon may have no time for an answer.
   await page.getByText(/^10,001 |^10,000 /).first().waitFor();

@@ -44,9 +44,9 @@ await person(async (page) => {
   await page.getByRole("region", { name: "The events" }).getByText(/web.* MASTER/).first().waitFor();
   await page.goto(`${line.home}#/`);
   await here.getByText("MASTER", { exact: true }).waitFor();
-  await other.getByText("is down: there is no backup").waitFor();
+  await other.getByText("there is no known backup").waitFor();
   assert.equal(await page.getByText("Site unknown").count(), 0);
-  await page.getByRole("region", { name: "Alerts" }).getByText("is down: there is no backup").waitFor();
+  await page.getByRole("region", { name: "Alerts" }).getByText("there is no known backup").waitFor();
   await page.getByRole("region", { name: "Virtual addresses" }).getByText("no backup").waitFor();
   assert.match(await setWeight(page, 6), /Done, with warnings.*10\.90\.0\.1\b/s);
   await page.goto(`${line.home}#/`);

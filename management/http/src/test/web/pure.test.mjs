@@ -16,7 +16,7 @@ import { messages } from "../../main/web/pure/stream.js";
 import { strip } from "../../main/web/pure/strip.js";
 import { summands } from "../../main/web/pure/terms.js";
 import { totals } from "../../main/web/pure/totals.js";
-import { troubles } from "../../main/web/pure/trouble.js";
+import { lineOf, linkOf, toneOf, troubles } from "../../main/web/pure/trouble.js";
 import { windowOf } from "../../main/web/pure/window.js";
 import * as words from "../../main/web/pure/words.js";
 
@@ -70,11 +70,13 @@ const peer = (more = {}) => ({
   text: "in sync",
   services: "same",
   drifted: 0,
-  trouble: [],
+  problem_groups: [],
   trouble_count: 0,
   backup_of: ["web"],
   ...more,
 });
+
+const group = (severity, summary, count = 1) => ({ problem: { severity, summary }, count });
 
 const DOWN = director("lb2", [], { answers: false, state: peer({ sync: "down" }) });
 
@@ -109,11 +111,7 @@ test("times say two units at most", () => {
   for (const [seconds, text] of expected) assert.equal(words.lasting(seconds), text);
 });
 
-test("a remedy is told apart, and its command found", () => {
-  const { fact, remedy } = words.parted("it is away; remedy: start it: 'systemctl start sluice'");
-  assert.equal(fact, "it is away");
-  assert.equal(words.command(remedy), "systemctl start sluice");
-  assert.equal(words.command("look at 'web'"), "");
+test("a name is quoted for the shell", () => {
   assert.equal(words.quoted("it's"), `'it'\\''s'`);
 });
 
@@ -378,35 +376,35 @@ test("an answer with changes alone completes the one before", () => {
   assert.equal(whole(null, next).services.length, 1);
 });
 
-test("who is not served stands above a typing mistake and a dead server of many", () => {
-  const name = "[2001:db8::1]:80/tcp";
-  const served = [
-    "/etc/sluice/sluice.conf:32:16: 'x' is no time; ignored",
-    "/etc/sluice/sluice.conf was refused at 04:00, what ran before runs on: there is no eth9",
-    "/etc/sluice/sluice.conf was edited and not reloaded, so a restart would change what runs",
-    "web is flapping: 5 failovers in the last 15 min",
-    "connection_sync: connections of 192.0.2.2 are not known here",
-    `${name}: 1 of 2 servers is down (192.0.2.9: connection refused)`,
-  ];
-  const not = [`${name} is down: 2 of 2 servers are down (…)`, `${name}: this director drops all answers`, "web is FAULT: no eth0"];
-  const all = troubles({ warnings: [...served, ...not], services: [service(name)] });
-  assert.deepEqual(all.map((one) => one.sentence), [...not, ...served]);
-  assert.deepEqual(all.map((one) => one.tone), ["bad", "bad", "bad", "warn", "warn", "warn", "warn", "warn", "warn"]);
-  assert.deepEqual(all.map((one) => one.service), [name, name, "", "", "", "", "", "", name]);
+test("a dead service comes before 200 minor problems, whatever their texts say", () => {
+  const groups = [group("notice", "all is down"), group("warning", "web is down", 199), group("critical", "shop")];
+  const all = troubles({ problem_groups: groups, directors: [] });
+  assert.deepEqual(all.map(lineOf), ["shop", "web is down (and 198 more like it)", "all is down"]);
+  assert.deepEqual(all.map(toneOf), ["bad", "warn", "off"]);
 });
 
-test("an alert links the service that it names", () => {
-  const name = "192.0.2.10:80/tcp";
-  const [alert] = troubles({ warnings: [`shop (${name}): 1 of 2 servers is down`], services: [service(name)] });
-  assert.deepEqual([alert.subject, alert.service, alert.tone], [`shop (${name})`, name, "warn"]);
+test("the sentences of an older daemon are warnings", () => {
+  assert.deepEqual(troubles({ warnings: ["web is FAULT"], directors: [] }).map(toneOf), ["warn"]);
 });
 
-test("there is an alert while a peer is down or has one", () => {
-  const alerts = (other) =>
-    troubles({ ...overview([director("lb1", []), other]), warnings: [] }).map((one) => one.sentence);
-  assert.deepEqual(alerts(director("lb2", [], { state: peer() })), []);
-  assert.deepEqual(alerts(DOWN), ["lb2 is down"]);
-  assert.deepEqual(alerts(director("lb2", [], { state: peer({ trouble: ["web is FAULT"] }) })), ["On lb2: web is FAULT"]);
+test("an alert links its subject, if this director has it", () => {
+  const id = "192.0.2.10:80/tcp";
+  const now = { services: [service(id)], directors: [director("lb1", [{ name: "web" }])] };
+  assert.equal(linkOf({ kind: "service", id }, now), `#/service/${encodeURIComponent(id)}`);
+  assert.equal(linkOf({ kind: "instance", id: "web" }, now), "#/instance/web");
+  assert.equal(linkOf({ kind: "service", id: "web" }, now), "");
+  assert.equal(linkOf({ kind: "script", id: "web" }, now), "");
+});
+
+test("there is an alert while a peer is down or has one, and a critical one comes first", () => {
+  const alerts = (other, ...own) =>
+    troubles({ directors: [director("lb1", []), other], problem_groups: own }).map((one) => [one.peer, lineOf(one)]);
+  const having = (...groups) => director("lb2", [], { state: peer({ problem_groups: groups }) });
+  const fault = group("warning", "web is FAULT");
+  assert.deepEqual(alerts(having()), []);
+  assert.deepEqual(alerts(DOWN), [["", "lb2 does not answer"]]);
+  assert.deepEqual(alerts(having(fault)), [["lb2", "web is FAULT"]]);
+  assert.deepEqual(alerts(having(group("critical", "shop is down"), fault), fault), [["lb2", "shop is down"], ["", "web is FAULT"]]);
 });
 
 test("an address without a backup is not healthy", () => {
@@ -426,7 +424,9 @@ test("a peer's card has the color of its sync state, drift and alerts", () => {
   assert.equal(tone({}), "ok");
   assert.equal(tone({ sync: "one_way" }), "warn");
   assert.equal(tone({ services: "different", drifted: 1 }), "warn");
-  assert.equal(tone({ trouble: ["x"] }), "warn");
+  assert.equal(tone({ problem_groups: [group("notice", "x")] }), "ok");
+  assert.equal(tone({ problem_groups: [group("warning", "x")] }), "warn");
+  assert.equal(tone({ problem_groups: [group("critical", "x")] }), "bad");
   assert.equal(ofDirector(DOWN), "bad");
 });
 
@@ -462,7 +462,7 @@ test("every headline figure has a label and a unit, and counts what is wrong", (
   assert.deepEqual(
     figures.map(({ label, value, unit, note, tone }) => [`${label}: ${value} ${unit}`, note, tone]),
     [
-      ["Directors: 1 of 2 up", "1 down", "bad"],
+      ["Directors: 1 of 2 up", "1 not answering", "bad"],
       ["Services: 1 of 2 up", "1 down", "bad"],
       ["Servers: 1 of 4 in rotation", "2 unavailable, 1 taken out", "warn"],
       ["Connections: 7 open", "on lb1", null],
@@ -499,5 +499,5 @@ test("before a change, the operator learns which directors it will reach", () =>
   assert.match(scope(false, false, there), /this director only: repeat it on lb2/);
   assert.match(scope(true, true, there), /this director only, and not to lb2/);
   assert.equal(scope(true, false, there), "This change is shared with the other directors.");
-  assert.match(scope(true, false, DOWN), /lb2 is down, and will get the change when it returns/);
+  assert.match(scope(true, false, DOWN), /lb2 does not answer, and will get the change when it returns/);
 });

@@ -5,7 +5,8 @@ import { bySite, isDown, nameOf, ofDrift, ofSync } from "../pure/peers.js";
 import { instanceRows, ofDirector } from "../pure/picture.js";
 import { link } from "../pure/place.js";
 import { ofInstance } from "../pure/states.js";
-import { ago, count, parted, quoted, short, whole } from "../pure/words.js";
+import { countOf, lineOf, toneOf } from "../pure/trouble.js";
+import { ago, count, quoted, short, whole } from "../pure/words.js";
 import { Mark, State } from "./marks.js";
 
 /** @typedef {import("../api").Overview} Overview */
@@ -38,11 +39,11 @@ function Director({ director, index, entries }) {
     <div class="head">
       <strong>${nameOf(director)}</strong>
       <span class="quiet">${director.here ? "this director" : nameOf(director) === director.address ? "" : director.address}</span>
-      ${down && html`<span class="end"><${State} tone="bad" word="down" /></span>`}
+      ${down && html`<span class="end"><${State} tone="bad" word="no answer" /></span>`}
     </div>
     ${down && director.state && html`<p>${director.state.text}</p>`}
     ${down && director.away_since && html`<p class="quiet small">last seen ${ago(director.away_since, daemonNow.value)} ago</p>`}
-    ${!director.answers && director.reason && html`<p class="quiet small">${parted(director.reason).fact}</p>`}
+    ${!director.answers && director.reason && html`<p class="quiet small">${director.reason}</p>`}
     <${Instances} director=${director} index=${index} entries=${entries} />
     ${director.here ? html`<${OwnFacts} />` : director.state && !down && html`<${PeerFacts} state=${director.state} />`}
   </li>`;
@@ -89,7 +90,7 @@ function OwnFacts() {
     <dd>
       ${
         plane.failed
-          ? html`<${State} tone="bad" word="failed" /> ${parted(plane.note ?? "").fact}`
+          ? html`<${State} tone="bad" word="failed" /> ${plane.note}`
           : `${method}${plane.table ? `, ${short(plane.table.entries)} table entries` : ""}`
       }
     </dd>
@@ -98,8 +99,8 @@ function OwnFacts() {
 
 /** @param {{state: import("../api").PeerState}} props */
 function PeerFacts({ state }) {
-  const shown = state.trouble.slice(0, MOST_ALERTS);
-  const more = (state.trouble_count ?? 0) - shown.length;
+  const shown = (state.problem_groups ?? []).slice(0, MOST_ALERTS);
+  const more = (state.trouble_count ?? 0) - countOf(shown);
   const drift = html`<${State} ...${ofDrift(state)} />`;
   return html`<dl class="facts" data-copy="sluice get peers">
     <dt>Version</dt>
@@ -111,7 +112,7 @@ function PeerFacts({ state }) {
     <dt>Alerts</dt>
     <dd>
       ${shown.length === 0 && (state.trouble_count == null ? "not reported" : "none")}
-      ${shown.map((text) => html`<p class="alert" title=${text}><${Mark} tone="warn" /> ${parted(text).fact}</p>`)}
+      ${shown.map((group) => html`<p class="alert" title=${lineOf(group)}><${Mark} tone=${toneOf(group)} /> ${lineOf(group)}</p>`)}
       ${more > 0 && html`<p class="quiet">and ${whole(more)} more</p>`}
     </dd>
   </dl>`;

@@ -7,7 +7,7 @@ import { changeServer, changeWeight } from "../orders.js";
 import { link } from "../pure/place.js";
 import { rate } from "../pure/rates.js";
 import { drainNote, firstServers, ofReal } from "../pure/servers.js";
-import { ago, endpoint, lasting, millis, parted, short, whole } from "../pure/words.js";
+import { ago, endpoint, lasting, millis, short, whole } from "../pure/words.js";
 import { Copy } from "./copy.js";
 import { State } from "./marks.js";
 
@@ -124,7 +124,7 @@ function Server({ service, real, rate: speed, override }) {
     <td data-head="Last check" class="text">
       ${
         check
-          ? html`<span title=${check.evidence}>${parted(check.evidence).fact}</span>
+          ? html`<span title=${check.remedy ?? check.evidence}>${check.evidence}</span>
               <span class="quiet number took">${millis(check.duration_ms)}</span>`
           : html`<span class="quiet">none</span>`
       }

@@ -1,10 +1,9 @@
 // What needs a human, above everything else: the first few alerts, and all of them when somebody asks.
 import { useState } from "preact/hooks";
-import { away, overview } from "../daemon.js";
+import { away, daemonNow, overview } from "../daemon.js";
 import { html } from "../html.js";
-import { link } from "../pure/place.js";
-import { troubles } from "../pure/trouble.js";
-import { command, parted, whole } from "../pure/words.js";
+import { lineOf, linkOf, toneOf, troubles } from "../pure/trouble.js";
+import { ago, quoted, whole } from "../pure/words.js";
 import { Command } from "./copy.js";
 import { Mark } from "./marks.js";
 
@@ -22,31 +21,33 @@ export function Warnings() {
     return html`<section class="calm" aria-label=${LABEL}><p>No alerts.</p></section>`;
   }
   const more = all.length - FIRST;
-  const hides = more > 0 || now.more_warnings || all.some((one) => parted(one.sentence).remedy !== "");
-  return html`<section class=${`warnings is-${all[0].tone}`} aria-label=${LABEL}>
+  const partial = now.more_warnings || all.some((one) => one.count > 1);
+  return html`<section class=${`warnings is-${toneOf(all[0])}`} aria-label=${LABEL}>
     <div class="all">
-      ${(open ? all : all.slice(0, FIRST)).map((trouble) => html`<${Warning} trouble=${trouble} open=${open || !hides} />`)}
-      ${open && now.more_warnings && html`<p class="quiet">There are more alerts: 'sluice status' lists all of them.</p>`}
+      ${(open ? all : all.slice(0, FIRST)).map(
+        (trouble) => html`<${Warning} trouble=${trouble} href=${linkOf(trouble.problem.subject, now)} open=${open} />`,
+      )}
+      ${open && partial && html`<p class="quiet">To list every problem: <${Command} text="sluice status -o wide" /></p>`}
     </div>
-    ${
-      hides &&
-      html`<button type="button" class="plain" aria-expanded=${open} onClick=${() => setOpen(!open)}>
-        ${open ? "Less" : more > 0 ? `${whole(more)}${now.more_warnings ? "+" : ""} more` : "How to fix"}
-      </button>`
-    }
+    <button type="button" class="plain" aria-expanded=${open} onClick=${() => setOpen(!open)}>
+      ${open ? "Less" : more > 0 ? `${whole(more)} more` : "How to fix"}
+    </button>
   </section>`;
 }
 
-/** @param {{trouble: import("../pure/trouble.js").Trouble, open: boolean}} props */
-function Warning({ trouble: { sentence, tone, subject, service }, open }) {
-  const { fact, remedy } = parted(sentence);
-  const words = command(remedy);
+/** @param {{trouble: import("../pure/trouble.js").Trouble, href: string, open: boolean}} props */
+function Warning({ trouble, href, open }) {
+  const { code, severity, subject, since, remedy } = trouble.problem;
   return html`<div class="warning">
-    <${Mark} tone=${tone} />
+    <${Mark} tone=${toneOf(trouble)} />
     <div>
-      <p class=${open ? "" : "cut"}>${service && html`<a href=${link("service", service)}>${subject}</a>`}${fact.slice(subject.length)}</p>
-      ${open && remedy && html`<p class="quiet">${remedy}</p>`}
-      ${open && words && html`<${Command} text=${words} />`}
+      <p class=${open ? "" : "cut"}>${trouble.peer && `On ${trouble.peer}: `}${lineOf(trouble)}</p>
+      <p class="small">
+        <strong>${severity}</strong> · ${code}${since && ` · for ${ago(since, daemonNow.value)}`}
+        ${href && html` · <a href=${href}>Show ${subject.kind}</a>`}
+      </p>
+      ${remedy && (open || severity === "critical") && html`<p class=${open ? "" : "cut"}>Fix: ${remedy}</p>`}
+      ${open && html`<${Command} text=${`sluice help ${quoted(code)}`} />`}
     </div>
   </div>`;
 }

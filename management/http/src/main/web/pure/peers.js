@@ -96,6 +96,6 @@ export function scopeOf({ directors, shares_changes: shared }, local) {
   const down = peers.filter(isDown);
   return [
     "This change is shared with the other directors.",
-    ...down.map((one) => `${nameOf(one)} is down, and will get the change when it returns.`),
+    ...down.map((one) => `${nameOf(one)} does not answer, and will get the change when it returns.`),
   ];
 }

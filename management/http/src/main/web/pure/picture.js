@@ -4,6 +4,7 @@ import { sum } from "./rates.js";
 import { sorted } from "./order.js";
 import { isDown, ofDrift, ofSync } from "./peers.js";
 import { ofInstance, ofService, rank, worst } from "./states.js";
+import { toneOf } from "./trouble.js";
 
 /** @typedef {import("../api").Overview} Overview */
 /** @typedef {import("../api").Director} Director */
@@ -312,6 +313,6 @@ export function ofDirector(director) {
   if (!director.answers) return "off";
   const tones = director.instances.map((instance) => ofInstance(instance.state));
   const { state } = director;
-  if (state) tones.push(ofSync(state).tone, ofDrift(state).tone, state.trouble.length ? "warn" : "ok");
+  if (state) tones.push(ofSync(state).tone, ofDrift(state).tone, ...(state.problem_groups ?? []).map(toneOf));
   return worst(tones) === "bad" ? "bad" : worst(tones) === "warn" ? "warn" : "ok";
 }

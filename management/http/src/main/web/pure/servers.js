@@ -1,6 +1,6 @@
 // The state of a real server: its checks and an operator's drain together.
 import { ofServer } from "./states.js";
-import { count, parted } from "./words.js";
+import { count } from "./words.js";
 
 /** @typedef {import("../api").Real} Real */
 
@@ -32,7 +32,7 @@ export function drainNote({ drain, state }) {
  */
 export function serverNote(real) {
   if (real.drain) return drainNote(real);
-  if (real.state === "down" && real.check) return parted(real.check.evidence).fact;
+  if (real.state === "down" && real.check) return real.check.evidence;
   return `${count(real.active, "connection")}, weight ${real.configured_weight}`;
 }
 

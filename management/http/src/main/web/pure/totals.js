@@ -41,7 +41,7 @@ export function totals({ name, directors, services }, rates) {
       value: `${directors.length - directorsDown - unknown} of ${directors.length}`,
       unit: "up",
       note: listed([
-        [directorsDown, "down"],
+        [directorsDown, "not answering"],
         [unknown, "unknown"],
       ]),
       tone: directorsDown ? "bad" : null,

@@ -1,58 +1,75 @@
-// What needs a human: how bad each sentence of the daemon is, and what it is about.
+// The alerts of the page: this director's problems, and those of its peers that matter here.
 import { isDown, nameOf } from "./peers.js";
-import { rank } from "./states.js";
+import { link } from "./place.js";
+import { whole } from "./words.js";
+
+/** @typedef {import("../api").ProblemGroup} ProblemGroup */
+/** @typedef {import("../api").Overview} Overview */
+/** @typedef {ProblemGroup & {peer: string}} Trouble peer: the director that has it; empty: this one */
+
+const RANK = { critical: 0, warning: 1, notice: 2 };
+
+/** @type {Record<import("../api").Severity, import("./states.js").Tone>} */
+const TONES = { critical: "bad", warning: "warn", notice: "off" };
+
+/** @param {ProblemGroup} group */
+const rankOf = ({ problem }) => RANK[problem.severity];
+
+/** @param {ProblemGroup} group */
+export const toneOf = ({ problem }) => TONES[problem.severity];
 
 /**
- * @typedef {{sentence: string, tone: import("./states.js").Tone, subject: string, service: string}} Trouble
- * subject: the words that begin the sentence and name a service; service: its address; both may be empty
+ * The summary, with the count if the group stands for several problems.
+ * @param {ProblemGroup} group
  */
-
-/** Sentences of things that leave clients served. */
-const SERVED = [
-  // Some servers of a service are down, and it is not.
-  /^\S+( \(\S+\))?: \d+ of \d+ servers? (is|are) down/,
-  // A mistake in a file, as /etc/sluice/sluice.conf:32:16, or the file as a whole: what ran before runs on.
-  /^\/.*?(:\d+:\d+: | was refused at | edited and not reloaded)/,
-  // The address has a master after each failover.
-  /^\S+ is flapping: /,
-  // Only a failover would end these connections.
-  /^connection_sync: /,
-];
+export const lineOf = ({ problem, count }) => problem.summary + (count > 1 ? ` (and ${whole(count - 1)} more like it)` : "");
 
 /**
- * The warnings, the worst first.
- * @param {{warnings: string[], services: {name: string}[], directors: import("../api").Director[]}} overview
+ * How many problems the groups stand for.
+ * @param {ProblemGroup[]} groups
+ */
+export const countOf = (groups) => groups.reduce((sum, group) => sum + group.count, 0);
+
+/**
+ * The alerts, worst first. A peer's problem is one if it is critical, or worse than all of this director's.
+ * @param {Pick<Overview, "problem_groups" | "warnings" | "directors">} overview
  * @returns {Trouble[]}
  */
-export function troubles({ warnings, services, directors }) {
-  if (warnings.length === 0) return directors.flatMap(ofPeer);
-  const named = new Set(warnings.map((sentence) => subjectOf(sentence).service));
-  const known = new Set(services.map(({ name }) => name).filter((name) => named.has(name)));
-  return warnings
-    .map((sentence) => {
-      /** @type {import("./states.js").Tone} */
-      const tone = SERVED.some((one) => one.test(sentence)) ? "warn" : "bad";
-      const about = subjectOf(sentence);
-      return { sentence, tone, ...(known.has(about.service) ? about : { subject: "", service: "" }) };
-    })
-    .sort((a, b) => rank(a.tone) - rank(b.tone));
+export function troubles({ problem_groups: groups, warnings, directors }) {
+  // The page stays open while its daemon is downgraded to a version without problems.
+  const own = (groups ?? warnings.map((sentence) => warning("unclassified", sentence))).map((group) => ({ ...group, peer: "" }));
+  const worstHere = Math.min(...own.map(rankOf));
+  const others = directors.flatMap(ofPeer).filter((one) => rankOf(one) === RANK.critical || rankOf(one) < worstHere);
+  return [...own, ...others].sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /**
- * What keeps the page from saying "No alerts" although this director has none.
- * @param {import("../api").Director} peer
+ * @param {import("../api").Director} director
  * @returns {Trouble[]}
  */
-const ofPeer = (peer) =>
-  (isDown(peer) ? [`${nameOf(peer)} is down`] : (peer.state?.trouble ?? []).map((text) => `On ${nameOf(peer)}: ${text}`)).map(
-    (sentence) => ({ sentence, tone: "warn", subject: "", service: "" }),
-  );
+function ofPeer(director) {
+  const peer = nameOf(director);
+  if (!isDown(director)) return (director.state?.problem_groups ?? []).map((group) => ({ ...group, peer }));
+  // The daemon may not report it yet, but "No alerts" would contradict the diagram.
+  return [{ ...warning("peer_down", `${peer} does not answer`), peer: "" }];
+}
 
 /**
- * "192.0.2.10:80/tcp" or "shop (192.0.2.10:80/tcp)" at the start of a sentence.
- * @param {string} sentence
+ * @param {string} code
+ * @param {string} summary
+ * @returns {ProblemGroup}
  */
-function subjectOf(sentence) {
-  const [, subject = "", first = "", address] = /^((\S+?)(?: \((\S+)\))?)(?:: | is )/.exec(sentence) ?? [];
-  return { subject, service: address ?? first };
+const warning = (code, summary) => ({
+  problem: { code, severity: "warning", subject: { kind: "director", id: "", name: null }, since: null, summary, remedy: "" },
+  count: 1,
+});
+
+/**
+ * The link to a subject's view; empty: this director has none.
+ * @param {import("../api").Subject} subject
+ * @param {Pick<Overview, "services" | "directors">} overview
+ */
+export function linkOf({ kind, id }, { services, directors }) {
+  const known = kind === "service" ? services : kind === "instance" ? directors[0].instances : [];
+  return known.some(({ name }) => name === id) ? link(kind, id) : "";
 }

@@ -72,24 +72,6 @@ export function millis(ms) {
 export const count = (n, one, many = `${one}s`) => `${whole(n)} ${n === 1 ? one : many}`;
 
 /**
- * A sentence of the daemon and the remedy that may stand behind it.
- * @param {string} sentence
- * @returns {{fact: string, remedy: string}}
- */
-export function parted(sentence) {
-  const [, fact, remedy] = /^(.*?)(?:; remedy: |\. (?=Proof: ))(.*)$/s.exec(sentence) ?? ["", sentence, ""];
-  return { fact, remedy };
-}
-
-/**
- * The command in a remedy, which stands in single quotes; empty: there is none.
- * @param {string} remedy
- */
-export function command(remedy) {
-  return /'((?:sudo |sluice |ip |systemctl |kill |sysctl )[^']*)'/.exec(remedy)?.[1] ?? "";
-}
-
-/**
  * Address and port as people write them.
  * @param {string} address
  * @param {number} port

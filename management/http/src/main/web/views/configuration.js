@@ -5,7 +5,7 @@ import { daemonNow, mayChange, mayRead, overview } from "../daemon.js";
 import { events, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { reload, reset, rollBack } from "../orders.js";
-import { Command, Copy } from "../parts/copy.js";
+import { Copy } from "../parts/copy.js";
 import { Drift } from "../parts/drift.js";
 import { Locked } from "../parts/locked.js";
 import { Mark, State } from "../parts/marks.js";
@@ -13,16 +13,18 @@ import { Source } from "../parts/source.js";
 import { Moment } from "../parts/strip.js";
 import { Subject } from "../parts/subject.js";
 import { Timeline } from "../parts/timeline.js";
-import { ago, command, parted } from "../pure/words.js";
+import { ago } from "../pure/words.js";
 
 /** @typedef {import("../api").Override} Override */
+
+const FAULT_CODES = ["config_refused", "config_on_trial", "config_ignored"];
 
 export function Configuration() {
   useEffect(startEvents, []);
   const now = /** @type {import("../api").Overview} */ (overview.value);
   const { answer } = useAnswer("/api/v1/status");
   const status = /** @type {import("../api").Status | null} */ (answer);
-  const faults = status ? [...(status.refusal ? [status.refusal] : []), ...status.file_faults] : [];
+  const faults = status?.problems?.filter(({ code }) => FAULT_CODES.includes(code)) ?? [];
   const edited = status?.edited_files ?? [];
   return html`<article class="object">
     <div class="halves">
@@ -45,7 +47,7 @@ export function Configuration() {
             <dt>Daemon</dt>
             <dd>sluice ${now.version}, PID ${now.pid}, up for ${ago(now.started_at, daemonNow.value)}</dd>
           </dl>
-          ${faults.length > 0 && html`<ul class="signs">${faults.map((text) => html`<${Fault} text=${text} />`)}</ul>`}
+          ${faults.length > 0 && html`<ul class="signs">${faults.map((problem) => html`<${Fault} problem=${problem} />`)}</ul>`}
         </section>
         <${Overrides} overrides=${status?.overrides ?? []} />
         ${mayRead.value && html`<${Drift} /><${Difference} edited=${edited} /><${Past} />`}
@@ -55,13 +57,11 @@ export function Configuration() {
   </article>`;
 }
 
-/** @param {{text: string}} props */
-function Fault({ text }) {
-  const { fact, remedy } = parted(text);
-  const words = command(remedy);
+/** @param {{problem: import("../api").Problem}} props */
+function Fault({ problem }) {
   return html`<li>
     <${Mark} tone="warn" />
-    <div><p>${fact}</p>${remedy && html`<p class="quiet">Fix: ${remedy}</p>`}${words && html`<${Command} text=${words} />`}</div>
+    <div><p>${problem.summary}</p><p class="quiet">Fix: ${problem.remedy}</p></div>
   </li>`;
 }
 

@@ -16,7 +16,7 @@ import { periodOf, titleOf } from "../pure/period.js";
 import { link } from "../pure/place.js";
 import { drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { elsewhere, ofServer, ofService } from "../pure/states.js";
-import { ago, count, endpoint, labelled, lasting, millis, parted, quoted } from "../pure/words.js";
+import { ago, count, endpoint, labelled, lasting, millis, quoted } from "../pure/words.js";
 import { place } from "../where.js";
 
 /** @typedef {import("../api").Real} Real */
@@ -130,6 +130,7 @@ export function Server() {
           ${mayChange.value && html`<span class="chips"><${Actions} service=${service} real=${real} /></span>`}
         </div>
         <${Signs} signs=${one.signs} />
+        ${real.check?.remedy && html`<p>${real.check.evidence}</p><p class="quiet">Fix: ${real.check.remedy}</p>`}
         ${real.checks.length > 0 && html`<${Day} ...${day(real, name)} period=${periodOfChecks([real])} />`}
         ${real.checks.length === 0 && html`<p class="quiet">This server has no health check, so its state is unknown.</p>`}
         ${real.checks.map((check) => html`<${CheckFacts} check=${check} />`)}
@@ -142,14 +143,12 @@ export function Server() {
 
 /** @param {{check: CheckDetail}} props */
 function CheckFacts({ check }) {
-  const { fact, remedy } = parted(check.evidence);
   return html`<div class="halves">
     <dl class="facts">
       <dt>${check.type}</dt>
       <dd>${check.target}</dd>
       <dt>Last result</dt>
-      <dd>${fact} <span class="quiet">${millis(check.duration_ms)}${check.at ? `, ${ago(check.at, daemonNow.value)} ago` : ""}</span></dd>
-      ${remedy && html`<dt>Fix</dt><dd>${remedy}</dd>`}
+      <dd>${check.evidence} <span class="quiet">${millis(check.duration_ms)}${check.at ? `, ${ago(check.at, daemonNow.value)} ago` : ""}</span></dd>
       <dt>Streak</dt>
       <dd>${check.in_arow} ${check.passed ? "passed" : "failed"} in a row</dd>
       <dt>Failed</dt>
@@ -162,7 +161,7 @@ function CheckFacts({ check }) {
         (change) =>
           html`<li>
             <${Moment} at=${change.at} />
-            <div><${State} ...${ofServer(change.up ? "up" : "down")} /> <p>${parted(change.evidence).fact}</p></div>
+            <div><${State} ...${ofServer(change.up ? "up" : "down")} /> <p>${change.evidence}</p></div>
           </li>`,
       )}
     </ol>

@@ -84,6 +84,9 @@ class DashboardTest {
     await(person, "the daemon is away");
     director.start();
     await(person, "the daemon is back");
+    director.configure(CONFIGURATION + degradedServicesThenADeadOne(200));
+    director.reload();
+    await(person, "the dead service comes first");
     director.configure(CONFIGURATION + services(10_000));
     director.reload();
     await(person, "ten thousand services are a list");
@@ -145,6 +148,30 @@ class DashboardTest {
 
   private static void await(LabProcess person, String what) {
     person.awaitLog("seen: " + what, Lab.PATIENCE);
+  }
+
+  private static String degradedServicesThenADeadOne(int degraded) {
+    var text = new StringBuilder();
+    for (int i = 0; i <= degraded; i++) {
+      int port = 1000 + i;
+      String living = i < degraded ? "real_server 10.90.0.11 " + port + " {\n}" : "";
+      text.append(
+          """
+          virtual_server 10.90.0.100 %d {
+            delay_loop 2
+            lb_algo rr
+            lb_kind DR
+            protocol TCP
+            %s
+            real_server 10.90.0.12 %d {
+              TCP_CHECK {
+              }
+            }
+          }
+          """
+              .formatted(port, living, port));
+    }
+    return text.toString();
   }
 
   private static String services(int count) {
