@@ -1,6 +1,10 @@
 # Alerts for directors that run sluice: name this file in rule_files of prometheus.yml.
 # Scrape the directors of one group under one job, and no others under it: several alerts
-# compare them. Those with severity critical mean that clients get no answer.
+# compare them. Page on severity critical only: it means that clients fail now. A warning means
+# that redundancy is lost or that clients will fail later, and a notice means neither.
+#
+# An alert about one director is critical only while that director reports a critical problem.
+# "unless ... == 0" keeps those alerts working for versions without sluice_problems.
 groups:
   - name: sluice
     rules:
@@ -44,6 +48,7 @@ groups:
           sluice_service_up == 0 unless
           (sluice_service_standby and on (job, service)
             (sluice_service_up == 1 unless sluice_service_standby))
+          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
         for: 30s
         labels:
           severity: critical
@@ -59,6 +64,7 @@ groups:
           unless on (job, instance, service)
           (sluice_service_standby and on (job, service)
             (sluice_service_up == 1 unless sluice_service_standby))
+          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
         for: 1m
         labels:
           severity: critical
@@ -69,7 +75,9 @@ groups:
             and the command that fixes it.
 
       - alert: SluiceNotForwarding
-        expr: count by (job, instance) (sluice_service_not_forwarded{clients="here"}) > 0
+        expr: >-
+          count by (job, instance) (sluice_service_not_forwarded{clients="here"}) > 0
+          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
         for: 30s
         labels:
           severity: critical
@@ -79,8 +87,32 @@ groups:
             Run 'sluice status' on {{ $labels.instance }}: Trouble has the cause and the fix. If
             another director can forward, run 'sluice stop' on this one meanwhile.
 
+      - alert: SluiceCriticalProblem
+        # Every critical problem that no alert above already reports in more detail.
+        expr: >-
+          sluice_problems{severity="critical"} > 0
+          unless (sluice_problems{code=~"instance_fault"}
+            and on (job) ALERTS{alertname="SluiceNoMaster", alertstate="firing"})
+          unless (sluice_problems{code=~"split_brain"}
+            and on (job) ALERTS{alertname="SluiceTwoMasters", alertstate="firing"})
+          unless (sluice_problems{code=~"service_down|service_below_quorum"}
+            and on (job, instance) ALERTS{alertname="SluiceServiceDown", alertstate="firing"})
+          unless (sluice_problems{code=~"clients_unanswered|server_loops|local_ports_exhausted|address_taken"}
+            and on (job, instance) ALERTS{alertname="SluiceClientsNotServed", alertstate="firing"})
+          unless (sluice_problems{code=~"plane_failed|cannot_forward"}
+            and on (job, instance) ALERTS{alertname="SluiceNotForwarding", alertstate="firing"})
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Clients of {{ $labels.instance }} fail: {{ $labels.code }}."
+          remedy: >-
+            Run 'sluice status' on {{ $labels.instance }}: Trouble begins with the cause and the
+            fix. 'sluice help {{ $labels.code }}' explains the code.
+
       - alert: SluiceDirectorDown
-        expr: up == 0 and on (job, instance) max_over_time(sluice_info[1d])
+        # By job, to include a director that has never answered, or not for a day.
+        expr: up == 0 and on (job) max_over_time(sluice_info[1d])
         for: 2m
         labels:
           severity: warning
@@ -148,7 +180,7 @@ groups:
         expr: sluice_config_edited == 1
         for: 30m
         labels:
-          severity: warning
+          severity: notice
         annotations:
           summary: The configuration of {{ $labels.instance }} was edited and not reloaded; the next restart applies it.
           remedy: Run 'sluice diff' there, and then 'sluice reload' or undo the edit.
@@ -165,10 +197,13 @@ groups:
           remedy: Run 'sluice status' on a director of {{ $labels.job }}, and 'sluice undrain' if the work is done.
 
       - alert: SluiceTrouble
-        expr: sluice_warnings > 0
+        # The second half is for versions without severities.
+        expr: >-
+          sum without (code, severity) (sluice_problems{severity="warning"}) > 0
+          or (sluice_warnings > 0 unless on (job, instance) sluice_problems)
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} things that need a human."
+          summary: "{{ $labels.instance }} has {{ $value }} warnings: redundancy is lost, or clients will fail later."
           remedy: Run 'sluice status' there; each line under Trouble says what to do.

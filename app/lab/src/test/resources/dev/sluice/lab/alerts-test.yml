@@ -165,7 +165,7 @@ tests:
         eval_time: 31m
         exp_samples:
           - {labels: '{alertname="SluiceDrift", severity="warning"}', value: 1}
-          - {labels: '{alertname="SluiceConfigNotReloaded", severity="warning"}', value: 1}
+          - {labels: '{alertname="SluiceConfigNotReloaded", severity="notice"}', value: 1}
 
   - name: drains that are older than a day, each once
     interval: 1m
@@ -181,3 +181,68 @@ tests:
         eval_time: 8m
         exp_samples:
           - {labels: '{alertname="SluiceForgottenDrain", severity="warning"}', value: 3}
+
+  - name: a notice is silent, 200 warnings do not page, and a critical problem pages while it lasts
+    interval: 1m
+    input_series:
+      - {series: 'sluice_warnings{job="web", instance="lb1"}', values: '1x9 201x20'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="firewall_bypassed", severity="notice"}', values: '1x30'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="servers_down", severity="warning"}', values: '0x9 200x20'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="table_full", severity="critical"}', values: '0x19 1x4 0x5'}
+    promql_expr_test:
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - {labels: '{alertname="SluiceTrouble", severity="warning"}', value: 1}
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples:
+          - {labels: '{alertname="SluiceTrouble", severity="warning"}', value: 1}
+          - {labels: '{alertname="SluiceCriticalProblem", severity="critical", code="table_full"}', value: 1}
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 26m
+        exp_samples:
+          - {labels: '{alertname="SluiceTrouble", severity="warning"}', value: 1}
+
+  - name: a service pages only once its director calls that critical, and then with one alert
+    interval: 1m
+    input_series:
+      - {series: 'sluice_service_up{job="web", instance="lb1", service="a"}', values: '0x20'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="service_down", severity="warning"}', values: '1x9 0x10'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="service_down", severity="critical"}', values: '0x9 1x10'}
+    promql_expr_test:
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="SluiceTrouble", severity="warning"}', value: 1}
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - {labels: '{alertname="SluiceServiceDown", severity="critical"}', value: 1}
+
+  - name: unserved clients page with one alert, and a problem that its own alert misses still pages
+    interval: 1m
+    input_series:
+      - {series: 'sluice_client_trouble{job="web", instance="lb1", service="a", kind="refused"}', values: '1x9'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="clients_unanswered", severity="critical"}', values: '1x9'}
+      - {series: 'sluice_problems{job="web", instance="lb1", code="plane_failed", severity="critical"}', values: '1x9'}
+    promql_expr_test:
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="SluiceClientsNotServed", severity="critical"}', value: 1}
+          - {labels: '{alertname="SluiceCriticalProblem", severity="critical", code="plane_failed"}', value: 1}
+
+  - name: a director that has never been scraped is noticed
+    interval: 1m
+    input_series:
+      - {series: 'up{job="web", instance="lb1"}', values: '1x9'}
+      - {series: 'sluice_info{job="web", instance="lb1"}', values: '1x9'}
+      - {series: 'up{job="web", instance="lb2"}', values: '0x9'}
+    promql_expr_test:
+      - expr: count by (alertname, severity, code) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="SluiceDirectorDown", severity="warning"}', value: 1}
