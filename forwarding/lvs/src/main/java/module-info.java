@@ -1,7 +1,7 @@
 /** LVS without a kernel: services, real servers, schedulers, and the contract of a plane. */
 module dev.sluice.lvs {
   requires transitive dev.sluice.config;
-  requires dev.sluice.linux;
+  requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;
 
   exports dev.sluice.lvs;

@@ -1,6 +1,7 @@
 package dev.sluice.lvs;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane.ApplyResult;
 import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.lvs.Plane.ServiceCounters;
@@ -40,6 +41,24 @@ public interface ForwardingPlane {
    */
   default void claim(BiPredicate<VirtualServer.Key, ServiceTable.RealKey> configured) {}
 
+  /** How services and servers are written in sentences; without names, unless overridden. */
+  interface Labels {
+    Labels PLAIN = new Labels() {};
+
+    default String of(VirtualServer.Key service) {
+      return service.toString();
+    }
+
+    default String of(VirtualServer.Key service, ServiceTable.RealKey server) {
+      return server.toString();
+    }
+  }
+
+  /**
+   * Gives the names for its events and errors; they are asked on the thread that owns the plane.
+   */
+  default void label(Labels labels) {}
+
   /**
    * Says what the kernel's firewall translates. Called again and again, as a plane may be a new
    * one.
@@ -63,7 +82,7 @@ public interface ForwardingPlane {
    * Which of these servers no packet of the service could reach as the table has it, with the
    * reason and the remedy. They shall get no client.
    */
-  default Map<ServiceTable.RealKey, String> unusable(
+  default Map<ServiceTable.RealKey, Diagnosis> unusable(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
     return Map.of();
   }

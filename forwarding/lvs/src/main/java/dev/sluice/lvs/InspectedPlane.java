@@ -79,10 +79,10 @@ public interface InspectedPlane {
   Status status();
 
   /**
-   * What an operator should know though all is forwarded, in sentences with the remedy: entries
-   * that others made, settings that the kernel refused. From any thread.
+   * What an operator should know though all is forwarded: entries that others made, settings that
+   * the kernel refused. From any thread.
    */
-  default List<String> warnings() {
+  default List<PlaneWarning> warnings() {
     return List.of();
   }
 }

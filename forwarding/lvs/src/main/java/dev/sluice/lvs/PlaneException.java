@@ -1,16 +1,34 @@
 package dev.sluice.lvs;
 
+import dev.sluice.linux.Diagnosis;
+import org.jspecify.annotations.Nullable;
+
 /** A plane could not do what it was asked; the message says what, why, and the remedy. */
 public final class PlaneException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  private final String fact;
+  private final String remedy;
+
   /** With the kernel's own refusal as cause. */
   public PlaneException(String message, Throwable cause) {
-    super(message, cause);
+    this(Diagnosis.of(message), cause);
   }
 
   /** Without a cause below. */
   public PlaneException(String message) {
-    super(message);
+    this(Diagnosis.of(message), null);
+  }
+
+  /** With a remedy. */
+  public PlaneException(Diagnosis diagnosis, @Nullable Throwable cause) {
+    super(diagnosis.sentence(), cause);
+    fact = diagnosis.fact();
+    remedy = diagnosis.remedy();
+  }
+
+  /** The message in its parts. */
+  public Diagnosis diagnosis() {
+    return new Diagnosis(fact, remedy);
   }
 }

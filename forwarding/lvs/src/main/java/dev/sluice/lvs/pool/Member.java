@@ -4,6 +4,7 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.CheckerPairing;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ record Member(
     long sinceNanos,
     long risenNanos,
     int tenths,
-    @Nullable String unusable) {
+    @Nullable Diagnosis unusable) {
   /** The whole weight. */
   static final int WHOLE = 10;
 
@@ -218,7 +219,7 @@ record Member(
   /** The words of the checker that decides: one that is down, else one in trouble, else any. */
   String evidence() {
     if (unusable != null) {
-      return unusable;
+      return unusable.sentence();
     }
     Check best = null;
     for (Check c : checks) {
@@ -237,7 +238,7 @@ record Member(
   }
 
   /** Whether packets can reach it; answers itself when nothing changes. */
-  Member reached(@Nullable String why, long nowNanos) {
+  Member reached(@Nullable Diagnosis why, long nowNanos) {
     return Objects.equals(why, unusable)
         ? this
         : stamped(

@@ -3,6 +3,7 @@ package dev.sluice.lvs.pool;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ public sealed interface PoolInput {
    *
    * @param reasons why, for people
    */
-  record Unusable(Map<ServiceTable.RealKey, String> reasons) implements PoolInput {
+  record Unusable(Map<ServiceTable.RealKey, Diagnosis> reasons) implements PoolInput {
     public Unusable {
       reasons = Map.copyOf(reasons);
     }

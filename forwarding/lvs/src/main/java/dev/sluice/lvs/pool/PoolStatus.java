@@ -2,6 +2,7 @@ package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,6 @@ public record PoolStatus(
       ForwardingMethod method,
       boolean inTable,
       String evidence,
-      @Nullable String unusable,
+      @Nullable Diagnosis unusable,
       boolean reserve) {}
 }

@@ -5,6 +5,7 @@ import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -115,7 +116,7 @@ public final class ServicePool {
               !started,
               nowNanos);
       case PoolInput.Verdict verdict -> verdict(verdict, nowNanos);
-      case PoolInput.Unusable(Map<RealKey, String> reasons) -> unusable(reasons, nowNanos);
+      case PoolInput.Unusable(Map<RealKey, Diagnosis> reasons) -> unusable(reasons, nowNanos);
       case PoolInput.SitesDrained(List<Net> networks) -> {
         var told =
             new ServicePool(config, members, quorum.with(networks), started, gone, sinceNanos);
@@ -352,7 +353,7 @@ public final class ServicePool {
     return new Step(this, List.of());
   }
 
-  private Step unusable(Map<RealKey, String> reasons, long nowNanos) {
+  private Step unusable(Map<RealKey, Diagnosis> reasons, long nowNanos) {
     var next = new ArrayList<Member>();
     var events = new ArrayList<PoolEvent>();
     for (Member before : members) {

@@ -3,6 +3,7 @@ package dev.sluice.lvs.pool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.service.PoolPolicy;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;
 import java.util.Map;
@@ -59,7 +60,7 @@ class PoolPolicyTest extends PoolFixture {
   }
 
   private String session(boolean up) {
-    var reasons = Map.of(new RealKey(ip("10.0.0.2"), 80), "BFD session two is down");
+    var reasons = Map.of(new RealKey(ip("10.0.0.2"), 80), Diagnosis.of("BFD session two is down"));
     return feed(new PoolInput.Unusable(up ? Map.of() : reasons));
   }
 

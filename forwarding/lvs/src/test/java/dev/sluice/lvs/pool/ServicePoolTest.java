@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.PoolPolicy.FailOpen;
 import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;
@@ -119,7 +120,9 @@ class ServicePoolTest extends PoolFixture {
     int index = random.nextInt(setup.checkers);
     return switch (random.nextInt(8)) {
       case 0 -> new PoolInput.Tick();
-      case 1 -> new PoolInput.Unusable(random.nextBoolean() ? Map.of() : Map.of(real, "far"));
+      case 1 ->
+          new PoolInput.Unusable(
+              random.nextBoolean() ? Map.of() : Map.of(real, Diagnosis.of("far")));
       default ->
           new PoolInput.Verdict(
               real,
@@ -165,7 +168,7 @@ class ServicePoolTest extends PoolFixture {
   void aServerThatPacketsCannotReachIsDown() {
     start();
     RealKey second = new RealKey(ip("10.0.0.2"), 80);
-    var unusable = new PoolInput.Unusable(Map.of(second, "it is this machine"));
+    var unusable = new PoolInput.Unusable(Map.of(second, Diagnosis.of("it is this machine")));
     assertThat(feed(unusable)).isEqualTo("down2");
     assertThat(feed(unusable)).isEmpty();
     assertThat(up(2)).isEmpty();

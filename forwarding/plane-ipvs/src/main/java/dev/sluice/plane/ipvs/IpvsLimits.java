@@ -58,7 +58,7 @@ final class IpvsLimits {
       return no(
           s,
           "this kernel cannot load " + modules(KernelService.of(s)),
-          "another lb_algo, or 'modprobe' and a reload");
+          "another lb_algo, or 'modprobe' and a reload; list the module in /etc/modules-load.d");
     }
     for (Real real : s.reals()) {
       Optional<Unsupported> beyond = of(s, real, kernel);

@@ -8,6 +8,7 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
@@ -15,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -71,7 +73,8 @@ final class IpvsPlane implements Plane {
   private Set<VirtualServer.Key> changed = Set.of();
   private List<VirtualServer.Key> foreignServices = List.of();
   private Consumer<PlaneEvent> listener = _ -> {};
-  private volatile List<String> warnings = List.of();
+  private volatile List<PlaneWarning> warnings = List.of();
+  private Labels labels = Labels.PLAIN;
   private boolean closed;
 
   /** Takes over what is ours; changes nothing. The plane closes the client. */
@@ -108,6 +111,11 @@ final class IpvsPlane implements Plane {
   }
 
   @Override
+  public synchronized void label(Labels labels) {
+    this.labels = labels;
+  }
+
+  @Override
   public synchronized ApplyResult apply(ServiceTable desired) {
     List<Unsupported> beyond = unsupported(desired);
     if (!beyond.isEmpty()) {
@@ -121,7 +129,7 @@ final class IpvsPlane implements Plane {
     warn();
     if (!outcome.refused().isEmpty()) {
       outcome.refused().forEach(this::learn);
-      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
     }
     int added = outcome.count(KernelChange.AddService.class);
     int removed = outcome.count(KernelChange.DeleteService.class);
@@ -266,10 +274,10 @@ final class IpvsPlane implements Plane {
     touched.clear();
     warn();
     if (!outcome.refused().isEmpty()) {
-      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
     }
     List<KernelChange> repairs = outcome.done().values().stream().flatMap(List::stream).toList();
-    return repairs.isEmpty() ? Optional.empty() : Optional.of(IpvsTexts.repaired(repairs));
+    return repairs.isEmpty() ? Optional.empty() : Optional.of(IpvsTexts.repaired(repairs, labels));
   }
 
   /** Notes traffic and the services of others; returns ours that are missing or not as wanted. */
@@ -312,19 +320,25 @@ final class IpvsPlane implements Plane {
   }
 
   private void warn() {
-    List<String> foreign = new ArrayList<>();
+    List<PlaneWarning.Entry> foreign = new ArrayList<>();
     foreignServices.stream()
         .filter(key -> !table.wanted().containsKey(key))
-        .forEach(key -> foreign.add(key.toString()));
-    table.foreignServers().forEach((key, all) -> all.forEach(s -> foreign.add(key + " -> " + s)));
-    List<String> now = new ArrayList<>(settings.warnings());
+        .forEach(key -> foreign.add(new PlaneWarning.Entry(key, null)));
+    table
+        .foreignServers()
+        .forEach((key, all) -> all.forEach(s -> foreign.add(new PlaneWarning.Entry(key, s))));
+    List<PlaneWarning> now = new ArrayList<>(settings.warnings());
     own.fault().ifPresent(now::add);
     if (!foreign.isEmpty()) {
-      now.add(IpvsTexts.foreign(foreign.stream().sorted().toList()));
+      now.add(
+          IpvsTexts.foreign(
+              foreign.stream()
+                  .sorted(Comparator.comparing(PlaneWarning.Entry::toString))
+                  .toList()));
     }
     now.stream()
         .filter(warning -> !warnings.contains(warning))
-        .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning));
+        .forEach(warning -> LOG.log(System.Logger.Level.WARNING, warning.toString()));
     warnings = List.copyOf(now);
   }
 
@@ -339,7 +353,7 @@ final class IpvsPlane implements Plane {
   }
 
   @Override
-  public List<String> warnings() {
+  public List<PlaneWarning> warnings() {
     return warnings;
   }
 
@@ -350,7 +364,7 @@ final class IpvsPlane implements Plane {
     run(settings::giveBack);
     own.delete();
     if (!outcome.refused().isEmpty()) {
-      throw new PlaneException(IpvsTexts.refused(outcome.refused()));
+      throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
     }
   }
 

@@ -1,7 +1,10 @@
 package dev.sluice.plane.ipvs;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.ForwardingPlane.Labels;
+import dev.sluice.lvs.PlaneWarning;
 import java.util.List;
 
 /** What the plane says to the operator. */
@@ -15,8 +18,9 @@ final class IpvsTexts {
   static String lacking(SyscallException e) {
     return switch (e.errno()) {
       case Errno.ENOENT ->
-          "this kernel has no IPVS, or cannot load it: run 'modprobe ip_vs' (for a container, on"
-              + " its host), or use a kernel with CONFIG_IP_VS";
+          "this kernel has no IPVS, or cannot load it: run 'modprobe ip_vs' and list it in"
+              + " /etc/modules-load.d (for a container, on its host), or use a kernel with"
+              + " CONFIG_IP_VS";
       case Errno.EPERM ->
           "the kernel's IPVS needs CAP_NET_ADMIN: run as root, or give the container NET_ADMIN";
       default -> "the kernel's IPVS does not answer: " + e.getMessage();
@@ -24,16 +28,16 @@ final class IpvsTexts {
   }
 
   /** Why the kernel does not have the whole table. */
-  static String refused(List<KernelIpvs.Refused> refused) {
+  static String refused(List<KernelIpvs.Refused> refused, Labels labels) {
     // The servers of a service that was refused add nothing.
     List<KernelIpvs.Refused> causes =
         refused.stream().filter(r -> r.errno() != Errno.ESRCH).toList();
     return "IPVS refused to "
-        + some((causes.isEmpty() ? refused : causes).stream().map(IpvsTexts::refused).toList())
+        + some((causes.isEmpty() ? refused : causes).stream().map(r -> refused(r, labels)).toList())
         + "; everything else is active";
   }
 
-  private static String refused(KernelIpvs.Refused r) {
+  private static String refused(KernelIpvs.Refused r, Labels labels) {
     String why =
         switch (r.change()) {
           case KernelChange.AddService c when r.errno() == Errno.ENOENT -> unloadable(c.service());
@@ -43,7 +47,7 @@ final class IpvsTexts {
                   + " service's family";
           case KernelChange _ -> Errno.name(r.errno()) + ", " + Errno.text(r.errno());
         };
-    return r.change().attempt() + " (" + why + ")";
+    return r.change().attempt(labels) + " (" + why + ")";
   }
 
   private static String unloadable(KernelService service) {
@@ -51,18 +55,20 @@ final class IpvsTexts {
   }
 
   /** Somebody else had changed our entries, and these changes undid it. */
-  static String repaired(List<KernelChange> changes) {
+  static String repaired(List<KernelChange> changes, Labels labels) {
     return "another program changed our entries in IPVS; the daemon had to "
-        + some(changes.stream().map(KernelChange::attempt).toList());
+        + some(changes.stream().map(c -> c.attempt(labels)).toList());
   }
 
   /** Names entries that are not ours. */
-  static String foreign(List<String> entries) {
-    return "IPVS has entries that other programs created, which are left unchanged and"
-        + " unchecked: "
-        + some(entries)
-        + "; put them into the configuration, or remove them with the program that"
-        + " created them";
+  static PlaneWarning foreign(List<PlaneWarning.Entry> entries) {
+    return new PlaneWarning(
+        PlaneWarning.Kind.FOREIGN_ENTRIES,
+        "",
+        new Diagnosis(
+            "IPVS has entries that other programs created, which are left unchanged and unchecked",
+            "put them into the configuration, or remove them with the program that created them"),
+        entries);
   }
 
   private static String some(List<String> things) {

@@ -1,6 +1,7 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ForwardingPlane.Labels;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.Locale;
@@ -52,14 +53,17 @@ public sealed interface KernelChange {
   record StopDaemon(KernelSyncDaemon.Role role) implements KernelChange {}
 
   /** What it asks for, in the operator's words. */
-  default String attempt() {
+  default String attempt(Labels labels) {
     return switch (this) {
-      case AddService c -> "add " + c.service().key();
-      case EditService c -> "change " + c.service().key();
-      case DeleteService c -> "remove " + c.service();
-      case AddServer c -> "add " + c.server().key() + " to " + c.service();
-      case EditServer c -> "change " + c.server().key() + " of " + c.service();
-      case DeleteServer c -> "remove " + c.server() + " from " + c.service();
+      case AddService c -> "add " + labels.of(c.service().key());
+      case EditService c -> "change " + labels.of(c.service().key());
+      case DeleteService c -> "remove " + labels.of(c.service());
+      case AddServer c ->
+          "add " + labels.of(c.service(), c.server().key()) + " to " + labels.of(c.service());
+      case EditServer c ->
+          "change " + labels.of(c.service(), c.server().key()) + " of " + labels.of(c.service());
+      case DeleteServer c ->
+          "remove " + labels.of(c.service(), c.server()) + " from " + labels.of(c.service());
       case Zero c -> "zero the counters of " + (c.service() == null ? "IPVS" : c.service());
       case Flush _ -> "clear the table of IPVS";
       case SetTimeouts _ -> "set the timeouts of IPVS";

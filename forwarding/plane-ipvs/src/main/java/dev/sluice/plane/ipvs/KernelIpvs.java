@@ -7,6 +7,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.GenericNetlink;
 import dev.sluice.linux.netlink.GenericNetlink.Request;
 import dev.sluice.linux.netlink.NetlinkReader;
+import dev.sluice.lvs.ForwardingPlane.Labels;
 import dev.sluice.lvs.ServiceTable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,7 @@ public final class KernelIpvs implements AutoCloseable {
   public record Refused(KernelChange change, int errno) {
     /** As an exception, which names the change. */
     public SyscallException exception() {
-      return new SyscallException("netlink", errno, change.attempt());
+      return new SyscallException("netlink", errno, change.attempt(Labels.PLAIN));
     }
   }
 

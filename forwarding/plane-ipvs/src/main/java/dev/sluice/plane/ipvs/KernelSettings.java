@@ -1,9 +1,12 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.TemporarySysctls;
+import dev.sluice.lvs.Permanent;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import java.io.File;
@@ -44,7 +47,7 @@ final class KernelSettings {
   private final KernelIpvs kernel;
   private final OwnEntries own;
   private Map<String, Integer> said = Map.of();
-  private List<String> warnings = List.of();
+  private List<PlaneWarning> warnings = List.of();
 
   /** Whether persistent clients have to leave a server; unknown before the first table. */
   private boolean leaving;
@@ -102,18 +105,31 @@ final class KernelSettings {
             .filter(name -> !wanted.containsKey(name) && (hasTable || !name.equals(QUIESCENT)))
             .map(PREFIX::concat)
             .toList());
-    List<String> found = new ArrayList<>();
+    List<PlaneWarning> found = new ArrayList<>();
     wanted.forEach((name, value) -> {
       try {
         TemporarySysctls.borrow(PREFIX + name, text(name, value));
         if (!LATE.contains(name) && Sysctl.read(PREFIX + name).isEmpty()) {
-          found.add("this kernel has no " + PREFIX + name + "; take it out of lvs_settings");
+          found.add(
+              refused(name, "this kernel has no " + PREFIX + name, "take it out of lvs_settings"));
         }
       } catch (SyscallException e) {
-        found.add(e.getMessage() + "; set it where the daemon is started");
+        found.add(
+            refused(
+                name,
+                String.valueOf(e.getMessage()),
+                "where the daemon is started: "
+                    + Permanent.module("ip_vs")
+                    + " && "
+                    + Permanent.sysctl(PREFIX + name + "='" + text(name, value) + "'")));
       }
     });
     warnings = found;
+  }
+
+  private static PlaneWarning refused(String name, String fact, String remedy) {
+    return new PlaneWarning(
+        PlaneWarning.Kind.SETTING_REFUSED, PREFIX + name, new Diagnosis(fact, remedy));
   }
 
   /** The kernel has threshold and period in one sysctl. */
@@ -161,7 +177,7 @@ final class KernelSettings {
   }
 
   /** Settings that are not in force. */
-  List<String> warnings() {
+  List<PlaneWarning> warnings() {
     return warnings;
   }
 }

@@ -3,11 +3,13 @@ package dev.sluice.plane.ipvs;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.LostState;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import java.io.IOException;
@@ -315,8 +317,12 @@ final class OwnEntries {
   }
 
   /** Why the file is behind; empty: it is not. */
-  Optional<String> fault() {
-    return fault.isEmpty() ? Optional.empty() : Optional.of(fault);
+  Optional<PlaneWarning> fault() {
+    return fault.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new PlaneWarning(
+                PlaneWarning.Kind.STATE_NOT_STORED, file.toString(), Diagnosis.of(fault)));
   }
 
   /** Whether nothing in the kernel is of our making. */

@@ -69,7 +69,7 @@ class OwnEntriesTest {
     OwnEntries own = OwnEntries.in(run);
     own.set(WEB, List.of(server(80)));
     own.write();
-    assertThat(own.fault().orElseThrow()).contains("cannot write " + run);
+    assertThat(own.fault().orElseThrow().diagnosis().fact()).contains("cannot write " + run);
     Files.createDirectory(run);
     own.write();
     assertThat(own.fault()).isEmpty();

@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.bpf.BpfException;
@@ -373,7 +374,7 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
-  public Map<ServiceTable.RealKey, String> unusable(
+  public Map<ServiceTable.RealKey, Diagnosis> unusable(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
     return tables.unusable(service, reals);
   }

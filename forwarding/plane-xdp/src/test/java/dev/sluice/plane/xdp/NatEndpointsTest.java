@@ -9,6 +9,7 @@ import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.Segment;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.lvs.ServiceTable;
@@ -24,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -131,7 +133,9 @@ class NatEndpointsTest {
     String fault(String server, int port, ForwardingMethod method) throws Exception {
       var real = new Real(new RealKey(Rig.ip(server), port), 1, method);
       var key = Rig.key(Protocol.TCP, VIP, 80);
-      return String.join("", in(() -> plane.unusable(key, List.of(real))).values());
+      return in(() -> plane.unusable(key, List.of(real))).values().stream()
+          .map(Diagnosis::sentence)
+          .collect(Collectors.joining());
     }
 
     void apply(List<ServiceTable.Service> services) throws Exception {

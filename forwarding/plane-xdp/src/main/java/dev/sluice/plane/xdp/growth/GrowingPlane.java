@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp.growth;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
@@ -222,7 +223,7 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public Map<ServiceTable.RealKey, String> unusable(
+  public Map<ServiceTable.RealKey, Diagnosis> unusable(
       VirtualServer.Key service, List<ServiceTable.Real> reals) {
     return plane.unusable(service, reals);
   }

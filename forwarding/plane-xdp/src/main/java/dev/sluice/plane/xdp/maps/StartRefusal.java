@@ -1,7 +1,9 @@
 package dev.sluice.plane.xdp.maps;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.PlaneException;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +16,7 @@ public final class StartRefusal {
   private StartRefusal() {}
 
   /**
-   * In words, the remedy behind {@code "; remedy: "}.
+   * The fault in words, with its remedy.
    *
    * @param bytes that the plane's tables take
    */
@@ -27,28 +29,33 @@ public final class StartRefusal {
         verbose ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
         "the plane cannot start: {0}",
         message);
-    String why =
+    Diagnosis why =
         switch (refusal == null ? 0 : refusal.errno()) {
           case EMFILE ->
-              "the daemon may not open as many files as its tables need; remedy: restart it with"
-                  + " LimitNOFILE=524288 in its service, or after 'ulimit -n 524288'";
+              new Diagnosis(
+                  "the daemon may not open as many files as its tables need",
+                  "restart it with"
+                      + " LimitNOFILE=524288 in its service, or with 'ulimit -n 524288' in its start script");
           case ENFILE ->
-              "this machine has no more open files to give; remedy: sysctl -w"
-                  + " fs.file-max=1000000 && sluice reload";
+              new Diagnosis(
+                  "this machine has no more open files to give",
+                  Permanent.sysctl("fs.file-max=1000000") + " && sluice reload");
           case Errno.EPERM ->
-              "the daemon may not load its tables and programs; remedy: run it as root, or with"
-                  + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN";
+              new Diagnosis(
+                  "the daemon may not load its tables and programs",
+                  "run it as root, or with"
+                      + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN");
           case Errno.ENOMEM ->
-              "its tables take "
-                  + (bytes >> 20)
-                  + " MB, and there is not so much memory; remedy: free some, or allow the service"
-                  + " more (MemoryMax), then: sluice reload";
+              new Diagnosis(
+                  "its tables take " + (bytes >> 20) + " MB, and there is not so much memory",
+                  "free some, or allow the service" + " more (MemoryMax), then: sluice reload");
           default ->
-              fault instanceof SyscallException s
-                  ? "the kernel refuses its tables and programs (" + Errno.text(s.errno()) + ")"
-                  : message.lines().findFirst().orElse(message);
+              Diagnosis.of(
+                  fault instanceof SyscallException s
+                      ? "the kernel refuses its tables and programs (" + Errno.text(s.errno()) + ")"
+                      : message.lines().findFirst().orElse(message));
         };
-    return new PlaneException("nothing is forwarded: " + why, fault);
+    return new PlaneException(why.prefixed("nothing is forwarded: "), fault);
   }
 
   private static @Nullable SyscallException refusal(Throwable fault) {

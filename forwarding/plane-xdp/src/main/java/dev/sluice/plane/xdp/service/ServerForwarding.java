@@ -5,6 +5,8 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -202,31 +204,38 @@ final class ServerForwarding {
   }
 
   /** Why the service's packets cannot reach the server, and the remedy; null: they can. */
-  @Nullable String fault(VirtualServer.Key service, ServiceTable.Real real) {
+  @Nullable Diagnosis fault(VirtualServer.Key service, ServiceTable.Real real) {
     RealKey key = real.key();
     boolean loopback = key.address().isLoopbackAddress();
     boolean moved = key.port() != 0 && service.port() != 0 && key.port() != service.port();
     if (real.method().translates() && loopback && moved) {
-      return "the kernel does not deliver external packets to a loopback address; remedy:"
-          + " use another address of this machine, and let the server listen there";
+      return new Diagnosis(
+          "the kernel does not deliver external packets to a loopback address",
+          "use another address of this machine, and let the server listen there");
     }
     if (service.mark() == 0 && service.address().isLoopbackAddress() && !loopback) {
       boolean here = hops.use(key.address()).local();
       hops.release(key.address());
       if (!here) {
-        return "programs here ask "
-            + Addresses.text(service.address())
-            + " from a loopback address, which no other machine can answer; remedy: give the"
-            + " service another address of this machine, for instance one of its own on lo";
+        return new Diagnosis(
+            "programs here ask "
+                + Addresses.text(service.address())
+                + " from a loopback address, which no other machine can answer",
+            "give the"
+                + " service another address of this machine, for instance one of its own on lo");
       }
     }
     if (isEncrypted(real)) {
-      return "an IPsec policy demands encryption on the way there ('ip xfrm policy'), which only"
-          + " the kernel can do; remedy: use NAT, or add a policy that lets packets there pass";
+      return new Diagnosis(
+          "an IPsec policy demands encryption on the way there ('ip xfrm policy'), which only"
+              + " the kernel can do",
+          "use NAT, or add a policy that lets packets there pass");
     }
     if (real.method() == ForwardingMethod.FULLNAT && differs(service, key) && isHere(key)) {
-      return "the server is a program on this machine and of another address family than its"
-          + " clients; remedy: let it listen at an address of the service's family, and name that";
+      return new Diagnosis(
+          "the server is a program on this machine and of another address family than its"
+              + " clients",
+          "let it listen at an address of the service's family, and name that");
     }
     if (real.method() == ForwardingMethod.FULLNAT) {
       return fullNatFault(real);
@@ -238,28 +247,35 @@ final class ServerForwarding {
     hops.release(key.address());
     return hops.switchAt(device)
         .map(name ->
-            "it is behind "
-                + name
-                + ", which has no Ethernet and takes packets only to the addresses of its"
-                + " peers; remedy: 'lb_kind NAT' or 'lb_kind TUN'")
+            new Diagnosis(
+                "it is behind "
+                    + name
+                    + ", which has no Ethernet and takes packets only to the addresses of its"
+                    + " peers",
+                "'lb_kind NAT' or 'lb_kind TUN'"))
         .orElse(null);
   }
 
-  private @Nullable String fullNatFault(ServiceTable.Real real) {
+  private @Nullable Diagnosis fullNatFault(ServiceTable.Real real) {
     if (ports.count() < PORTS_AT_LEAST) {
-      return PortRange.SYSCTL + " leaves no ports for full NAT; remedy: " + PortRange.FIX;
+      return new Diagnosis(
+          PortRange.SYSCTL + " leaves no ports for full NAT", Permanent.DEFAULT_PORT_RANGE);
     }
     if (real.fullNat().tells().isHeader() && isHere(real.key())) {
-      return "the server is a program on this machine, which gets its clients' packets without a"
-          + " PROXY header; remedy: a service without proxy_protocol for it";
+      return new Diagnosis(
+          "the server is a program on this machine, which gets its clients' packets without a"
+              + " PROXY header",
+          "a service without proxy_protocol for it");
     }
     return real.fullNat().localAddresses().stream()
         .filter(busy::contains)
         .findFirst()
         .map(local ->
-            "a service of all ports at the local address "
-                + Addresses.text(local)
-                + " takes the servers' answers; remedy: another local_address")
+            new Diagnosis(
+                "a service of all ports at the local address "
+                    + Addresses.text(local)
+                    + " takes the servers' answers",
+                "another local_address"))
         .orElse(null);
   }
 

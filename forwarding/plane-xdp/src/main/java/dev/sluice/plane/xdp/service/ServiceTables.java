@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp.service;
 import dev.sluice.config.PortRange;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.ApplyResult;
@@ -102,10 +103,10 @@ public final class ServiceTables {
   }
 
   /** The servers that packets cannot reach, with the reason. */
-  public Map<RealKey, String> unusable(VirtualServer.Key service, List<ServiceTable.Real> of) {
-    Map<RealKey, String> reasons = new LinkedHashMap<>();
+  public Map<RealKey, Diagnosis> unusable(VirtualServer.Key service, List<ServiceTable.Real> of) {
+    Map<RealKey, Diagnosis> reasons = new LinkedHashMap<>();
     for (ServiceTable.Real real : of) {
-      String fault = forwarding.fault(service, real);
+      Diagnosis fault = forwarding.fault(service, real);
       if (fault != null) {
         reasons.put(real.key(), fault);
       }
