@@ -2,6 +2,7 @@ package dev.sluice.diagnose.firewall;
 
 import dev.sluice.diagnose.firewall.AdvertRule.Fate;
 import dev.sluice.linux.process.ProgramOutput;
+import dev.sluice.lvs.Permanent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record DroppingChain(String place, boolean certain, String proof, String remedy) {
   private static final String FIREWALLD = "inet firewalld";
+  private static final String OPEN_FIREWALLD =
+      "firewall-cmd --permanent --add-protocol=vrrp && firewall-cmd --reload";
 
   /**
    * The adverts in question.
@@ -151,7 +155,7 @@ public record DroppingChain(String place, boolean certain, String proof, String 
         "nft list chain " + path,
         // Only firewalld may change its table.
         chain.table().equals(FIREWALLD) && advert.incoming
-            ? "firewall-cmd --permanent --add-protocol=vrrp && firewall-cmd --reload"
+            ? OPEN_FIREWALLD
             : "nft insert rule " + path + " " + protocol + " accept");
   }
 
@@ -203,5 +207,12 @@ public record DroppingChain(String place, boolean certain, String proof, String 
       }
       return before.isEmpty() ? EnumSet.noneOf(Fate.class) : EnumSet.copyOf(before);
     }
+  }
+
+  /** The commands that let adverts pass all these chains, also after a reboot. */
+  public static String permanentRemedy(List<DroppingChain> chains) {
+    String commands =
+        chains.stream().map(DroppingChain::remedy).distinct().collect(Collectors.joining("; "));
+    return commands.equals(OPEN_FIREWALLD) ? commands : Permanent.firewall(commands);
   }
 }

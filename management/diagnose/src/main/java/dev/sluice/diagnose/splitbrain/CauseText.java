@@ -4,6 +4,7 @@ import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
+import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpSnapshot;
 import java.net.Inet6Address;
@@ -79,19 +80,19 @@ final class CauseText {
           fact,
           "this machine has no route to them",
           ipv6() ? "ip -6 route" : "ip route",
-          "add the route that is missing");
+          "add the route that is missing, also to the saved network configuration");
     }
     return c.by().isEmpty()
         ? explain(
             fact,
             "its own firewall drops them",
             "nft list ruleset",
-            "let it send " + protocol() + " to the other routers")
+            "let it send " + protocol() + " to the other routers, also in the saved firewall rules")
         : explain(
             fact,
             "its own firewall drops them: " + places(c.by()),
             c.by().getFirst().proof(),
-            remedy(c.by()));
+            DroppingChain.permanentRemedy(c.by()));
   }
 
   private Explanation withheld(Cause.Withheld c) {
@@ -103,7 +104,7 @@ final class CauseText {
           sender,
           arrive + "this machine's firewall drops them: " + places(c.by()),
           c.by().getFirst().proof(),
-          remedy(c.by()));
+          DroppingChain.permanentRemedy(c.by()));
     }
     return c.strict()
         ? too(
@@ -115,13 +116,17 @@ final class CauseText {
             "ip route get " + Addresses.text(sender) + "  (must say: dev " + device + ")",
             // A sender of multicast is on the link; another one may be behind a router.
             c.advert().destination() == null
-                ? "ip route add " + Addresses.text(sender) + " dev " + device
-                : "sysctl -w net.ipv4.conf." + device.replace('.', '/') + ".rp_filter=2")
+                ? Permanent.network("ip route add " + Addresses.text(sender) + " dev " + device)
+                : Permanent.sysctl("net.ipv4.conf." + device.replace('.', '/') + ".rp_filter=2"))
         : too(
             sender,
             arrive + "this machine drops them then: a firewall, as it seems",
             "nft list ruleset",
-            "let it take " + protocol() + " from " + Addresses.text(sender));
+            "let it take "
+                + protocol()
+                + " from "
+                + Addresses.text(sender)
+                + ", also in the saved firewall rules");
   }
 
   private Explanation otherKind(ReceivedAdvert advert) {
@@ -229,9 +234,5 @@ final class CauseText {
 
   private static String places(List<DroppingChain> chains) {
     return chains.stream().map(DroppingChain::place).collect(Collectors.joining("; "));
-  }
-
-  private static String remedy(List<DroppingChain> chains) {
-    return chains.stream().map(DroppingChain::remedy).collect(Collectors.joining("; "));
   }
 }

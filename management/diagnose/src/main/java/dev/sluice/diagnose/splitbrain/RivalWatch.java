@@ -19,10 +19,10 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -48,6 +48,9 @@ public final class RivalWatch {
   /** Time after its last advert in which a losing master may still answer for the addresses. */
   private static final long QUIET_NANOS = 15 * SECOND;
 
+  /** Long enough for another check and another probe of the links to find the other master. */
+  private static final long SETTLE_NANOS = 8 * SECOND;
+
   private final Supplier<VrrpSnapshot> vrrp;
   private final Consumer<Consumer<VrrpSnapshot>> afterEvents;
   private final ServiceWatch services;
@@ -65,7 +68,12 @@ public final class RivalWatch {
   private int more;
 
   private boolean looking;
-  private Map<String, Trouble> standing = Map.of();
+
+  /** By virtual address, which stays when an instance is renamed. */
+  private Map<InetAddress, Standing> standing = Map.of();
+
+  /** A second master, and when anything last pointed to it. */
+  private record Standing(Trouble trouble, long seenNanos) {}
 
   /** A master that loses against us; it stops when it receives our adverts. */
   private record Conflict(InetAddress sender, long firstNanos, long lastNanos) {
@@ -135,22 +143,36 @@ public final class RivalWatch {
         || !standing.isEmpty()
         || !services.droppedAdverts().isEmpty()
         || !services.claims().isEmpty()) {
-      afterEvents.accept(states -> core.execute(() -> tell(states)));
+      afterEvents.accept(states -> core.execute(() -> update(states, System.nanoTime())));
     }
   }
 
-  private void tell(VrrpSnapshot states) {
-    Map<String, Trouble> next = new HashMap<>();
-    for (Trouble trouble : troubles(states)) {
-      Trouble stood = standing.get(trouble.instance());
-      if (stood == null || !stood.explanation().equals(trouble.explanation())) {
+  /** Reports second masters that are new, and those of which no trace is left. */
+  void update(VrrpSnapshot states, long now) {
+    Map<InetAddress, Standing> next = new HashMap<>();
+    for (VrrpSnapshot.Instance i : states.instances()) {
+      Trouble trouble = trouble(i);
+      if (trouble == null || next.containsKey(trouble.vip())) {
+        continue;
+      }
+      Standing stood = standing.get(trouble.vip());
+      if (stood == null || !stood.trouble.explanation().equals(trouble.explanation())) {
         journal.accept(new JournalEvent.SignSeen(trouble.explanation()));
       }
-      next.put(trouble.instance(), trouble);
+      // While one cause gives way to another, neither is certain, but both routers are still
+      // MASTER.
+      boolean traces =
+          cause(i) != null
+              || last.causes.containsKey(i.name())
+              || services.claims().containsKey(i.name());
+      long seen = stood == null || traces ? now : stood.seenNanos;
+      if (now - seen < SETTLE_NANOS) {
+        next.put(trouble.vip(), new Standing(trouble, seen));
+      }
     }
-    standing.forEach((instance, stood) -> {
-      if (!next.containsKey(instance)) {
-        journal.accept(new JournalEvent.SignGone(stood.explanation()));
+    standing.forEach((vip, stood) -> {
+      if (!next.containsKey(vip)) {
+        journal.accept(new JournalEvent.SignGone(stood.trouble.explanation()));
       }
     });
     standing = next;
@@ -158,18 +180,25 @@ public final class RivalWatch {
 
   /** The present second masters, at most one for each instance. */
   public List<Trouble> troubles(VrrpSnapshot states) {
-    var found = new ArrayList<Trouble>();
-    for (VrrpSnapshot.Instance i : states.instances()) {
-      Cause cause = i.state() == VrrpState.MASTER ? cause(i) : null;
-      if (cause != null && !i.addresses().isEmpty()) {
-        InetAddress vip = i.addresses().getFirst().address();
-        Trouble stood = standing.get(i.name());
-        Instant since =
-            stood == null ? Instant.now().truncatedTo(ChronoUnit.SECONDS) : stood.since();
-        found.add(new Trouble(i.name(), vip, since, cause, CauseText.of(i, vip, cause)));
-      }
+    return states.instances().stream().map(this::trouble).filter(Objects::nonNull).toList();
+  }
+
+  private @Nullable Trouble trouble(VrrpSnapshot.Instance i) {
+    if (i.state() != VrrpState.MASTER || i.addresses().isEmpty()) {
+      return null;
     }
-    return found;
+    InetAddress vip = i.addresses().getFirst().address();
+    Standing stood = standing.get(vip);
+    Cause cause = cause(i);
+    if (cause == null && stood != null) {
+      cause = stood.trouble.cause();
+    }
+    if (cause == null) {
+      return null;
+    }
+    Instant since =
+        stood == null ? Instant.now().truncatedTo(ChronoUnit.SECONDS) : stood.trouble.since();
+    return new Trouble(i.name(), vip, since, cause, CauseText.of(i, vip, cause));
   }
 
   /** The most certain cause; null: none. */

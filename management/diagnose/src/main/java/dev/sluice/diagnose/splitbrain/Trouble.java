@@ -1,6 +1,9 @@
 package dev.sluice.diagnose.splitbrain;
 
-import dev.sluice.diagnose.symptom.DroppedAdvert;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.diagnose.symptom.SymptomText;
 import dev.sluice.director.event.Explanation;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -13,8 +16,10 @@ import java.time.Instant;
 public record Trouble(
     String instance, InetAddress vip, Instant since, Cause cause, Explanation explanation) {
 
-  /** Whether it is caused by these dropped adverts. */
-  public boolean tellsOf(DroppedAdvert advert) {
-    return cause instanceof Cause.Dropped(DroppedAdvert dropped) && dropped.equals(advert);
+  /** The same as a problem, whose subject stays when the cause changes. */
+  public Problem problem() {
+    return ProblemCode.SPLIT_BRAIN
+        .of(Subject.address(vip), SymptomText.diagnosis(explanation))
+        .begunAt(since);
   }
 }

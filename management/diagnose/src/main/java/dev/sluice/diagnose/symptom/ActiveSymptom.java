@@ -1,6 +1,7 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.symptom.Symptom;
 import java.time.Instant;
 
@@ -8,11 +9,10 @@ import java.time.Instant;
  * A present symptom.
  *
  * @param scene the network when the symptom appeared
- * @param told whether it was reported to the journal
  */
-public record ActiveSymptom(Symptom sign, NetworkContext scene, Instant since, boolean told) {
+public record ActiveSymptom(Symptom sign, NetworkContext scene, Instant since) {
   /** The present explanation. */
-  public Explanation explanation() {
-    return SymptomText.of(sign, scene);
+  public Explanation explanation(NameLookup names) {
+    return SymptomText.of(sign, scene, names);
   }
 }

@@ -8,7 +8,7 @@ import static dev.sluice.diagnose.symptom.SymptomText.whose;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
-import dev.sluice.lvs.symptom.Symptom.Scope;
+import dev.sluice.lvs.Permanent;
 
 /**
  * Explains clients without an answer whose servers answer them directly: direct routing and
@@ -21,7 +21,7 @@ final class DirectRoutingText {
 
   private DirectRoutingText() {}
 
-  static Explanation unanswered(Scope scope, String fact, NetworkContext scene) {
+  static Explanation unanswered(NamedScope scope, String fact, NetworkContext scene) {
     if (scene.reply() instanceof ProbeResult.Direct reply) {
       return switch (reply) {
         case ANSWERS -> lost(scope, fact, scene);
@@ -35,7 +35,7 @@ final class DirectRoutingText {
   }
 
   /** Silence speaks of the virtual address only where the server's own one answers. */
-  private static Explanation silent(Scope scope, String fact, NetworkContext scene) {
+  private static Explanation silent(NamedScope scope, String fact, NetworkContext scene) {
     return scene.down() ? SymptomText.down("unanswered", scope, fact) : withoutAddress(scope, fact);
   }
 
@@ -43,18 +43,22 @@ final class DirectRoutingText {
    * Explains a server whose default route is the director, as with NAT. With IPv6 that works if the
    * director forwards.
    */
-  private static Explanation throughHere(Scope scope, String fact, NetworkContext scene) {
+  private static Explanation throughHere(NamedScope scope, String fact, NetworkContext scene) {
     String closed = scene.closed();
     boolean ipv6 = scope.service().ipv6();
     String another = "give the servers another router to the clients, or use 'lb_kind NAT'";
     String here =
         ipv6
             ? closed == null ? another : "on each director: " + ForwardingRemedy.of(closed)
-            : "on each director: sysctl -w " + (closed == null ? "" : closed + "=1 ") + ACCEPT;
+            : "on each director: "
+                + Permanent.sysctl((closed == null ? "" : closed + "=1 ") + ACCEPT);
     String there =
         scene.exit() == null
             ? ""
-            : on(scope, SymptomText.ip(scope) + " route replace default via " + text(scene.exit()));
+            : on(
+                scope,
+                Permanent.network(
+                    SymptomText.ip(scope) + " route replace default via " + text(scene.exit())));
     return explained(
         scope,
         fact,
@@ -70,7 +74,7 @@ final class DirectRoutingText {
         there.isEmpty() ? (here.equals(another) ? "" : another) : here);
   }
 
-  private static Explanation lost(Scope scope, String fact, NetworkContext scene) {
+  private static Explanation lost(NamedScope scope, String fact, NetworkContext scene) {
     return explained(
         scope,
         fact,
@@ -79,40 +83,43 @@ final class DirectRoutingText {
             + " firewall on it or on the return path drops the packets",
         on(scope, way(scope, scene) + "  (shows the route of its replies)"),
         scene.exit() == null
-            ? on(scope, "correct the route to the clients")
-            : on(scope, SymptomText.ip(scope) + " route replace default via " + text(scene.exit())),
-        on(scope, "open the firewall for all clients of port " + port(scope))
+            ? on(scope, "correct the route to the clients, also in the saved configuration")
+            : on(
+                scope,
+                Permanent.network(
+                    SymptomText.ip(scope) + " route replace default via " + text(scene.exit()))),
+        on(scope, "permanently open the firewall for all clients of port " + port(scope))
             + "; firewalls on the return path must allow asymmetric traffic");
   }
 
-  private static String way(Scope scope, NetworkContext scene) {
+  private static String way(NamedScope scope, NetworkContext scene) {
     String ip = SymptomText.ip(scope) + " route ";
     return scene.client() == null ? ip + "show default" : ip + "get " + text(scene.client());
   }
 
-  private static Explanation dead(Scope scope, String fact) {
+  private static Explanation dead(NamedScope scope, String fact) {
     return explained(
         scope,
         fact,
         "nothing listens on port "
             + port(scope)
             + " of "
-            + SymptomText.server(scope)
+            + scope.host()
             + ": it refuses connections to "
             + vip(scope)
             + ", and takes none at its own address",
         on(scope, SymptomText.listeners(scope)),
-        on(scope, "start the service"),
-        on(scope, "open the firewall for port " + port(scope)));
+        on(scope, "enable and start the service"),
+        on(scope, "permanently open the firewall for port " + port(scope)));
   }
 
-  private static Explanation deaf(Scope scope, String fact) {
+  private static Explanation deaf(NamedScope scope, String fact) {
     int port = port(scope);
     return explained(
         scope,
         fact,
         "the service on "
-            + SymptomText.server(scope)
+            + scope.host()
             + " listens on that address only, where checks ask, and not on "
             + vip(scope),
         on(
@@ -122,7 +129,7 @@ final class DirectRoutingText {
         "");
   }
 
-  private static Explanation withoutAddress(Scope scope, String fact) {
+  private static Explanation withoutAddress(NamedScope scope, String fact) {
     boolean tunnel = scope.method() == ForwardingMethod.TUN;
     return explained(
         scope,
@@ -133,12 +140,14 @@ final class DirectRoutingText {
             + vip(scope)
             + "; checks use its own address",
         on(scope, SymptomText.ip(scope) + " addr show to " + vip(scope) + "  (must say: on lo)"),
-        on(scope, "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "")),
-        on(scope, "open the firewall for " + vip(scope) + " port " + port(scope)));
+        on(
+            scope,
+            "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "") + " --persist"),
+        on(scope, "permanently open the firewall for " + vip(scope) + " port " + port(scope)));
   }
 
   private static Explanation explained(
-      Scope scope, String fact, String likely, String proof, String remedy, String otherwise) {
+      NamedScope scope, String fact, String likely, String proof, String remedy, String otherwise) {
     return new Explanation(
         "unanswered", SymptomText.service(scope), fact, likely, proof, remedy, otherwise);
   }

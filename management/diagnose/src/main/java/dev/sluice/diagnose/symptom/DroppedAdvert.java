@@ -1,8 +1,14 @@
 package dev.sluice.diagnose.symptom;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * An advert that a VRRP instance received and dropped.
@@ -12,15 +18,28 @@ import java.net.InetAddress;
  */
 public record DroppedAdvert(String instance, InetAddress sender, VrrpCounter reason, String text) {
 
-  /** The consequence and the remedy. */
-  public String sentence() {
-    return instance
-        + " drops the adverts of "
-        + Addresses.text(sender)
-        + ": "
-        + text
-        + "; remedy: "
-        + remedy();
+  /** One problem for each instance that drops some of these. */
+  public static List<Problem> problems(List<DroppedAdvert> adverts) {
+    return adverts.stream()
+        .collect(Collectors.groupingBy(DroppedAdvert::instance, TreeMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .map(DroppedAdvert::problem)
+        .toList();
+  }
+
+  private static Problem problem(List<DroppedAdvert> ofInstance) {
+    return ProblemCode.ADVERT_DROPPED.of(
+        Subject.of(Subject.Kind.INSTANCE, ofInstance.getFirst().instance),
+        ofInstance.stream().map(DroppedAdvert::fact).collect(Collectors.joining("; ")),
+        ofInstance.stream()
+            .map(DroppedAdvert::remedy)
+            .distinct()
+            .collect(Collectors.joining("; ")));
+  }
+
+  private String fact() {
+    return instance + " drops the adverts of " + Addresses.text(sender) + ": " + text;
   }
 
   /** The change that makes the two configurations agree. */

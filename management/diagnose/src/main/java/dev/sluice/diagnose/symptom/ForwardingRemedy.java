@@ -1,6 +1,7 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.linux.Ipv6DefaultRoutes;
+import dev.sluice.lvs.Permanent;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -30,10 +31,10 @@ public final class ForwardingRemedy {
    * @param learned devices with a default route from router advertisements
    */
   public static String of(String setting, List<String> learned) {
-    return "sysctl -w "
-        + (setting.equals(IPV6) && !learned.isEmpty() ? heeding(learned) + " " : "")
-        + setting
-        + "=1";
+    return Permanent.sysctl(
+        (setting.equals(IPV6) && !learned.isEmpty() ? heeding(learned) + " " : "")
+            + setting
+            + "=1");
   }
 
   /**

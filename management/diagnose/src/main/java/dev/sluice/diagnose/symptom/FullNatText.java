@@ -7,13 +7,12 @@ import static dev.sluice.diagnose.symptom.SymptomText.whose;
 import dev.sluice.config.PortRange;
 import dev.sluice.director.event.Explanation;
 import dev.sluice.lvs.symptom.Symptom;
-import dev.sluice.lvs.symptom.Symptom.Scope;
 
 /** Explains clients without an answer whose servers see a local address of this director. */
 final class FullNatText {
   private FullNatText() {}
 
-  static Explanation unanswered(Scope scope, String fact) {
+  static Explanation unanswered(NamedScope scope, String fact) {
     String ip = SymptomText.ip(scope);
     return new Explanation(
         "unanswered",
@@ -26,21 +25,23 @@ final class FullNatText {
             + "  (status names it behind 'servers see'; each router on the way back needs a route)",
         "route the local addresses to this director, and give them a device here: static_ipaddress"
             + " { ADDRESS dev DEVICE }",
-        on(scope, "open the firewall for port " + port(scope) + " from the local addresses"));
+        on(
+            scope,
+            "permanently open the firewall for port " + port(scope) + " from the local addresses"));
   }
 
-  static Explanation noPort(Symptom.NoPort s, String fact) {
+  static Explanation noPort(Symptom.NoPort s, NamedScope scope, String fact) {
     return new Explanation(
         "no_port",
-        SymptomText.service(s.scope()),
+        SymptomText.service(scope),
         fact
             + ", and this director dropped "
             + s.dropped()
             + (s.dropped() == 1 ? " packet" : " packets")
             + " (no_port)",
         "full NAT has run out of local ports to "
-            + SymptomText.server(s.scope())
-            + (s.scope().servers().size() == 1 ? "" : " and the others")
+            + scope.host()
+            + (scope.servers().size() == 1 ? "" : " and the others")
             + ", so the SYNs never leave this director",
         "sluice status  (warns when over 80% of the local ports are in use)",
         "add a local_address to the virtual_server, or narrow "

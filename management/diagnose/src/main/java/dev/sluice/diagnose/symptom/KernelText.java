@@ -3,7 +3,7 @@ package dev.sluice.diagnose.symptom;
 import dev.sluice.diagnose.firewall.ClosedChain;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.director.event.Explanation;
-import dev.sluice.lvs.symptom.Symptom.Scope;
+import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ final class KernelText {
   private KernelText() {}
 
   /** Explains a server that is this machine, where routes and addresses of others do not matter. */
-  static Explanation here(Scope scope, String fact, @Nullable ProbeResult reply) {
+  static Explanation here(NamedScope scope, String fact, @Nullable ProbeResult reply) {
     int port = SymptomText.port(scope);
     String service = SymptomText.service(scope);
     String listeners = SymptomText.listeners(scope);
@@ -39,7 +39,7 @@ final class KernelText {
           fact,
           "the server is this machine, and no program listens on its port " + port,
           listeners,
-          "start the program, or let it listen on " + SymptomText.server(scope));
+          "enable and start the program, or let it listen on " + SymptomText.server(scope));
     }
     if (closed.isEmpty()) {
       return new Explanation(
@@ -62,7 +62,8 @@ final class KernelText {
   }
 
   private static String opened(List<ClosedChain> closed, int port) {
-    return String.join("; ", closed.stream().map(chain -> chain.open(port)).toList());
+    return Permanent.firewall(
+        String.join("; ", closed.stream().map(chain -> chain.open(port)).toList()));
   }
 
   /**
@@ -70,7 +71,7 @@ final class KernelText {
    * matters.
    */
   private static Explanation diverted(
-      Scope scope, String fact, FirewallRule rule, List<ClosedChain> closed) {
+      NamedScope scope, String fact, FirewallRule rule, List<ClosedChain> closed) {
     String receiver = rule.receiver().isEmpty() ? "another port" : rule.receiver();
     return new Explanation(
         "unanswered",
@@ -83,12 +84,12 @@ final class KernelText {
             + (closed.isEmpty() ? ", which does not answer" : ", and drops them on the way there"),
         "nft list ruleset  (" + rule.place() + ")",
         closed.isEmpty()
-            ? "start the service at " + receiver
+            ? "enable and start the service at " + receiver
             : opened(closed, rule.receiverPort(SymptomText.port(scope))));
   }
 
   /** Explains packets that an IPsec policy has to encrypt. For the firewall these come from lo. */
-  static Explanation ipsec(String kind, Scope scope, String fact, NetworkContext scene) {
+  static Explanation ipsec(String kind, NamedScope scope, String fact, NetworkContext scene) {
     InetAddress end = scene.encrypted();
     String to = SymptomText.text(end);
     List<ClosedChain> closed =
@@ -103,6 +104,9 @@ final class KernelText {
             + (closed.isEmpty() ? "" : "; or the firewall drops what is to be encrypted"),
         "ip xfrm state  (must name " + to + " or its gateway)",
         "bring up the tunnel to " + to,
-        String.join("; ", closed.stream().map(ClosedChain::openLoopback).toList()));
+        closed.isEmpty()
+            ? ""
+            : Permanent.firewall(
+                String.join("; ", closed.stream().map(ClosedChain::openLoopback).toList())));
   }
 }

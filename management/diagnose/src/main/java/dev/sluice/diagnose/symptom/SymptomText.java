@@ -2,9 +2,11 @@ package dev.sluice.diagnose.symptom;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.Permanent;
 import dev.sluice.lvs.symptom.Symptom;
-import dev.sluice.lvs.symptom.Symptom.Scope;
 import dev.sluice.lvs.symptom.Symptom.Tried;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -17,20 +19,23 @@ public final class SymptomText {
   private SymptomText() {}
 
   /** Explains a symptom. */
-  public static Explanation of(Symptom sign, NetworkContext scene) {
+  public static Explanation of(Symptom sign, NetworkContext scene, NameLookup names) {
     return switch (sign) {
-      case Symptom.Unanswered s -> unanswered(s, scene);
-      case Symptom.Unfinished s -> unfinished(s, scene);
-      case Symptom.Refused s -> refused(s, scene);
-      case Symptom.Returning s -> returning(s, scene);
-      case Symptom.NoPort s -> FullNatText.noPort(s, fact(s.tried(), s.scope(), "never completed"));
-      case Symptom.BehindRouter s -> behindRouter(s);
+      case Symptom.Unanswered s -> unanswered(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.Unfinished s -> unfinished(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.Refused s -> refused(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.Returning s -> returning(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.NoPort s -> {
+        var scope = new NamedScope(s.scope(), names);
+        yield FullNatText.noPort(s, scope, fact(s.tried(), scope, "never completed"));
+      }
+      case Symptom.BehindRouter s -> behindRouter(s, new NamedScope(s.scope(), names));
       case Symptom.AddressTaken s -> taken(s);
     };
   }
 
-  private static Explanation unanswered(Symptom.Unanswered s, NetworkContext scene) {
-    Scope scope = s.scope();
+  private static Explanation unanswered(
+      Symptom.Unanswered s, NamedScope scope, NetworkContext scene) {
     String fact = fact(s.tried(), scope, "never completed");
     if (scene.here()) {
       return KernelText.here(scope, fact, scene.reply());
@@ -47,7 +52,7 @@ public final class SymptomText {
       return down("unanswered", scope, fact);
     }
     if (nat) {
-      return unansweredNat(s, fact, scene);
+      return unansweredNat(s, scope, fact, scene);
     }
     if (scope.method() == ForwardingMethod.FULLNAT) {
       return FullNatText.unanswered(scope, fact);
@@ -58,7 +63,7 @@ public final class SymptomText {
   }
 
   /** Explains servers whose checks fail: that comes before any guess at routes and addresses. */
-  static Explanation down(String kind, Scope scope, String fact) {
+  static Explanation down(String kind, NamedScope scope, String fact) {
     return new Explanation(
         kind,
         service(scope),
@@ -70,7 +75,7 @@ public final class SymptomText {
   }
 
   /** Explains answers of NAT's servers that this machine itself drops. */
-  private static Explanation closed(String kind, Scope scope, String fact, String setting) {
+  private static Explanation closed(String kind, NamedScope scope, String fact, String setting) {
     return new Explanation(
         kind,
         service(scope),
@@ -81,8 +86,7 @@ public final class SymptomText {
   }
 
   private static Explanation unansweredNat(
-      Symptom.Unanswered s, String fact, NetworkContext scene) {
-    Scope scope = s.scope();
+      Symptom.Unanswered s, NamedScope scope, String fact, NetworkContext scene) {
     if (!s.silent()) {
       return new Explanation(
           "unanswered",
@@ -92,7 +96,7 @@ public final class SymptomText {
               + " accepts no new connections: its backlog is full, or a firewall drops them",
           on(scope, listeners(scope) + "  (Recv-Q must be below Send-Q)"),
           on(scope, "restart the service"),
-          on(scope, "open the firewall for port " + port(scope)));
+          on(scope, "permanently open the firewall for port " + port(scope)));
     }
     String lost = fact + ", and no answer came back through this director";
     InetAddress director = scene.director();
@@ -105,7 +109,7 @@ public final class SymptomText {
           "unanswered",
           service(scope),
           lost,
-          client
+          scope.names().hostLabel(scope.service(), waiting)
               + " is a server of this service and also its client: when it is sent to itself, the"
               + " answer never leaves it, and comes from an address that it did not ask",
           "sluice trace --host " + client,
@@ -122,9 +126,9 @@ public final class SymptomText {
               + " address that they did not ask: with NAT it must come through "
               + here,
           on(scope, ip + " get " + client + "  (must say: via " + here + ")"),
-          on(scope, ip + " replace " + client + " via " + here),
+          on(scope, Permanent.network(ip + " replace " + client + " via " + here)),
           "the same for the whole network of such clients; or 'lb_kind DR' and, "
-              + on(scope, "sluice realserver add " + vip(scope)));
+              + on(scope, "sluice realserver add " + vip(scope) + " --persist"));
     }
     return new Explanation(
         "unanswered",
@@ -140,11 +144,11 @@ public final class SymptomText {
                 + "  (must say: via "
                 + here
                 + ")"),
-        on(scope, ip + " replace default via " + here));
+        on(scope, Permanent.network(ip + " replace default via " + here)));
   }
 
-  private static Explanation unfinished(Symptom.Unfinished s, NetworkContext scene) {
-    Scope scope = s.scope();
+  private static Explanation unfinished(
+      Symptom.Unfinished s, NamedScope scope, NetworkContext scene) {
     String fact = fact(s.tried(), scope, "never completed");
     String closed = scene.closed();
     if (scope.method().translates() && closed != null && !scene.here()) {
@@ -162,17 +166,16 @@ public final class SymptomText {
             + " a wrong route; or this is a SYN flood",
         client.isEmpty() ? "sluice trace" : "sluice trace --host " + client,
         client.isEmpty()
-            ? "correct the route to the clients"
+            ? "correct the route to the clients, also in the saved configuration"
             : "correct the route to the client, which "
                 + ip(scope)
                 + " route get "
                 + client
-                + " shows",
-        "open the firewall on it");
+                + " shows, also in the saved configuration",
+        "permanently open the firewall on it");
   }
 
-  private static Explanation refused(Symptom.Refused s, NetworkContext scene) {
-    Scope scope = s.scope();
+  private static Explanation refused(Symptom.Refused s, NamedScope scope, NetworkContext scene) {
     String fact = fact(s.tried(), scope, "refused");
     if (scene.down()) {
       return down("refused", scope, fact);
@@ -185,14 +188,14 @@ public final class SymptomText {
             + port(scope)
             + " there; no check tests that port, or none has noticed yet",
         on(scope, listeners(scope)),
-        on(scope, "start the service"),
+        on(scope, "enable and start the service"),
         "check that port: TCP_CHECK { connect_port " + port(scope) + " }");
   }
 
-  private static Explanation returning(Symptom.Returning s, NetworkContext scene) {
-    Scope scope = s.scope();
+  private static Explanation returning(
+      Symptom.Returning s, NamedScope scope, NetworkContext scene) {
     Tried tried = s.tried();
-    String server = server(scope);
+    String server = scope.host();
     String fact =
         "what is sent to "
             + server
@@ -217,24 +220,25 @@ public final class SymptomText {
             + " and, as it forwards packets, sends them back to this director; or it is a director"
             + " itself, and balances them to this one",
         on(scope, ip(scope) + " addr show to " + vip(scope) + "  (must say: on lo)"),
-        on(scope, "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "")),
+        on(
+            scope,
+            "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "") + " --persist"),
         "if it is a director, let a vrrp_instance own "
             + vip(scope)
             + " on both, so that only the MASTER balances");
   }
 
-  private static Explanation behindRouter(Symptom.BehindRouter s) {
+  private static Explanation behindRouter(Symptom.BehindRouter s, NamedScope scope) {
     return routed(
         "behind_router",
-        s.scope(),
-        server(s.scope())
-            + " is not on this machine's link, but behind the router "
-            + text(s.router()),
+        scope,
+        scope.host() + " is not on this machine's link, but behind the router " + text(s.router()),
         s.router());
   }
 
   /** Explains direct routing over a router. */
-  private static Explanation routed(String kind, Scope scope, String fact, InetAddress router) {
+  private static Explanation routed(
+      String kind, NamedScope scope, String fact, InetAddress router) {
     String server = server(scope);
     return new Explanation(
         kind,
@@ -245,11 +249,11 @@ public final class SymptomText {
             + " sends packets for "
             + vip(scope)
             + " back here instead of to "
-            + server
+            + scope.host()
             + ": direct routing (DR) needs the server on this director's link",
         ip(scope) + " route get " + server + "  (must not say: via)",
         "'lb_kind TUN' in the virtual_server and, "
-            + on(scope, "sluice realserver add " + vip(scope) + " --tunnel"),
+            + on(scope, "sluice realserver add " + vip(scope) + " --tunnel --persist"),
         "give the server an address on this link");
   }
 
@@ -273,14 +277,15 @@ public final class SymptomText {
               + who
               + " has the address and does not hide it (arp_ignore): clients that use its ARP"
               + " reply bypass this director";
-      remedy = "on " + who + ": sluice realserver add " + vip;
+      remedy = "on " + who + ": sluice realserver add " + vip + " --persist";
     } else {
       likely = who + " has the address, too: clients that use its ARP reply bypass this director";
       remedy =
-          "on one of the two take the address off its interface; if "
+          "on one of the two take the address off its interface and out of the saved configuration; if "
               + there
               + " is a real server, there: sluice realserver add "
-              + vip;
+              + vip
+              + " --persist";
     }
     return new Explanation(
         "address_taken",
@@ -298,13 +303,15 @@ public final class SymptomText {
   }
 
   /** The observation: "8 of 8 connections in the last 9 s were never completed". */
-  private static String fact(Tried t, Scope scope, String what) {
+  private static String fact(Tried t, NamedScope scope, String what) {
     long n = t.connections();
     return n
         + " of "
         + n
         + (n == 1 ? " connection" : " connections")
-        + (scope.all() ? "" : " to " + scope.servers().getFirst())
+        + (scope.all()
+            ? ""
+            : " to " + scope.names().label(scope.service(), scope.servers().getFirst()))
         + " in the last "
         + span(t.nanos())
         + (n == 1 ? " was " : " were ")
@@ -317,11 +324,11 @@ public final class SymptomText {
     return seconds < 120 ? seconds + " s" : (seconds + 30) / 60 + " min";
   }
 
-  static String whose(Scope scope) {
-    return server(scope) + (scope.servers().size() == 1 ? "" : ", like the others,");
+  static String whose(NamedScope scope) {
+    return scope.host() + (scope.servers().size() == 1 ? "" : ", like the others,");
   }
 
-  static String on(Scope scope, String command) {
+  static String on(NamedScope scope, String command) {
     return "on "
         + server(scope)
         + (scope.servers().size() == 1 ? "" : " and the others")
@@ -329,33 +336,38 @@ public final class SymptomText {
         + command;
   }
 
-  static String listeners(Scope scope) {
+  static String listeners(NamedScope scope) {
     return "ss -ltn 'sport = :" + port(scope) + "'";
   }
 
-  static int port(Scope scope) {
+  static int port(NamedScope scope) {
     int port = scope.servers().getFirst().port();
     return port == 0 ? scope.service().port() : port;
   }
 
-  static String server(Scope scope) {
+  static String server(NamedScope scope) {
     return text(scope.servers().getFirst().address());
   }
 
-  static String vip(Scope scope) {
+  static String vip(NamedScope scope) {
     return scope.service().mark() == 0 ? text(scope.service().address()) : "VIP";
   }
 
   /** The command for the service's family. */
-  static String ip(Scope scope) {
+  static String ip(NamedScope scope) {
     return scope.service().ipv6() ? "ip -6" : "ip";
   }
 
-  static String service(Scope scope) {
-    return scope.service().toString();
+  static String service(NamedScope scope) {
+    return scope.names().label(scope.service());
   }
 
   static String text(@Nullable InetAddress address) {
     return address == null ? "" : Addresses.text(address);
+  }
+
+  /** An explanation as the summary and the remedy of a problem. */
+  public static Diagnosis diagnosis(Explanation e) {
+    return new Diagnosis(e.subject() + ": " + e.fact() + ". Probably " + e.likely(), e.remedy());
   }
 }

@@ -8,7 +8,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.ProbeResult;
 import dev.sluice.diagnose.symptom.ServerProbe;
-import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -25,21 +25,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds symptoms of clients that are not served, for all services: from the plane's counters and
- * from the links of this machine. Reports each once. On the core thread.
+ * from the links of this machine. On the core thread.
  */
 final class ClientSymptoms {
   private static final System.Logger LOG = System.getLogger(ClientSymptoms.class.getName());
-
-  /** A symptom that returns within this time is not reported again. */
-  private static final long QUIET_NANOS = 600_000_000_000L;
 
   /** Interval of checks. */
   private static final long TICK_NANOS = 1_000_000_000L;
@@ -53,12 +49,8 @@ final class ClientSymptoms {
   /** A node returns the packets of a new Service until its kube-proxy has heard of it, too. */
   private static final long KUBE_PROXY_NANOS = 30_000_000_000L;
 
-  private final Consumer<JournalEvent> journal;
   private final Map<VirtualServer.Key, HandshakeMonitor> judges = new HashMap<>();
   private Map<Object, ActiveSymptom> standing = new LinkedHashMap<>();
-
-  /** When a symptom was last reported or seen, by its subject. */
-  private final Map<Object, Long> reported = new HashMap<>();
 
   private LinkProbe.Answer around = LinkProbe.Answer.NONE;
 
@@ -94,22 +86,19 @@ final class ClientSymptoms {
   /** Whether a service's servers are the nodes or pods of Kubernetes. */
   private final Predicate<VirtualServer.Key> fromCluster;
 
-  /** Adds the names of services and servers to a sentence. */
-  private final UnaryOperator<String> named;
+  private final Supplier<NameLookup> names;
 
   /** When each of these services came into the table. */
   private final Map<VirtualServer.Key, Long> addedAt = new HashMap<>();
 
   ClientSymptoms(
-      Consumer<JournalEvent> journal,
       ServerInquiries inquiries,
       Predicate<Symptom.Scope> down,
       Predicate<VirtualServer.Key> fromCluster,
-      UnaryOperator<String> named) {
-    this.named = named;
+      Supplier<NameLookup> names) {
+    this.names = names;
     this.down = down;
     this.fromCluster = fromCluster;
-    this.journal = journal;
     this.inquiries = inquiries;
   }
 
@@ -250,8 +239,8 @@ final class ClientSymptoms {
         LOG.log(
             System.Logger.Level.WARNING,
             "{0} sends ICMP packets for the virtual address back here. It keeps its clients,"
-                + " as it may take the port by a NAT rule; if not, run there: sluice realserver add {1}",
-            named.apply(s.key() + ": " + r.key()),
+                + " as it may take the port by a NAT rule; if not, run there: sluice realserver add {1} --persist",
+            names.get().label(s.key()) + ": " + names.get().label(s.key(), r.key()),
             Addresses.text(s.key().address()));
       }
       if (looping) {
@@ -351,27 +340,13 @@ final class ClientSymptoms {
       if (!sign.isConfirmed(failing || (known != null && known.showsFault()))) {
         continue;
       }
-      Long last = reported.put(sign.subject(), now);
       if (before == null) {
-        boolean news = last == null || now - last >= QUIET_NANOS;
         Instant since = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-        before =
-            new ActiveSymptom(sign, scene(plane, sign).with(reply).withDown(failing), since, news);
-        if (news) {
-          journal.accept(new JournalEvent.SignSeen(before.explanation()));
-        }
+        before = new ActiveSymptom(sign, scene(plane, sign).with(reply).withDown(failing), since);
       }
       NetworkContext scene = reply == null ? before.scene() : before.scene().with(reply);
-      next.put(
-          sign.subject(),
-          new ActiveSymptom(sign, scene.withDown(failing), before.since(), before.told()));
+      next.put(sign.subject(), new ActiveSymptom(sign, scene.withDown(failing), before.since()));
     }
-    standing.forEach((subject, stood) -> {
-      if (stood.told() && !next.containsKey(subject)) {
-        journal.accept(new JournalEvent.SignGone(stood.explanation()));
-      }
-    });
-    reported.values().removeIf(last -> now - last >= QUIET_NANOS);
     standing = next;
   }
 

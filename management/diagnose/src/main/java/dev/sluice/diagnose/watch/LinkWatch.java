@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Probes the links now and then, and soon after a change, on a thread of its own: an answer may
@@ -75,7 +76,7 @@ final class LinkWatch {
   }
 
   private void look(LinkProbe.Question question) {
-    LinkProbe.Answer answer = LinkProbe.Answer.NONE;
+    LinkProbe.Answer answer = null;
     try {
       answer = look.look(question);
     } catch (RuntimeException e) {
@@ -87,10 +88,16 @@ final class LinkWatch {
     }
   }
 
-  private void looked(LinkProbe.Answer seen) {
+  private void looked(LinkProbe.@Nullable Answer seen) {
     looking = false;
+    if (seen == null) {
+      return; // a probe that failed does not show that a fault is over
+    }
+    // An answer may get lost, so the end of a claim is checked again soon.
     period =
-        seen.taken().isEmpty() && seen.returning().isEmpty() ? PERIOD_NANOS : SHORT_PERIOD_NANOS;
+        taken.isEmpty() && seen.taken().isEmpty() && seen.returning().isEmpty()
+            ? PERIOD_NANOS
+            : SHORT_PERIOD_NANOS;
     Set<InetAddress> before = taken;
     taken = seen.taken().stream().map(Symptom.AddressTaken::vip).collect(Collectors.toSet());
     before.stream().filter(vip -> !taken.contains(vip)).forEach(freed);

@@ -1,9 +1,15 @@
 package dev.sluice.diagnose.watch;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.Plane.LocalPorts;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
@@ -14,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Reports servers with full NAT whose local ports run short, and when that is over. */
 public final class LocalPortWatch {
@@ -43,7 +50,7 @@ public final class LocalPortWatch {
   }
 
   /** Takes the present count. */
-  void look(List<LocalPorts> now) {
+  void look(List<LocalPorts> now, NameLookup names) {
     seen = List.copyOf(now);
     addresses = new HashMap<>();
     now.forEach(ports ->
@@ -57,9 +64,10 @@ public final class LocalPortWatch {
       var server = new Server(ports.server(), report.protocol());
       boolean known = scarce.containsKey(server);
       if (known ? report.stillScarce() : report.scarce()) {
-        next.put(server, report.server() + "/" + report.protocol());
+        next.put(server, label(subject(ports, names)));
         if (!known) {
-          journal.accept(new JournalEvent.LocalPortsScarce(warning(report), false));
+          journal.accept(
+              new JournalEvent.LocalPortsScarce(diagnosis(ports, names).sentence(), false));
         }
       }
     }
@@ -78,10 +86,12 @@ public final class LocalPortWatch {
   }
 
   /** What runs short now, with the remedy. */
-  public List<String> warnings() {
+  List<Problem> problems(NameLookup names) {
     return seen.stream()
         .filter(p -> scarce.containsKey(new Server(p.server(), word(p))))
-        .map(p -> warning(report(p)))
+        .map(p ->
+            ProblemCode.LOCAL_PORTS_LOW.of(
+                subject(p, names), diagnosis(p, names).prefixed("plane: ")))
         .toList();
   }
 
@@ -90,8 +100,27 @@ public final class LocalPortWatch {
     return addresses.getOrDefault(service, Set.of()).stream().map(Addresses::text).toList();
   }
 
-  private static String warning(StatusReport.LocalPorts ports) {
-    return ports.fact() + "; remedy: " + ports.remedy();
+  private static Diagnosis diagnosis(LocalPorts ports, NameLookup names) {
+    return new Diagnosis(
+        "%,d of %,d local ports to %s are in use: without a free one new connections are dropped"
+            .formatted(ports.used(), ports.all(), label(subject(ports, names))),
+        report(ports).remedy());
+  }
+
+  private static Subject subject(LocalPorts ports, NameLookup names) {
+    List<String> known =
+        ports.seen().keySet().stream()
+            .flatMap(service -> Stream.ofNullable(names.of(service, ports.server()).real()))
+            .distinct()
+            .toList();
+    return new Subject(
+        Subject.Kind.SERVER,
+        ports.server() + "/" + word(ports),
+        known.size() == 1 ? known.getFirst() : null);
+  }
+
+  private static String label(Subject server) {
+    return ObjectNames.label(server.name(), server.id());
   }
 
   private static String word(LocalPorts ports) {

@@ -1,13 +1,19 @@
 package dev.sluice.diagnose.watch;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.ServerProbe;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.port.Input;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -30,7 +36,8 @@ public final class ServiceWatch {
   private final Consumer<JournalEvent> journal;
   private final Consumer<Input> director;
   private final DroppedAdverts adverts = new DroppedAdverts();
-  private final Obstacles obstacles = new Obstacles();
+  private final Obstacles obstacles;
+  private final ClientProblems clients;
   private final ClientSymptoms signs;
   private final LinkWatch links;
   private final TableWatch table;
@@ -57,11 +64,14 @@ public final class ServiceWatch {
     this.director = director;
     this.signs =
         new ClientSymptoms(
-            journal,
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
             view::isFromCluster,
-            sentence -> view.sentences().in(sentence));
+            view::names);
+    this.clients = new ClientProblems(view, journal);
+    this.obstacles =
+        new Obstacles(
+            view::names, service -> ClientProblems.getsClients(view, service), Obstacles::isOn);
     this.links = new LinkWatch(core, this::around, freed);
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);
@@ -80,12 +90,13 @@ public final class ServiceWatch {
       lookForObstacles(plane);
       table.look(plane.tableUse());
       if (localPorts.due()) {
-        localPorts.look(plane.localPorts());
+        localPorts.look(plane.localPorts(), view.names());
       }
     }
     if (signs.look(plane, view.inForce(), now)) {
       director.accept(new Input.Looping(signs.looping()));
     }
+    clients.update(signs.standing(), plane, now);
   }
 
   /**
@@ -94,7 +105,7 @@ public final class ServiceWatch {
   public void lookForObstacles(Plane plane) {
     obstacles
         .look(view.inForce(), plane.behindFirewall())
-        .forEach(obstacle -> journal.accept(new JournalEvent.PlaneFailed(obstacle)));
+        .forEach(obstacle -> journal.accept(new JournalEvent.PlaneFailed(obstacle.sentence())));
   }
 
   /** Another machine with an address of a VRRP instance usually is a second master. */
@@ -143,9 +154,33 @@ public final class ServiceWatch {
     return signs.standing();
   }
 
-  /** Missing settings of this machine that services need, in sentences with the remedy. */
-  public List<String> obstacles() {
-    return obstacles.known();
+  /**
+   * The problems of clients, of this machine's settings and of the plane.
+   *
+   * @param plane null: nothing forwards
+   */
+  public List<Problem> problems(@Nullable Plane plane) {
+    List<Problem> all = new ArrayList<>(clients.problems());
+    if (plane != null) {
+      NameLookup names = view.names();
+      all.addAll(obstacles.problems());
+      all.addAll(table.problems(view::hasClients));
+      all.addAll(localPorts.problems(names));
+      plane.warnings().forEach(warning -> all.add(problem(warning, names)));
+    }
+    return all;
+  }
+
+  private static Problem problem(PlaneWarning warning, NameLookup names) {
+    Diagnosis said = warning.describe(names::label).prefixed("plane: ");
+    return switch (warning.kind()) {
+      case SETTING_REFUSED ->
+          ProblemCode.IPVS_SETTING_REFUSED.of(
+              Subject.of(Subject.Kind.SETTING, warning.key()), said);
+      case STATE_NOT_STORED ->
+          ProblemCode.STATE_NOT_STORED.of(Subject.of(Subject.Kind.FILE, warning.key()), said);
+      case FOREIGN_ENTRIES -> ProblemCode.IPVS_FOREIGN_ENTRIES.of(Subject.DIRECTOR, said);
+    };
   }
 
   /** The local ports of servers with full NAT. */

@@ -28,7 +28,7 @@ class CauseTest {
     return InetAddress.ofLiteral(text);
   }
 
-  private static VrrpSnapshot.Instance instance(VrrpState state, boolean unicast, long heard) {
+  static VrrpSnapshot.Instance instance(VrrpState state, boolean unicast, long heard) {
     return new VrrpSnapshot.Instance(
         "web",
         state,

@@ -2,12 +2,14 @@ package dev.sluice.diagnose.symptom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.firewall.ClosedChain;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.director.event.Explanation;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
@@ -40,7 +42,7 @@ class SymptomTextTest {
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.11"), TRIED, true);
     var scene = new NetworkContext(ip("10.0.0.1"), null, ip("198.51.100.7"), false, null);
-    assertThat(SymptomText.of(sign, scene))
+    assertThat(explain(sign, scene))
         .isEqualTo(
             new Explanation(
                 "unanswered",
@@ -50,10 +52,10 @@ class SymptomTextTest {
                 "10.0.0.11 sends its answers past this director, or knows no way to the clients:"
                     + " with NAT its gateway must be 10.0.0.1",
                 "on 10.0.0.11: ip route get 198.51.100.7  (must say: via 10.0.0.1)",
-                "on 10.0.0.11: ip route replace default via 10.0.0.1"));
+                "on 10.0.0.11: ip route replace default via 10.0.0.1 # and in the saved network configuration"));
     // A client on the server's link does not use its gateway.
     var neighbours = new NetworkContext(ip("10.0.0.1"), null, ip("10.0.0.9"), true, null);
-    assertThat(SymptomText.of(sign, neighbours).remedy())
+    assertThat(explain(sign, neighbours).remedy())
         .startsWith("on 10.0.0.11: ip route replace 10.0.0.9 via 10.0.0.1");
   }
 
@@ -62,7 +64,7 @@ class SymptomTextTest {
   void aServerThatAsksItsOwnServiceIsToldThatNatCannot() {
     Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.11");
     var scene = new NetworkContext(ip("10.0.0.1"), null, ip("10.0.0.11"), true, null);
-    Explanation explanation = SymptomText.of(new Symptom.Unanswered(scope, TRIED, true), scene);
+    Explanation explanation = explain(new Symptom.Unanswered(scope, TRIED, true), scene);
     assertThat(explanation.remedy()).contains("lb_kind DR").doesNotContain("ip route");
   }
 
@@ -76,7 +78,8 @@ class SymptomTextTest {
             new Symptom.Unanswered(scope, TRIED, false),
             new Symptom.Unanswered(scope, TRIED, true),
             new Symptom.Unfinished(scope, TRIED))) {
-      assertThat(SymptomText.of(sign, scene).remedy()).isEqualTo("sysctl -w net.ipv4.ip_forward=1");
+      assertThat(explain(sign, scene).remedy())
+          .isEqualTo("sysctl -w net.ipv4.ip_forward=1 >> /etc/sysctl.d/zz-sluice.conf");
     }
   }
 
@@ -86,25 +89,27 @@ class SymptomTextTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.1");
     Symptom unanswered = new Symptom.Unanswered(scope, TRIED, true);
     var closed = new ClosedChain("nft insert rule inet fw in ", false);
-    assertThat(SymptomText.of(unanswered, here(true, List.of(closed), null)).remedy())
-        .isEqualTo("nft insert rule inet fw in tcp dport 80 accept");
-    assertThat(SymptomText.of(unanswered, here(false, List.of(closed), null)).likely())
+    assertThat(explain(unanswered, here(true, List.of(closed), null)).remedy())
+        .isEqualTo(
+            "nft insert rule inet fw in tcp dport 80 accept # and in the saved firewall rules");
+    assertThat(explain(unanswered, here(false, List.of(closed), null)).likely())
         .endsWith("no program listens on its port 80");
-    assertThat(SymptomText.of(unanswered, here(true, List.of(), null)).toString())
+    assertThat(explain(unanswered, here(true, List.of(), null)).toString())
         .as("no firewall, no rule")
         .doesNotContain("nft", "ip route", "realserver");
     var published =
         new FirewallRule(
             "table ip nat, chain pre", "tcp dport 80 dnat to 172.17.0.2:8080", List.of());
-    assertThat(SymptomText.of(unanswered, here(true, List.of(closed), published)).remedy())
-        .isEqualTo("nft insert rule inet fw in tcp dport 8080 accept");
-    assertThat(SymptomText.of(unanswered, here(true, List.of(), published)).remedy())
-        .isEqualTo("start the service at 172.17.0.2:8080");
+    assertThat(explain(unanswered, here(true, List.of(closed), published)).remedy())
+        .isEqualTo(
+            "nft insert rule inet fw in tcp dport 8080 accept # and in the saved firewall rules");
+    assertThat(explain(unanswered, here(true, List.of(), published)).remedy())
+        .isEqualTo("enable and start the service at 172.17.0.2:8080");
     InetAddress client = ip("198.51.100.7");
     var encrypted =
         new NetworkContext(
             ip("10.0.0.1"), null, client, false, null, false, client, null, null, false);
-    assertThat(SymptomText.of(new Symptom.Unfinished(scope, TRIED), encrypted))
+    assertThat(explain(new Symptom.Unfinished(scope, TRIED), encrypted))
         .satisfies(e -> {
           assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
           assertThat(e.proof()).contains("ip xfrm state");
@@ -134,19 +139,22 @@ class SymptomTextTest {
             ip("10.0.0.254"),
             null,
             false);
-    assertThat(SymptomText.of(sign, scene.with(ProbeResult.Direct.SILENT)).remedy())
-        .isEqualTo("on 10.0.0.11: sluice realserver add 192.0.2.1");
-    assertThat(SymptomText.of(sign, scene.with(ProbeResult.Direct.OWN_ADDRESS_ONLY)).remedy())
+    assertThat(explain(sign, scene.with(ProbeResult.Direct.SILENT)).remedy())
+        .isEqualTo("on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
+    assertThat(explain(sign, scene.with(ProbeResult.Direct.OWN_ADDRESS_ONLY)).remedy())
         .contains("listen on all addresses");
-    assertThat(SymptomText.of(sign, scene.with(ProbeResult.Direct.ANSWERS)).remedy())
-        .isEqualTo("on 10.0.0.11: ip route replace default via 10.0.0.254");
-    assertThat(SymptomText.of(sign, scene.with(ProbeResult.Direct.THROUGH_HERE)))
+    assertThat(explain(sign, scene.with(ProbeResult.Direct.ANSWERS)).remedy())
+        .isEqualTo(
+            "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
+    assertThat(explain(sign, scene.with(ProbeResult.Direct.THROUGH_HERE)))
         .satisfies(e -> {
           assertThat(e.likely()).contains("answers clients through this director");
-          assertThat(e.remedy()).isEqualTo("on 10.0.0.11: ip route replace default via 10.0.0.254");
+          assertThat(e.remedy())
+              .isEqualTo(
+                  "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
         });
     var alone = new NetworkContext(ip("10.0.0.1"), null, ip("8.8.8.8"), false, null);
-    assertThat(SymptomText.of(sign, alone.with(ProbeResult.Direct.THROUGH_HERE)).remedy())
+    assertThat(explain(sign, alone.with(ProbeResult.Direct.THROUGH_HERE)).remedy())
         .contains("sysctl -w net.ipv4.conf.all.accept_local=1 ");
   }
 
@@ -169,14 +177,15 @@ class SymptomTextTest {
     var sign =
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12"), TRIED, false);
-    assertThat(SymptomText.of(sign, NetworkContext.UNKNOWN))
+    assertThat(explain(sign, NetworkContext.UNKNOWN))
         .satisfies(e ->
             assertThat(e.fact())
                 .isEqualTo(
                     "8 of 8 connections to 10.0.0.12:80 in the last 9 s were never completed,"
                         + " unlike those to other servers"))
-        .satisfies(
-            e -> assertThat(e.remedy()).isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1"));
+        .satisfies(e ->
+            assertThat(e.remedy())
+                .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
   }
 
   /**
@@ -186,9 +195,9 @@ class SymptomTextTest {
   void packetsComeBackFromAnotherDirectorToo() {
     var sign =
         new Symptom.Returning(scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12"), TRIED);
-    Explanation e = SymptomText.of(sign, NetworkContext.UNKNOWN);
+    Explanation e = explain(sign, NetworkContext.UNKNOWN);
     assertThat(e.likely()).contains("10.0.0.12 does not have 192.0.2.1", "is a director itself");
-    assertThat(e.remedy()).endsWith("sluice realserver add 192.0.2.1");
+    assertThat(e.remedy()).endsWith("sluice realserver add 192.0.2.1 --persist");
     assertThat(e.otherwise()).contains("vrrp_instance");
   }
 
@@ -222,7 +231,7 @@ class SymptomTextTest {
               NetworkContext.UNKNOWN.with(ProbeResult.Direct.THROUGH_HERE),
               new NetworkContext(
                   ip("10.0.0.1"), ip("10.0.0.2"), null, false, "net.ipv4.ip_forward"))) {
-        Explanation e = SymptomText.of(sign, scene);
+        Explanation e = explain(sign, scene);
         assertThat(e.remedy()).as("read at night").hasSizeLessThan(300);
         assertThat(List.of(e.kind(), e.subject(), e.fact(), e.likely(), e.proof(), e.remedy()))
             .as(sign.toString())
@@ -238,9 +247,9 @@ class SymptomTextTest {
     Symptom sign =
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.DR, true, "10.0.0.11"), TRIED, false);
-    Explanation e = SymptomText.of(sign, NetworkContext.UNKNOWN.with(ProbeResult.Direct.REFUSES));
+    Explanation e = explain(sign, NetworkContext.UNKNOWN.with(ProbeResult.Direct.REFUSES));
     assertThat(e.likely()).startsWith("nothing listens on port 80 of 10.0.0.11");
-    assertThat(e.remedy()).isEqualTo("on 10.0.0.11: start the service");
+    assertThat(e.remedy()).isEqualTo("on 10.0.0.11: enable and start the service");
   }
 
   /** With fail_open, a machine without power lacks neither an address nor a route. */
@@ -252,7 +261,7 @@ class SymptomTextTest {
       for (Symptom sign :
           List.of(new Symptom.Unanswered(scope, TRIED, true), new Symptom.Refused(scope, TRIED))) {
         for (NetworkContext scene : List.of(down, down.with(ProbeResult.Direct.SILENT))) {
-          assertThat(SymptomText.of(sign, scene).likely())
+          assertThat(explain(sign, scene).likely())
               .as(sign.toString())
               .isEqualTo(
                   "10.0.0.11 is down according to its checks, and gets clients only because of"
@@ -263,7 +272,7 @@ class SymptomTextTest {
     Symptom direct =
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.DR, true, "10.0.0.11"), TRIED, false);
-    assertThat(SymptomText.of(direct, down.with(ProbeResult.Direct.ANSWERS)).likely())
+    assertThat(explain(direct, down.with(ProbeResult.Direct.ANSWERS)).likely())
         .as("the checks are wrong")
         .contains("answers this director");
   }
@@ -271,9 +280,12 @@ class SymptomTextTest {
   @Test
   void portExhaustionNamesThePorts() {
     Scope scope = scope("192.0.2.1", ForwardingMethod.FULLNAT, true, "10.0.0.11");
-    assertThat(
-            SymptomText.of(new Symptom.NoPort(scope, TRIED, 16), NetworkContext.UNKNOWN).sentence())
+    assertThat(explain(new Symptom.NoPort(scope, TRIED, 16), NetworkContext.UNKNOWN).sentence())
         .contains("dropped 16 packets", "out of local ports to 10.0.0.11", "ip_local_port_range")
         .doesNotContain("way back");
+  }
+
+  private static Explanation explain(Symptom sign, NetworkContext scene) {
+    return SymptomText.of(sign, scene, NameLookup.of(Configuration.empty()));
   }
 }

@@ -2,11 +2,13 @@ package dev.sluice.diagnose.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.ProbeResult;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.lvs.ServiceTable;
@@ -45,12 +47,11 @@ class ClientSymptomsTest {
   private ServiceTable table = TABLE;
   private final ClientSymptoms symptoms =
       new ClientSymptoms(
-          _ -> {},
           new ServerInquiries(
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
           _ -> false,
           _ -> fromCluster,
-          sentence -> sentence);
+          () -> NameLookup.of(Configuration.empty()));
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;
   private long second;

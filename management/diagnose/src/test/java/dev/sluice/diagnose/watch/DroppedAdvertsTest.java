@@ -2,6 +2,8 @@ package dev.sluice.diagnose.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
@@ -97,5 +99,31 @@ class DroppedAdvertsTest {
     assertThat(of(PEER)).isNull();
     adverts.on(new VrrpEvent.InstancesRenamed(Map.of("old", "VI_1")), 0);
     assertThat(of(PEER)).isNotNull();
+  }
+
+  @Test
+  void aFaultReturnsWithItsSenderAlthoughVrrpReportsItOnce() {
+    VrrpCounter reason = VrrpCounter.AUTH_FAILURE;
+    adverts.on(dropped(PEER, reason), 0);
+    var life =
+        ProblemLifecycle.raised(
+            ProblemCode.ADVERT_DROPPED, () -> DroppedAdvert.problems(adverts.all()));
+    adverts.look(counted("VI_1", reason, 1), 5 * SECOND);
+    adverts.look(counted("VI_1", reason, 1), 10 * SECOND);
+    life.assertEnded();
+    assertThat(adverts.due(900 * SECOND)).isTrue();
+    adverts.look(counted("VI_1", reason, 4), 900 * SECOND);
+    assertThat(of(PEER)).isNotNull();
+  }
+
+  @Test
+  void theLongerIntervalOfASenderIsLearned() {
+    VrrpCounter reason = VrrpCounter.ADVERT_INTERVAL;
+    adverts.on(dropped(PEER, reason), 0);
+    adverts.look(counted("VI_1", reason, 1), 5 * SECOND);
+    for (int second = 30; second < 200; second += 5) {
+      adverts.look(counted("VI_1", reason, 1 + second / 30), second * SECOND);
+      assertThat(of(PEER)).as("after %d s", second).isNotNull();
+    }
   }
 }

@@ -2,9 +2,13 @@ package dev.sluice.diagnose.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.Plane.LocalPorts;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
@@ -27,6 +31,8 @@ class LocalPortWatchTest {
   private final List<JournalEvent> reported = new ArrayList<>();
   private final LocalPortWatch watch = new LocalPortWatch(reported::add);
 
+  private final NameLookup names = NameLookup.of(Configuration.empty());
+
   private void look(long used) {
     watch.look(
         List.of(
@@ -35,7 +41,8 @@ class LocalPortWatchTest {
                 Protocol.TCP,
                 Map.of(SERVICE, List.of(InetAddress.ofLiteral("10.0.0.201"))),
                 used,
-                36_000)));
+                36_000)),
+        names);
   }
 
   @Test
@@ -57,7 +64,8 @@ class LocalPortWatchTest {
                       "remedy: another local_address",
                       "net.ipv4.ip_local_port_range");
             });
-    assertThat(watch.warnings()).hasSize(1);
+    var life = ProblemLifecycle.raised(ProblemCode.LOCAL_PORTS_LOW, () -> watch.problems(names));
+    assertThat(watch.problems(names)).hasSize(1);
     assertThat(watch.addresses(SERVICE)).containsExactly("10.0.0.201");
     assertThat(watch.addresses(OTHER)).isEmpty();
     look(20_000);
@@ -65,6 +73,6 @@ class LocalPortWatchTest {
     assertThat(reported.getLast())
         .isInstanceOfSatisfying(
             JournalEvent.LocalPortsScarce.class, e -> assertThat(e.over()).isTrue());
-    assertThat(watch.warnings()).isEmpty();
+    life.assertEnded();
   }
 }

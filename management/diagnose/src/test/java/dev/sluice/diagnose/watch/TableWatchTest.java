@@ -2,6 +2,10 @@ package dev.sluice.diagnose.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.lvs.Plane.TableUse;
 import java.util.ArrayList;
@@ -30,7 +34,21 @@ class TableWatchTest {
                       "131,000 of 131,072 entries used", "'connections 131072' into lvs_settings");
             });
 
+    var life = ProblemLifecycle.raised(ProblemCode.TABLE_FULL, () -> watch.problems(() -> true));
+    assertThat(life.problem().severity()).isEqualTo(Severity.CRITICAL);
+    assertThat(watch.problems(() -> false))
+        .extracting(Problem::severity)
+        .containsExactly(Severity.WARNING);
+
+    // New clients pause, and the table is as full as before.
+    watch.look(new TableUse(130_900, 131_072, false));
+    assertThat(watch.problems(() -> true))
+        .extracting(Problem::severity)
+        .containsExactly(Severity.WARNING);
+    assertThat(reported).hasSize(1);
+
     watch.look(new TableUse(9, 131_072, false));
+    life.assertEnded();
     watch.look(null);
     assertThat(reported)
         .hasSize(2)

@@ -1,11 +1,13 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
+import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.director.event.Explanation;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.Scope;
@@ -20,13 +22,22 @@ import java.util.stream.Stream;
 final class SymptomReports {
   private SymptomReports() {}
 
+  /**
+   * The problems with other VRRP routers. Dropped adverts stay one when they cause a split brain.
+   */
+  static List<Problem> problems(List<Trouble> troubles, List<DroppedAdvert> adverts) {
+    return Stream.concat(
+            troubles.stream().map(Trouble::problem), DroppedAdvert.problems(adverts).stream())
+        .toList();
+  }
+
   /** All signs of this moment; to be asked on the core thread. */
   static List<StatusReport.Symptom> of(
       List<Trouble> troubles,
       List<ActiveSymptom> signs,
       ServiceSnapshots readings,
       ServiceReports words,
-      SentenceNames names) {
+      NameLookup names) {
     return Stream.concat(
             troubles.stream().map(SymptomReports::of),
             of(signs, readings.of(returning(signs), words::service), names).stream())
@@ -40,7 +51,7 @@ final class SymptomReports {
    *     has weight 0 there
    */
   static List<StatusReport.Symptom> of(
-      List<ActiveSymptom> signs, List<StatusReport.Service> services, SentenceNames names) {
+      List<ActiveSymptom> signs, List<StatusReport.Service> services, NameLookup names) {
     Set<String> without = withoutServers(services);
     return signs.stream().map(standing -> of(standing, without, names)).toList();
   }
@@ -78,7 +89,7 @@ final class SymptomReports {
   }
 
   private static StatusReport.Symptom of(
-      ActiveSymptom standing, Set<String> without, SentenceNames names) {
+      ActiveSymptom standing, Set<String> without, NameLookup names) {
     return switch (standing.sign()) {
       case Symptom.Unanswered s -> of(standing, names, s.scope(), s.scope().all());
       case Symptom.Unfinished s -> of(standing, names, s.scope(), s.scope().all());
@@ -93,7 +104,7 @@ final class SymptomReports {
       // No client has tried yet.
       case Symptom.BehindRouter s -> of(standing, names, s.scope(), false);
       case Symptom.AddressTaken s ->
-          of(Addresses.text(s.vip()), standing.since(), standing.explanation());
+          of(Addresses.text(s.vip()), standing.since(), standing.explanation(names));
     };
   }
 
@@ -111,9 +122,9 @@ final class SymptomReports {
   }
 
   private static StatusReport.Symptom of(
-      ActiveSymptom standing, SentenceNames names, Scope scope, boolean nobody) {
+      ActiveSymptom standing, NameLookup names, Scope scope, boolean nobody) {
     VirtualServer.Key key = scope.service();
-    Explanation e = names.in(standing.explanation());
+    Explanation e = standing.explanation(names);
     return new StatusReport.Symptom(
         e.kind(),
         key.mark() == 0 ? Addresses.text(key.address()) : null,
@@ -128,6 +139,6 @@ final class SymptomReports {
         e.proof(),
         e.remedy(),
         e.otherwise(),
-        names.of(key.toString(), null).service());
+        names.of(key, null).service());
   }
 }

@@ -9,7 +9,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.NetworkContext;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SymptomReportsTest {
-  private static final SentenceNames NO_NAMES = SentenceNames.of(Configuration.empty());
+  private static final NameLookup NO_NAMES = NameLookup.of(Configuration.empty());
   private static final List<ActiveSymptom> BOTH =
       List.of(returning("10.0.0.11"), returning("10.0.0.12"));
 
@@ -30,8 +30,7 @@ class SymptomReportsTest {
     return new ActiveSymptom(
         new Symptom.Returning(scope, new Symptom.Tried(1, 32, 0, false, true)),
         NetworkContext.UNKNOWN,
-        Instant.EPOCH,
-        true);
+        Instant.EPOCH);
   }
 
   private static StatusReport.Service service(boolean sorry, int... weights) {

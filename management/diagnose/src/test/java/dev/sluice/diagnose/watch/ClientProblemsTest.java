@@ -1,0 +1,314 @@
+package dev.sluice.diagnose.watch;
+
+import static dev.sluice.api.problem.ProblemLifecycle.raised;
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.TWO;
+import static dev.sluice.director.testing.Blocks.VIP;
+import static dev.sluice.director.testing.Blocks.WEB;
+import static dev.sluice.director.testing.Blocks.instance;
+import static dev.sluice.director.testing.Blocks.ip;
+import static dev.sluice.director.testing.Blocks.service;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.problem.Severity;
+import dev.sluice.diagnose.symptom.LinkProbe;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneWarning;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.Symptom;
+import dev.sluice.vrrp.VrrpState;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** From a plane's counters to problems, second by second. */
+class ClientProblemsTest {
+  private final TestDirector director = new TestDirector();
+  private final List<JournalEvent> journal = new ArrayList<>();
+  private final Server one = new Server();
+  private final Server two = new Server();
+  private final List<PlaneWarning> warnings = new ArrayList<>();
+  private long noPort;
+  private long second;
+
+  /** The probes' results never arrive, so the counters alone decide. */
+  private final ClientSymptoms symptoms =
+      new ClientSymptoms(
+          new ServerInquiries(_ -> {}, _ -> Map.of()),
+          _ -> false,
+          _ -> false,
+          director.view()::names);
+
+  private final ClientProblems watch = new ClientProblems(director.view(), journal::add);
+  private final Plane plane =
+      (Plane)
+          Proxy.newProxyInstance(
+              Plane.class.getClassLoader(),
+              new Class<?>[] {Plane.class},
+              (_, method, _) ->
+                  switch (method.getName()) {
+                    case "changedServices" -> Set.of(WEB);
+                    case "handshakes" -> Map.of(WEB, totals());
+                    case "isProxying" -> false;
+                    case "warnings" -> warnings;
+                    default -> null;
+                  });
+
+  private static final class Server {
+    long opened;
+    long completed;
+    long refused;
+    long received;
+
+    void serves(int connections) {
+      opened += connections;
+      completed += connections;
+    }
+
+    void fails(int connections) {
+      opened += connections;
+      received += 3L * connections;
+    }
+
+    Plane.Handshakes totals(RealKey key, long noPort) {
+      return new Plane.Handshakes(
+          key, opened, completed, refused, received, 0, 0, opened - completed, noPort);
+    }
+  }
+
+  private List<Plane.Handshakes> totals() {
+    return director.view().inForce().services().stream()
+        .flatMap(s -> s.reals().stream())
+        .map(r -> (r.key().equals(ONE) ? one : two).totals(r.key(), noPort))
+        .toList();
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      long now = TimeUnit.SECONDS.toNanos(++second);
+      boolean _ = symptoms.look(plane, director.view().inForce(), now);
+      watch.update(symptoms.standing(), plane, now);
+    }
+  }
+
+  @BeforeEach
+  void start() {
+    director.addresses = new HostAddresses(Set.of(VIP), Set.of(VIP), Set.of());
+    director.configure(
+        instance(100)
+            + service("192.0.2.10", "name shop", ONE, TWO)
+                .replace("192.0.2.21 80 {", "192.0.2.21 80 {\nname web1"));
+    director.become(VrrpState.MASTER);
+    pass(2);
+  }
+
+  private ProblemLifecycle outage() {
+    one.fails(10);
+    two.fails(10);
+    pass(12);
+    var life = raised(ProblemCode.CLIENTS_UNANSWERED, watch::problems);
+    assertStands(life, Severity.CRITICAL);
+    return life;
+  }
+
+  private void assertStands(ProblemLifecycle life, Severity severity) {
+    assertThat(journal).noneMatch(JournalEvent.SignGone.class::isInstance);
+    assertThat(watch.problems())
+        .filteredOn(p -> p.key().equals(life.problem().key()))
+        .singleElement()
+        .extracting(Problem::since, Problem::severity)
+        .containsExactly(life.problem().since(), severity);
+  }
+
+  private void assertResolves(ProblemLifecycle life) {
+    pass(12);
+    life.assertEnded();
+    assertThat(journal.getLast()).isInstanceOf(JournalEvent.SignGone.class);
+  }
+
+  @Test
+  void sentencesHaveNamesAndCommandsHaveAddresses() {
+    Problem problem = outage().problem();
+    assertThat(problem.summary())
+        .startsWith("shop (192.0.2.10:80/tcp): 20 of 20 connections")
+        .contains(". Probably ", "web1 (192.0.2.21)");
+    assertThat(problem.remedy()).contains("on 192.0.2.21", "--persist").doesNotContain("web1");
+  }
+
+  @Test
+  void clientsThatPauseResolveNothing() {
+    var life = outage();
+    pass(3600);
+    assertThat(symptoms.standing()).isEmpty();
+    assertStands(life, Severity.WARNING);
+    one.fails(1);
+    pass(3);
+    assertStands(life, Severity.CRITICAL);
+    one.serves(1);
+    assertResolves(life);
+  }
+
+  @Test
+  void aFirstClientAfterTheFixRaisesNoAlarm() {
+    var life = outage();
+    pass(3600);
+    one.opened++;
+    pass(1);
+    assertStands(life, Severity.WARNING);
+    one.completed++;
+    pass(3);
+    assertThat(watch.problems()).noneMatch(p -> p.severity() == Severity.CRITICAL);
+    assertResolves(life);
+  }
+
+  @Test
+  void anotherKindOfFailureIsTheSameProblem() {
+    var life = outage();
+    one.refused += 10;
+    pass(30);
+    assertStands(life, Severity.CRITICAL);
+    assertThat(watch.problems().getFirst().summary()).contains("were refused");
+  }
+
+  @Test
+  void oneFixedServerDoesNotClearTheOther() {
+    var life = outage();
+    for (int i = 0; i < 20; i++) {
+      one.serves(1);
+      two.fails(1);
+      pass(5);
+      assertStands(life, Severity.CRITICAL);
+    }
+    two.serves(1);
+    assertResolves(life);
+  }
+
+  @Test
+  void serversThatFailTheirChecksResolveNothingUntilAnotherServes() {
+    var life = outage();
+    director.check(false, ONE, TWO);
+    pass(30);
+    assertThat(symptoms.standing()).isEmpty();
+    assertStands(life, Severity.CRITICAL);
+    director.check(true, ONE);
+    one.serves(1);
+    assertResolves(life);
+  }
+
+  @Test
+  void aSecondOutageIsLoggedToo() {
+    var life = outage();
+    one.serves(1);
+    two.serves(1);
+    assertResolves(life);
+    journal.clear();
+    var _ = outage();
+    assertThat(journal).singleElement().isInstanceOf(JournalEvent.SignSeen.class);
+  }
+
+  @Test
+  void itEndsWithItsService() {
+    var life = outage();
+    director.configure(instance(100));
+    assertResolves(life);
+  }
+
+  @Test
+  void aBackupDropsItWithoutCallingItResolved() {
+    var life = outage();
+    director.addresses = new HostAddresses(Set.of(), Set.of(), Set.of());
+    director.become(VrrpState.BACKUP);
+    director.pass(2_000);
+    assertStands(life, Severity.WARNING);
+    pass(620);
+    life.assertEnded();
+    assertThat(journal).noneMatch(JournalEvent.SignGone.class::isInstance);
+  }
+
+  @Test
+  void aLoopIsCriticalWhenNoOtherServerIsLeft() {
+    one.fails(1);
+    one.received += 60;
+    pass(1);
+    var life = raised(ProblemCode.SERVER_LOOPS, watch::problems);
+    assertStands(life, Severity.WARNING);
+    two.fails(1);
+    two.received += 60;
+    pass(12);
+    assertStands(life, Severity.CRITICAL);
+    one.serves(1);
+    two.serves(1);
+    assertResolves(life);
+  }
+
+  @Test
+  void localPortsRunOut() {
+    one.fails(10);
+    noPort += 10;
+    pass(4);
+    var life = raised(ProblemCode.LOCAL_PORTS_EXHAUSTED, watch::problems);
+    assertStands(life, Severity.CRITICAL);
+    one.serves(1);
+    assertResolves(life);
+  }
+
+  @Test
+  void aServerStaysBehindItsRouterWhenClientsFail() {
+    symptoms.around(
+        new LinkProbe.Answer(Map.of(ONE.address(), ip("192.0.2.254")), Set.of(), List.of()));
+    pass(1);
+    var life = raised(ProblemCode.SERVER_BEHIND_ROUTER, watch::problems);
+    var _ = outage();
+    pass(30);
+    assertStands(life, Severity.WARNING);
+    symptoms.around(LinkProbe.Answer.NONE);
+    one.serves(1);
+    pass(12);
+    assertResolves(life);
+  }
+
+  @Test
+  void oneLostAnswerDoesNotFreeAnAddress() {
+    var claim = new Symptom.AddressTaken(VIP, 24, "eth0", "02:00:00:00:00:07", ONE.address(), true);
+    symptoms.around(new LinkProbe.Answer(Map.of(), Set.of(), List.of(claim)));
+    pass(1);
+    var life = raised(ProblemCode.ADDRESS_TAKEN, watch::problems);
+    symptoms.around(LinkProbe.Answer.NONE);
+    pass(6);
+    assertStands(life, Severity.CRITICAL);
+    assertResolves(life);
+  }
+
+  @Test
+  void warningsOfThePlaneBecomeProblems() {
+    var services = new ServiceWatch(director.view(), _ -> {}, _ -> {}, _ -> {}, _ -> {});
+    for (PlaneWarning.Kind kind : PlaneWarning.Kind.values()) {
+      warnings.add(
+          new PlaneWarning(
+              kind, "key", Diagnosis.of("found"), List.of(new PlaneWarning.Entry(WEB, TWO))));
+    }
+    Supplier<List<Problem>> source = () -> services.problems(plane);
+    var lives =
+        List.of(
+            raised(ProblemCode.IPVS_FOREIGN_ENTRIES, source),
+            raised(ProblemCode.IPVS_SETTING_REFUSED, source),
+            raised(ProblemCode.STATE_NOT_STORED, source));
+    assertThat(lives.getFirst().problem().summary())
+        .isEqualTo("plane: found: shop (192.0.2.10:80/tcp) -> 192.0.2.22:80");
+    warnings.clear();
+    lives.forEach(ProblemLifecycle::assertEnded);
+  }
+}
