@@ -24,7 +24,7 @@ public final class AdvertsCheck {
   /**
    * Judges by the firewall's rules.
    *
-   * @param report of the running daemon, whose signs may have named it already; null: none runs
+   * @param report of the running daemon, which may know of a second master; null: none runs
    * @param configuration null: none was named
    * @param firewall {@link DroppingChain#read}
    */
@@ -51,7 +51,7 @@ public final class AdvertsCheck {
       List<DroppingChain> chains = firewall.apply(advert);
       passes &= chains != null && chains.isEmpty();
       for (DroppingChain chain : chains == null ? List.<DroppingChain>of() : chains) {
-        if (chain.certain() && !told(report, chain)) {
+        if (chain.certain()) {
           found.add(
               Finding.fail(
                   SUBJECT,
@@ -60,13 +60,13 @@ public final class AdvertsCheck {
                           ? " drops the other routers' adverts (IP protocol 112), so this router also"
                               + " becomes MASTER"
                           : " drops our adverts (IP protocol 112), so the other routers also become MASTER"),
-                  chain.remedy()));
+                  DroppingChain.permanentRemedy(List.of(chain))));
         }
       }
       if (advert.unicast() && chains != null && chains.stream().anyMatch(c -> !c.certain())) {
         List<DroppingChain> atFirst = firewall.apply(advert.withoutAnswer());
         for (DroppingChain chain : atFirst == null ? List.<DroppingChain>of() : atFirst) {
-          if (chain.certain() && !chains.contains(chain) && !told(report, chain)) {
+          if (chain.certain() && !chains.contains(chain)) {
             found.add(establishedOnly(chain, advert));
           }
         }
@@ -88,12 +88,7 @@ public final class AdvertsCheck {
             + (advert.incoming()
                 ? "as BACKUP this router receives no adverts, so it also becomes MASTER"
                 : "as MASTER this router's adverts are dropped, so the others also become MASTER"),
-        chain.remedy());
-  }
-
-  private static boolean told(@Nullable StatusReport report, DroppingChain chain) {
-    return report != null
-        && report.signs().stream().anyMatch(sign -> sign.remedy().contains(chain.remedy()));
+        DroppingChain.permanentRemedy(List.of(chain)));
   }
 
   private static Advert advert(

@@ -72,7 +72,7 @@ public final class BfdPortCheck {
               : Finding.fail(
                   "bfd",
                   other + " has UDP port " + port + ": no BFD session of sluice can run",
-                  "stop that program, or take bfd_instance and fast_failover out of the"
+                  "disable and stop that program, or take bfd_instance and fast_failover out of the"
                       + " configuration"));
     }
     return findings;

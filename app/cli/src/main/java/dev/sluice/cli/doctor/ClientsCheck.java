@@ -1,5 +1,6 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.RealServer;
@@ -8,7 +9,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.SymptomText;
 import dev.sluice.director.event.Explanation;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.symptom.Symptom;
@@ -39,29 +40,28 @@ public final class ClientsCheck {
     Set<String> known = new HashSet<>();
     if (report != null) {
       for (StatusReport.Symptom s : report.signs()) {
-        known.add(s.service() == null ? s.vip() : s.service());
+        String id = String.valueOf(s.service() == null ? s.vip() : s.service());
+        known.add(id);
         findings.add(
             new Finding(
-                s.kind().equals("behind_router") ? Finding.Level.WARN : Finding.Level.FAIL,
-                "clients",
-                s.subject() + ": " + s.fact() + "; probably " + s.likely(),
-                s.remedy()));
+                    s.kind().equals("behind_router") ? Finding.Level.WARN : Finding.Level.FAIL,
+                    "clients",
+                    s.subject() + ": " + s.fact() + "; probably " + s.likely(),
+                    s.remedy())
+                .covering(code(s, report), s.vip() == null ? null : id));
       }
     }
     if (configuration != null) {
-      var names = SentenceNames.of(configuration);
-      for (Explanation found : beforehand(configuration, report != null)) {
-        if (!known.contains(found.subject())) {
-          Explanation e = names.in(found);
-          findings.add(
-              Finding.warn(
-                  "clients",
-                  e.subject() + ": " + e.fact() + "; probably " + e.likely(),
-                  e.remedy()));
-        }
+      for (Explanation e : beforehand(configuration, report != null, known)) {
+        findings.add(
+            Finding.warn(
+                "clients", e.subject() + ": " + e.fact() + "; probably " + e.likely(), e.remedy()));
       }
     }
-    if (findings.isEmpty() && report != null && !report.services().isEmpty()) {
+    if (findings.isEmpty()
+        && report != null
+        && !report.services().isEmpty()
+        && report.problems().stream().noneMatch(p -> p.is(ProblemCode.CLIENTS_UNANSWERED))) {
       findings.add(Finding.ok("clients", "no sign of unserved clients"));
     }
     return findings;
@@ -71,11 +71,15 @@ public final class ClientsCheck {
    * Findings from the links.
    *
    * @param runs whether a daemon will find out more
+   * @param known the services and addresses that it has signs of
    */
-  private static List<Explanation> beforehand(Configuration configuration, boolean runs) {
+  private static List<Explanation> beforehand(
+      Configuration configuration, boolean runs, Set<String> known) {
+    NameLookup names = NameLookup.of(configuration);
     var found = new ArrayList<Explanation>();
-    RoutedServers.signs(configuration)
-        .forEach(s -> found.add(SymptomText.of(s, NetworkContext.UNKNOWN)));
+    RoutedServers.signs(configuration).stream()
+        .filter(s -> !known.contains(s.scope().service().toString()))
+        .forEach(s -> found.add(SymptomText.of(s, NetworkContext.UNKNOWN, names)));
     Set<InetAddress> servers = new HashSet<>();
     configuration.virtualServers().stream()
         .flatMap(s -> s.realServers().stream())
@@ -84,15 +88,33 @@ public final class ClientsCheck {
     var question = new LinkProbe.Question(Set.of(), servers, OtherDaemons.vips(configuration));
     try {
       for (Symptom.AddressTaken s : new LinkProbe().look(question).taken()) {
+        if (known.contains(Addresses.text(s.vip()))) {
+          continue;
+        }
         found.add(
             runs && !s.server() && ofInstance(configuration, s.vip())
                 ? perhapsMaster(s)
-                : SymptomText.of(s, NetworkContext.UNKNOWN));
+                : SymptomText.of(s, NetworkContext.UNKNOWN, names));
       }
     } catch (SyscallException e) {
       return found; // the links cannot be asked
     }
     return found;
+  }
+
+  private static ProblemCode code(StatusReport.Symptom sign, StatusReport report) {
+    return switch (sign.kind()) {
+      case "returning" -> ProblemCode.SERVER_LOOPS;
+      case "no_port" -> ProblemCode.LOCAL_PORTS_EXHAUSTED;
+      case "behind_router" -> ProblemCode.SERVER_BEHIND_ROUTER;
+      case "address_taken" ->
+          report.problems().stream()
+                  .anyMatch(
+                      p -> p.is(ProblemCode.SPLIT_BRAIN) && p.subject().id().equals(sign.vip()))
+              ? ProblemCode.SPLIT_BRAIN
+              : ProblemCode.ADDRESS_TAKEN;
+      default -> ProblemCode.CLIENTS_UNANSWERED;
+    };
   }
 
   private static boolean ofInstance(Configuration configuration, InetAddress vip) {

@@ -1,5 +1,6 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.doctor.HostFacts.Address;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.cli.doctor.HostFacts.Subject;
@@ -11,6 +12,7 @@ import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.IneffectiveRule;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -93,11 +95,14 @@ final class ConfigurationCheck {
   private void tell(String what, Diagnostic d) {
     findings.add(
         Finding.warn(
-            what,
-            (d.position() == null ? "" : d.position() + ": ")
-                + d.message()
-                + (d.consequence().isEmpty() ? "" : "; " + d.consequence()),
-            d.remedy().isEmpty() ? "sluice check " + subject.file() : d.remedy()));
+                what,
+                (d.position() == null ? "" : d.position() + ": ")
+                    + d.message()
+                    + (d.consequence().isEmpty() ? "" : "; " + d.consequence()),
+                d.remedy().isEmpty() ? "sluice check " + subject.file() : d.remedy())
+            .covering(
+                ofScripts(d) ? ProblemCode.SCRIPT_NOT_RUN : ProblemCode.CONFIG_IGNORED,
+                String.valueOf(d.position())));
   }
 
   /** Often that of the other machine, whose file was copied. */
@@ -114,7 +119,7 @@ final class ConfigurationCheck {
                   + " is not on this machine: the instance stays in FAULT",
               "write one that 'ip address' shows into "
                   + (unicast ? "unicast_src_ip" : "mcast_src_ip")
-                  + ", or add it to an interface"));
+                  + ", or add it to an interface in the saved network configuration"));
     }
   }
 
@@ -131,7 +136,7 @@ final class ConfigurationCheck {
               Finding.fail(
                   instance.name(),
                   "its interface " + name + " is down: the instance stays in FAULT",
-                  "ip link set " + name + " up"));
+                  Permanent.network("ip link set " + name + " up")));
         }
         return;
       }
@@ -153,7 +158,7 @@ final class ConfigurationCheck {
             Finding.warn(
                 "vip",
                 vip + " is on lo: this machine is set up as a real server for it",
-                "sluice realserver remove " + vip));
+                "sluice realserver remove " + vip + " --persist"));
       }
     }
   }
@@ -181,7 +186,7 @@ final class ConfigurationCheck {
             ? Finding.warn(
                 "ip_nonlocal_bind",
                 "a proxy that binds a VIP cannot start here while this machine is BACKUP",
-                "sysctl -w " + sysctl + "=1")
+                Permanent.sysctl(sysctl + "=1"))
             : Finding.ok(
                 "ip_nonlocal_bind", "a proxy can bind a VIP that this machine does not hold yet"));
   }
@@ -197,7 +202,10 @@ final class ConfigurationCheck {
         IneffectiveRule.of(rule, vip, ports)
             .or(() ->
                 facts.bpf().conntrack() ? Optional.empty() : IneffectiveRule.ofCalls(rule, vip))
-            .ifPresent(r -> findings.add(Finding.warn("firewall", r.fact(), r.remedy())));
+            .ifPresent(r ->
+                findings.add(
+                    Finding.warn("firewall", r.fact(), r.remedy())
+                        .covering(ProblemCode.FIREWALL_BYPASSED, Addresses.text(vip))));
       }
     });
     if (!vips.isEmpty() && findings.stream().noneMatch(f -> f.subject().equals("firewall"))) {

@@ -4,6 +4,7 @@ import dev.sluice.cli.doctor.Finding.Level;
 import dev.sluice.cli.doctor.HostFacts.Bpf;
 import dev.sluice.cli.doctor.HostFacts.Device;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.lvs.Permanent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -98,7 +99,9 @@ public final class Doctor {
                 "bpf",
                 "programs have no atomic operations with a result: nothing can be forwarded here,"
                     + " while VRRP, checks and scripts work",
-                "run 'modprobe ip_vs', or use Linux 5.12 or later (arm64: 6.0) or --plane none"));
+                "run '"
+                    + Permanent.module("ip_vs")
+                    + "', or use Linux 5.12 or later (arm64: 6.0) or --plane none"));
     if (bpf.compiler()) {
       findings.add(Finding.ok("bpf jit", "on"));
     } else {
@@ -106,7 +109,7 @@ public final class Doctor {
           Finding.warn(
               "bpf jit",
               "off: programs are interpreted, several times slower",
-              "sysctl -w net.core.bpf_jit_enable=1"));
+              Permanent.sysctl("net.core.bpf_jit_enable=1")));
     }
     if (bpf.tcx()) {
       findings.add(Finding.ok("tcx", "present (virtual devices)"));
@@ -208,7 +211,7 @@ public final class Doctor {
           Finding.warn(
               device.name(),
               "large-receive-offload is on: merged packets cannot be forwarded, and XDP refuses",
-              "ethtool -K " + device.name() + " lro off"));
+              Permanent.network("ethtool -K " + device.name() + " lro off")));
     }
     // virtio_net switches it off by itself when a program comes.
     if (features != null
@@ -219,14 +222,14 @@ public final class Doctor {
           Finding.warn(
               device.name(),
               "rx-gro-hw is on: packets merged by the card do not fit XDP",
-              "ethtool -K " + device.name() + " rx-gro-hw off"));
+              Permanent.network("ethtool -K " + device.name() + " rx-gro-hw off")));
     }
     if (driver != null && device.mtu() > 3498) {
       findings.add(
           Finding.warn(
               device.name(),
               "mtu " + device.mtu() + ": many drivers refuse native XDP above about 3500",
-              "ip link set " + device.name() + " mtu 1500"));
+              Permanent.network("ip link set " + device.name() + " mtu 1500")));
     }
   }
 
@@ -245,9 +248,10 @@ public final class Doctor {
                     + " has "
                     + ignore
                     + ": it may leave ARP requests for a VIP unanswered",
-                "sysctl -w net.ipv4.conf.all.arp_ignore=0 net.ipv4.conf."
-                    + dotted(device)
-                    + ".arp_ignore=0"));
+                Permanent.sysctl(
+                    "net.ipv4.conf.all.arp_ignore=0 net.ipv4.conf."
+                        + dotted(device)
+                        + ".arp_ignore=0")));
       }
       if (effective("rp_filter", device.name()) == 1) {
         findings.add(
@@ -256,7 +260,7 @@ public final class Doctor {
                 device.name()
                     + " is strict: packets that are not load-balanced are dropped if the return"
                     + " route uses another interface",
-                "sysctl -w net.ipv4.conf." + dotted(device) + ".rp_filter=2"));
+                Permanent.sysctl("net.ipv4.conf." + dotted(device) + ".rp_filter=2")));
       }
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("arp_ignore"))) {

@@ -14,11 +14,9 @@ import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.doctor.Finding.Level;
 import dev.sluice.cli.doctor.ServiceCheck.Daemon;
 import dev.sluice.cli.text.TextTable;
-import dev.sluice.cli.text.TroubleText;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
-import dev.sluice.director.plan.SentenceNames;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
 import java.io.StringWriter;
@@ -93,13 +91,9 @@ public final class DoctorVerb implements Verb {
     findings.addAll(FloatingCheck.examine(configuration));
     findings.addAll(PeersCheck.examine(daemon));
     findings.addAll(ServiceCheck.examineTable(daemon == null ? null : daemon.plane().table()));
-    if (configuration != null) {
-      var names = SentenceNames.of(configuration);
-      findings.replaceAll(f -> new Finding(f.level(), f.subject(), names.in(f.fact()), f.remedy()));
-    }
+
     if (daemon != null) {
-      findings.addAll(
-          TroubleCheck.examine(TroubleText.unexplained(daemon), daemon.services(), findings));
+      findings.addAll(TroubleCheck.examine(daemon.problems(), findings));
     }
     List<Finding> shown = RunningCheck.withoutContradicted(findings, daemon);
     context.terminal().out().print(output == Output.JSON ? json(shown) + "\n" : text(shown));

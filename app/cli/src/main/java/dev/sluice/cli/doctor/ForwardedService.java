@@ -8,6 +8,7 @@ import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.SelectedService.Selector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +73,7 @@ public record ForwardedService(
             : v.realServers().stream()
                 .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT);
     return new ForwardedService(
-        key.toString(),
+        ObjectNames.label(v.name(), key),
         key.mark(),
         reached,
         false,

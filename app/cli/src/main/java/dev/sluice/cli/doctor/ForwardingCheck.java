@@ -1,11 +1,13 @@
 package dev.sluice.cli.doctor;
 
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.doctor.HostFacts.Address;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.MarkingRule;
 import dev.sluice.diagnose.firewall.SourceNat;
 import dev.sluice.diagnose.symptom.ForwardingRemedy;
 import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.Permanent;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -61,7 +63,7 @@ final class ForwardingCheck {
                   "ip_forward",
                   device.name()
                       + " has it switched off: server replies that arrive there are dropped",
-                  "sysctl -w net.ipv4.conf." + Doctor.dotted(device) + ".forwarding=1"));
+                  Permanent.sysctl("net.ipv4.conf." + Doctor.dotted(device) + ".forwarding=1")));
         }
       }
     }
@@ -97,8 +99,8 @@ final class ForwardingCheck {
                   + " advertisements where accept_ra is 1, as on "
                   + String.join(", ", taught.isEmpty() ? deaf : taught),
               taught.isEmpty()
-                  ? "accept_ra=2 on the device where the router is, or a static default route"
-                  : "sysctl -w " + ForwardingRemedy.heeding(taught)));
+                  ? "accept_ra=2 on the device where the router is (in /etc/sysctl.d), or a static default route"
+                  : Permanent.sysctl(ForwardingRemedy.heeding(taught))));
     }
   }
 
@@ -107,12 +109,13 @@ final class ForwardingCheck {
     findings.add(
         value.equals("0")
             ? Finding.fail(
-                "ip_forward",
-                sysctl
-                    + " is 0: the answers of the servers with NAT or full NAT of "
-                    + of
-                    + " are dropped",
-                ForwardingRemedy.of(sysctl, facts.defaultRoutes().learned()) + unlessNotMeant())
+                    "ip_forward",
+                    sysctl
+                        + " is 0: the answers of the servers with NAT or full NAT of "
+                        + of
+                        + " are dropped",
+                    ForwardingRemedy.of(sysctl, facts.defaultRoutes().learned()) + unlessNotMeant())
+                .covering(ProblemCode.FORWARDING_OFF, sysctl)
             : Finding.ok("ip_forward", value + "; NAT needs it"));
   }
 
@@ -160,8 +163,10 @@ final class ForwardingCheck {
                     + "' does not hide clients from NAT servers: forwarded packets bypass netfilter,"
                     + " so servers reply to the client's address and must route through this machine",
                 "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
-                    + " the rule; or on each server: ip route replace default via "
-                    + (ours == null ? "THIS MACHINE" : Addresses.text(ours))));
+                    + " the rule; or on each server: "
+                    + Permanent.network(
+                        "ip route replace default via "
+                            + (ours == null ? "THIS MACHINE" : Addresses.text(ours)))));
       }
     }
   }

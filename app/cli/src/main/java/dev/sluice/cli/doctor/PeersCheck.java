@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.Remedy;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.StatusReport;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +10,15 @@ import org.jspecify.annotations.Nullable;
 /** Whether the connections would go on if another director took over. */
 public final class PeersCheck {
   private static final String SUBJECT = "connections";
-  private static final String PREFIX = "connection_sync: ";
+  private static final List<ProblemCode> OF_SYNC =
+      List.of(
+          ProblemCode.SYNC_FAILED,
+          ProblemCode.SYNC_PEER_MISSING,
+          ProblemCode.PEER_DOWN,
+          ProblemCode.PEER_NOT_IN_SYNC,
+          ProblemCode.PEER_SERVICES_DIFFER,
+          ProblemCode.PEER_TABLES_DIFFER,
+          ProblemCode.PEER_SERVER_UNKNOWN);
 
   private PeersCheck() {}
 
@@ -23,14 +32,9 @@ public final class PeersCheck {
       return List.of();
     }
     List<Finding> findings = new ArrayList<>();
-    for (String warning : report.warnings()) {
-      if (warning.startsWith(PREFIX)) {
-        findings.add(
-            Finding.warn(
-                SUBJECT,
-                Remedy.cut(warning.substring(PREFIX.length())),
-                Remedy.in(warning)
-                    .orElse("check 'sluice get peers' and the log on both directors")));
+    for (Problem problem : report.problems()) {
+      if (OF_SYNC.stream().anyMatch(problem::is)) {
+        findings.add(Finding.of(Finding.Level.WARN, SUBJECT, problem));
       }
     }
     if (findings.isEmpty()) {

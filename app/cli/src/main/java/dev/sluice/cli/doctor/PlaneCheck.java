@@ -1,6 +1,5 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.PlaneWish;
@@ -46,6 +45,6 @@ public record PlaneCheck(boolean ipvs, @Nullable Finding finding) {
         next.ipvs(),
         lack == null
             ? Finding.ok("plane", next.kind().word() + " is chosen, as " + next.reason())
-            : Finding.fail("plane", Remedy.cut(lack), Remedy.in(lack).orElse("lvs_plane auto")));
+            : Finding.fail("plane", lack, "lvs_plane auto"));
   }
 }

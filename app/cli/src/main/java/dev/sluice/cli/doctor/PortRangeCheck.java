@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.config.PortRange;
+import dev.sluice.lvs.Permanent;
 import java.util.List;
 import java.util.Map;
 
@@ -15,6 +16,8 @@ final class PortRangeCheck {
     }
     return List.of(
         Finding.warn(
-            "full NAT", ports.describe() + ": further connections are dropped", PortRange.FIX));
+            "full NAT",
+            ports.describe() + ": further connections are dropped",
+            Permanent.DEFAULT_PORT_RANGE));
   }
 }

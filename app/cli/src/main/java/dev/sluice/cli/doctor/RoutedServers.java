@@ -10,7 +10,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.SymptomText;
 import dev.sluice.director.event.Explanation;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -36,9 +36,9 @@ public final class RoutedServers {
     if (signs.isEmpty()) {
       return loaded;
     }
-    var names = SentenceNames.of(loaded.configuration());
+    var names = NameLookup.of(loaded.configuration());
     for (Symptom.BehindRouter sign : signs) {
-      Explanation e = names.in(SymptomText.of(sign, NetworkContext.UNKNOWN));
+      Explanation e = SymptomText.of(sign, NetworkContext.UNKNOWN, names);
       VirtualServer.Key key = sign.scope().service();
       String block = "virtual_server " + Addresses.text(key.address()) + " " + key.port();
       all.add(

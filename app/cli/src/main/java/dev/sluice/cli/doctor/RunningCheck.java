@@ -1,10 +1,12 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.Remedy;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Plane;
-import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.linux.Addresses;
 import java.util.ArrayList;
@@ -18,6 +20,14 @@ public final class RunningCheck {
   /** So many services are named. */
   private static final int NAMED = 20;
 
+  private static final List<ProblemCode> OF_IPVS =
+      List.of(
+          ProblemCode.IPVS_SETTING_REFUSED,
+          ProblemCode.IPVS_FOREIGN_ENTRIES,
+          ProblemCode.IPVS_SYNC_FAILED,
+          ProblemCode.IPVS_SYNC_REJECTED,
+          ProblemCode.IPVS_SYNC_OPEN);
+
   private RunningCheck() {}
 
   /**
@@ -28,35 +38,32 @@ public final class RunningCheck {
   public static List<Finding> examine(@Nullable StatusReport report) {
     var findings = new ArrayList<Finding>();
     if (report != null) {
-      plane(report.plane(), !report.services().isEmpty(), findings);
-      report.warnings().stream()
-          .filter(w -> report.plane().kind().equals("ipvs") && !report.plane().failed())
-          .filter(w -> w.startsWith("plane: ") || w.startsWith("lvs_sync_daemon: "))
-          .map(w -> w.replaceFirst("^plane: ", ""))
-          .forEach(
-              w -> findings.add(Finding.warn("plane", Remedy.cut(w), Remedy.in(w).orElse(""))));
+      plane(report, findings);
+      report.problems().stream()
+          .filter(p -> OF_IPVS.stream().anyMatch(p::is))
+          .forEach(p -> findings.add(Finding.of(Finding.Level.WARN, "plane", p)));
       unforwarded(report, findings);
       servers(report.services(), findings);
-      report.warnings().stream()
-          .filter(warning -> warning.startsWith("virtual_server "))
-          .forEach(
-              w -> findings.add(Finding.warn("clients", Remedy.cut(w), Remedy.in(w).orElse(""))));
+      report.problems().stream()
+          .filter(p ->
+              p.is(ProblemCode.SERVICE_UNREACHABLE) && p.subject().kind() == Subject.Kind.ADDRESS)
+          .forEach(p -> findings.add(Finding.of(Finding.Level.WARN, "clients", p)));
     }
     return findings;
   }
 
-  private static void plane(Plane plane, boolean wanted, List<Finding> findings) {
+  private static void plane(StatusReport report, List<Finding> findings) {
+    Plane plane = report.plane();
+    boolean wanted = !report.services().isEmpty();
     String note = plane.note();
     if (plane.failed() && note != null) {
-      findings.add(
-          Finding.fail(
-              "plane", Remedy.cut(note), Remedy.in(note).orElse("fix that, then: sluice reload")));
+      findings.add(Finding.fail("plane", note, report.problems(), ProblemCode.PLANE_FAILED));
     } else if (wanted && plane.kind().equals("none") && note != null) {
       findings.add(
           Finding.warn(
               "plane",
               note,
-              note.contains("being loaded") ? "wait a moment" : "start it without --plane none"));
+              "wait until the plane is loaded, or start the daemon without --plane none"));
     }
   }
 
@@ -72,10 +79,8 @@ public final class RunningCheck {
         .limit(NAMED)
         .forEach(why ->
             findings.add(
-                Finding.fail(
-                    "plane",
-                    Remedy.cut(why),
-                    Remedy.in(why).orElse("fix that, then: sluice reload"))));
+                Finding.fail("plane", why, "fix that, then: sluice reload")
+                    .covering(ProblemCode.CANNOT_FORWARD)));
   }
 
   /** Drops the good news about the machine that the running daemon contradicts. */
@@ -95,21 +100,21 @@ public final class RunningCheck {
   }
 
   private static void servers(List<Service> services, List<Finding> findings) {
-    int all = 0;
-    int troubled = 0;
-    for (Service s : services) {
-      all++;
-      for (String trouble : ServerTrouble.of(s)) {
-        if (++troubled <= NAMED) {
-          boolean down = s.state().equals("down") || s.state().equals("below_quorum");
-          findings.add(
-              new Finding(
-                  down ? Finding.Level.FAIL : Finding.Level.WARN,
-                  "servers",
-                  Remedy.cut(trouble),
-                  Remedy.in(trouble).orElseGet(() -> first(s))));
-        }
-      }
+    List<Problem> problems =
+        services.stream()
+            .flatMap(s -> ServerTrouble.of(id(s), s).stream())
+            .sorted(Problems.WORST_FIRST)
+            .toList();
+    int troubled = problems.size();
+    for (Problem p : problems.subList(0, Math.min(NAMED, troubled))) {
+      boolean down = p.is(ProblemCode.SERVICE_DOWN) || p.is(ProblemCode.SERVICE_BELOW_QUORUM);
+      findings.add(
+          Finding.of(down ? Finding.Level.FAIL : Finding.Level.WARN, "servers", p)
+              .covering(
+                  ProblemCode.SERVICE_DOWN,
+                  ProblemCode.SERVICE_BELOW_QUORUM,
+                  ProblemCode.SERVICE_FAILS_OPEN,
+                  ProblemCode.SERVERS_DOWN));
     }
     if (troubled > NAMED) {
       findings.add(
@@ -117,18 +122,15 @@ public final class RunningCheck {
               "servers",
               troubled - NAMED + " more services have servers that are down",
               "sluice get reals"));
-    } else if (troubled == 0 && all > 0) {
+    } else if (troubled == 0 && !services.isEmpty()) {
       findings.add(Finding.ok("servers", "no checked server is down"));
     }
   }
 
-  /** The command that says all about the first server that is down. */
-  private static String first(Service s) {
-    for (Real r : s.reals()) {
-      if (r.state().equals("down")) {
-        return "sluice why real " + Addresses.endpoint(r.address(), r.port());
-      }
-    }
-    return "sluice why service " + s.vip();
+  /** The service as commands take it. */
+  private static String id(Service s) {
+    return s.vip().startsWith("fwmark ")
+        ? s.vip()
+        : Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol();
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.control.StuckDaemon;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.linux.process.ProgramOutput;
@@ -61,7 +61,7 @@ public final class ServiceCheck {
               Finding.fail(
                   "daemon",
                   "the service is not running: nothing is balanced, and no VIP is held",
-                  "systemctl start sluice; 'journalctl -u sluice' says why it ended"));
+                  "systemctl enable --now sluice; 'journalctl -u sluice' says why it ended"));
         }
       }
       case ELSEWHERE, STILL -> {}
@@ -86,9 +86,10 @@ public final class ServiceCheck {
         : List.of(
             Finding.fail(
                 "file",
-                Remedy.cut(report.refusal()),
-                Remedy.in(report.refusal())
-                    .orElse("fix the reported errors, then: sluice reload")));
+                report.refusal(),
+                report.problems(),
+                ProblemCode.CONFIG_REFUSED,
+                ProblemCode.CONFIG_ON_TRIAL));
   }
 
   /**
@@ -99,7 +100,9 @@ public final class ServiceCheck {
   public static List<Finding> examineTable(@Nullable ConnectionTable table) {
     return table == null || !table.full()
         ? List.of()
-        : List.of(Finding.warn("connections", table.fact(), table.remedy()));
+        : List.of(
+            Finding.warn("connections", table.fact(), table.remedy())
+                .covering(ProblemCode.TABLE_FULL));
   }
 
   /** The configuration of the installed service, as its unit and what was changed there say. */

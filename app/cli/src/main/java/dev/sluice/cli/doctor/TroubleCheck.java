@@ -1,12 +1,10 @@
 package dev.sluice.cli.doctor;
 
-import dev.sluice.api.Remedy;
-import dev.sluice.api.status.ServerTrouble;
-import dev.sluice.api.status.StatusReport.Service;
+import dev.sluice.api.problem.Problem;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Repeats what {@code status} lists under Trouble and no other check has reported. */
 public final class TroubleCheck {
@@ -18,27 +16,20 @@ public final class TroubleCheck {
   /**
    * Returns warnings only, so the exit status stays as it is.
    *
-   * @param warnings of the running daemon
-   * @param services of the running daemon, whose servers {@link RunningCheck} sums up
+   * @param problems of the running daemon, worst first
    * @param found by all other checks
    */
-  public static List<Finding> examine(
-      List<String> warnings, List<Service> services, List<Finding> found) {
-    Set<String> aboutServers = new HashSet<>();
-    services.forEach(s -> aboutServers.addAll(ServerTrouble.of(s)));
-    List<Finding> problems = found.stream().filter(f -> f.level() != Finding.Level.OK).toList();
-    List<String> missing =
-        warnings.stream()
-            .filter(
-                w -> !aboutServers.contains(w) && problems.stream().noneMatch(f -> covers(f, w)))
+  public static List<Finding> examine(List<Problem> problems, List<Finding> found) {
+    Set<Finding.Covered> covered =
+        found.stream().flatMap(f -> f.covers().stream()).collect(Collectors.toSet());
+    List<Problem> missing =
+        problems.stream()
+            .filter(p -> !covered.contains(new Finding.Covered(p.code(), null)))
+            .filter(p -> !covered.contains(new Finding.Covered(p.code(), p.subject().id())))
             .toList();
     List<Finding> findings = new ArrayList<>();
-    for (String warning : missing.subList(0, Math.min(NAMED, missing.size()))) {
-      findings.add(
-          Finding.warn(
-              SUBJECT,
-              Remedy.cut(warning),
-              Remedy.in(warning).orElse("see 'sluice status' and the log")));
+    for (Problem problem : missing.subList(0, Math.min(NAMED, missing.size()))) {
+      findings.add(Finding.warn(SUBJECT, problem.summary(), problem.remedy()));
     }
     if (missing.size() > NAMED) {
       findings.add(
@@ -48,11 +39,5 @@ public final class TroubleCheck {
               "sluice status --json has them all"));
     }
     return findings;
-  }
-
-  /** A finding covers a warning if it states the same fact, or asks for the same fix. */
-  private static boolean covers(Finding finding, String warning) {
-    return Remedy.cut(warning).endsWith(finding.fact())
-        || Remedy.in(warning).filter(finding.remedy()::equals).isPresent();
   }
 }

@@ -51,7 +51,8 @@ class AdvertsCheckTest {
         .singleElement()
         .satisfies(finding -> {
           assertThat(finding.level()).isEqualTo(Finding.Level.FAIL);
-          assertThat(finding.remedy()).isEqualTo(INPUT.remedy());
+          assertThat(finding.remedy())
+              .isEqualTo(INPUT.remedy() + " # and in the saved firewall rules");
         });
     assertThat(AdvertsCheck.examine(null, Configuration.empty(), _ -> List.of(INPUT))).isEmpty();
   }

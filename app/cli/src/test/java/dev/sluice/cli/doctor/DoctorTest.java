@@ -27,6 +27,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DoctorTest {
+  private static final String AT_BOOT = " >> /etc/sysctl.d/zz-sluice.conf";
+
   private static final Path FILE = Path.of("/etc/keepalived/keepalived.conf");
   private static final Set<String> ROOT =
       Set.of("NET_ADMIN", "NET_RAW", "BPF", "PERFMON", "SYS_ADMIN", "SYS_NICE");
@@ -190,7 +192,8 @@ class DoctorTest {
         .contains(
             "FAIL ip_forward: net.ipv4.ip_forward is 0: the answers of the servers with NAT or full NAT of"
                 + " 10.50.0.100:80/tcp are dropped -> sysctl -w"
-                + " net.ipv4.ip_forward=1");
+                + " net.ipv4.ip_forward=1"
+                + AT_BOOT);
     machine.sysctls.put("net.ipv4.ip_forward", "1");
     assertThat(machine.complaints()).noneMatch(c -> c.contains("forward"));
     // Services that ipvsadm made need it as well, without any file.
@@ -214,12 +217,13 @@ class DoctorTest {
     var machine = new HealthyHost().file(NAT6);
     machine.sysctls.put("net.ipv6.conf.all.forwarding", "0");
     assertThat(machine.complaints())
-        .anyMatch(c -> c.endsWith("-> sysctl -w net.ipv6.conf.all.forwarding=1"));
+        .anyMatch(c -> c.endsWith("-> sysctl -w net.ipv6.conf.all.forwarding=1" + AT_BOOT));
     machine.defaultRoutes = new Ipv6DefaultRoutes(true, List.of("eth0.7"));
     assertThat(machine.complaints())
         .anyMatch(c ->
             c.endsWith(
-                "-> sysctl -w net.ipv6.conf.eth0/7.accept_ra=2 net.ipv6.conf.all.forwarding=1"));
+                "-> sysctl -w net.ipv6.conf.eth0/7.accept_ra=2 net.ipv6.conf.all.forwarding=1"
+                    + AT_BOOT));
   }
 
   @Test
@@ -241,7 +245,8 @@ class DoctorTest {
     InetAddress learned = InetAddress.ofLiteral("2001:db8:1::7");
     machine.addresses = List.of(new Address("eth0", learned, 64, true));
     assertThat(machine.complaints())
-        .anyMatch(c -> c.endsWith("as on eth0 -> sysctl -w net.ipv6.conf.eth0.accept_ra=2"));
+        .anyMatch(
+            c -> c.endsWith("as on eth0 -> sysctl -w net.ipv6.conf.eth0.accept_ra=2" + AT_BOOT));
     // It forwards elsewhere, and is a host there.
     machine.sysctls.put("net.ipv6.conf.eth0.forwarding", "0");
     machine.sysctls.put("net.ipv6.conf.eth1.accept_ra", "2");
@@ -273,7 +278,8 @@ class DoctorTest {
         .asString()
         .startsWith("WARN masquerade: table ip n, chain post: 'oifname \"eth1\" masquerade'")
         .contains("-> 'lb_kind FNAT' instead of NAT")
-        .endsWith("on each server: ip route replace default via 10.60.0.1");
+        .endsWith(
+            "on each server: ip route replace default via 10.60.0.1 # and in the saved network configuration");
     machine.firewall = List.of("table ip n {", "chain post {", "oifname \"eth0\" masquerade");
     assertThat(masquerade(machine)).as("the servers' own way out").isEmpty();
   }
@@ -446,7 +452,7 @@ class DoctorTest {
   void nonlocalBindMattersToAProxyOnly() {
     var machine = new HealthyHost();
     assertThat(machine.file(instance(51, "192.0.2.10")).complaints())
-        .anyMatch(c -> c.endsWith("-> sysctl -w net.ipv4.ip_nonlocal_bind=1"));
+        .anyMatch(c -> c.endsWith("-> sysctl -w net.ipv4.ip_nonlocal_bind=1" + AT_BOOT));
     machine.sysctls.put("net.ipv4.ip_nonlocal_bind", "1");
     assertThat(machine.complaints()).noneMatch(c -> c.contains("nonlocal"));
     machine.sysctls.put("net.ipv4.ip_nonlocal_bind", "0");
@@ -500,14 +506,16 @@ class DoctorTest {
     var machine = new HealthyHost().file(SERVICE);
     machine.addresses = List.of(new Address("lo", InetAddress.ofLiteral("192.0.2.10"), 32));
     assertThat(machine.complaints())
-        .anyMatch(c -> c.endsWith("-> sluice realserver remove 192.0.2.10"));
+        .anyMatch(c -> c.endsWith("-> sluice realserver remove 192.0.2.10 --persist"));
   }
 
   @Test
   void anInterfaceThatIsDown() {
     var machine = new HealthyHost().file(instance(51, "192.0.2.10"));
     machine.devices = List.of(new Device("eth0", null, false, 1500, null, false));
-    assertThat(machine.complaints()).anyMatch(c -> c.endsWith("-> ip link set eth0 up"));
+    assertThat(machine.complaints())
+        .anyMatch(
+            c -> c.endsWith("-> ip link set eth0 up # and in the saved network configuration"));
   }
 
   @Test

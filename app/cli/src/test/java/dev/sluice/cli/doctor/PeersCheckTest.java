@@ -2,6 +2,9 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.Peer;
 import dev.sluice.api.status.StatusReport.Way;
@@ -15,9 +18,10 @@ class PeersCheckTest {
   private static final Way IN_STEP = new Way("in_step", "", 7, 80.0);
   private static final Way COMING = new Way("snapshot", "", 7, null);
 
-  private static List<Finding> examine(Way taking, Way giving, String... warnings) {
+  private static List<Finding> examine(Way taking, Way giving, Problem... problems) {
     return PeersCheck.examine(
-        report(List.of(warnings), List.of(new Peer("192.0.2.2", taking, giving, 0, 0, 0)), null));
+        report(List.of(), List.of(new Peer("192.0.2.2", taking, giving, 0, 0, 0)), null)
+            .with(List.of(problems)));
   }
 
   /** A daemon's report that only has these peers. */
@@ -57,7 +61,12 @@ class PeersCheckTest {
 
   @Test
   void whatTheDaemonWarnsOfIsNoPromise() {
-    assertThat(examine(IN_STEP, IN_STEP, "something else", "connection_sync: a server is missing"))
+    assertThat(
+            examine(
+                IN_STEP,
+                IN_STEP,
+                ProblemCode.CONFIG_EDITED.of(Subject.DIRECTOR, "something else"),
+                ProblemCode.PEER_SERVER_UNKNOWN.of(Subject.DIRECTOR, "a server is missing")))
         .singleElement()
         .satisfies(finding -> {
           assertThat(finding.level()).isEqualTo(Level.WARN);

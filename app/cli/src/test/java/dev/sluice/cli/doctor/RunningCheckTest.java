@@ -15,6 +15,9 @@ import org.junit.jupiter.api.Test;
 
 /** A machine is not well while its daemon serves nobody. */
 class RunningCheckTest {
+  private static final String REPAIR =
+      "start or repair the servers; 'sluice why service 192.0.2.1:80/tcp' shows their checks";
+
   private static Real server(String address, String state) {
     var check = new Check("TCP_CHECK", state.equals("up"), "connection refused", 1, null);
     return new Real(address, 80, 1, 1, state, 0, 0, 0, 0, 0, check, List.of(), false);
@@ -76,11 +79,13 @@ class RunningCheckTest {
     assertThat(complaints(null, "degraded", up, down))
         .containsExactly(
             "WARN 192.0.2.1:80/tcp: 1 of 2 servers is down (10.0.0.12: connection refused)"
-                + " -> sluice why real 10.0.0.12:80");
+                + " -> "
+                + REPAIR);
     assertThat(complaints(null, "down", down, server("10.0.0.13", "down")))
         .containsExactly(
             "FAIL 192.0.2.1:80/tcp is down: 2 of 2 servers are down (10.0.0.12, 10.0.0.13:"
-                + " connection refused) -> sluice why real 10.0.0.12:80");
+                + " connection refused) -> "
+                + REPAIR);
   }
 
   @Test

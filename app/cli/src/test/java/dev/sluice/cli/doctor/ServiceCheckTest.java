@@ -34,7 +34,7 @@ class ServiceCheckTest {
     assertThat(said(findings))
         .containsExactly(
             "FAIL daemon: the service is not running: nothing is balanced, and no VIP is held");
-    assertThat(findings.getFirst().remedy()).startsWith("systemctl start sluice");
+    assertThat(findings.getFirst().remedy()).startsWith("systemctl enable --now sluice");
     assertThat(Doctor.failed(findings)).isTrue();
   }
 

@@ -2,6 +2,9 @@ package dev.sluice.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -10,28 +13,31 @@ import org.junit.jupiter.api.Test;
 class TroubleCheckTest {
   @Test
   void warnsOfWhatNoOtherCheckReports() {
-    List<String> warnings =
+    List<Problem> problems =
         List.of(
-            "BIRD does not answer; remedy: systemctl start bird",
-            "real_server dns web: no such name",
-            "plane: the table is full; remedy: enlarge it",
-            "answers are dropped; remedy: sysctl -w net.ipv4.ip_forward=1");
+            ProblemCode.ROUTER_UNREACHABLE.of(Subject.DIRECTOR, "BIRD does not answer", "start it"),
+            ProblemCode.TABLE_FULL.of(Subject.DIRECTOR, "plane: the table is full"),
+            ProblemCode.FORWARDING_OFF.of(
+                Subject.of(Subject.Kind.SETTING, "v4"), "IPv4 is dropped", "turn it on"),
+            ProblemCode.FORWARDING_OFF.of(
+                Subject.of(Subject.Kind.SETTING, "v6"), "IPv6 is dropped", "turn it on"));
     List<Finding> found =
         List.of(
-            Finding.ok("other", "no such name"),
-            Finding.warn("connections", "the table is full", "more room"),
-            Finding.fail("ip_forward", "it is 0", "sysctl -w net.ipv4.ip_forward=1"));
-    assertThat(TroubleCheck.examine(warnings, List.of(), found))
+            Finding.warn("other", "does not answer", "start it"),
+            Finding.warn("connections", "no room", "more room").covering(ProblemCode.TABLE_FULL),
+            Finding.fail("ip_forward", "it is 0", "turn it on")
+                .covering(ProblemCode.FORWARDING_OFF, "v4"));
+    assertThat(TroubleCheck.examine(problems, found))
         .containsExactly(
-            Finding.warn("daemon", "BIRD does not answer", "systemctl start bird"),
-            Finding.warn(
-                "daemon", "real_server dns web: no such name", "see 'sluice status' and the log"));
+            Finding.warn("daemon", "BIRD does not answer", "start it"),
+            Finding.warn("daemon", "IPv6 is dropped", "turn it on"));
   }
 
   @Test
   void aLongListIsCut() {
-    List<String> warnings = IntStream.range(0, 50).mapToObj(i -> "problem " + i).toList();
-    List<Finding> findings = TroubleCheck.examine(warnings, List.of(), List.of());
+    List<Problem> problems =
+        IntStream.range(0, 50).mapToObj(i -> Problem.ofOlderVersion("problem " + i)).toList();
+    List<Finding> findings = TroubleCheck.examine(problems, List.of());
     assertThat(findings).hasSize(21);
     assertThat(findings.getLast().fact()).isEqualTo("and 30 more");
   }
