@@ -2,7 +2,7 @@
 module dev.sluice.sync {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.lvs;
-  requires dev.sluice.linux;
+  requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;
 
   exports dev.sluice.sync;

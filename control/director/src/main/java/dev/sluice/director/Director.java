@@ -3,6 +3,7 @@ package dev.sluice.director;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.peer.PeerProblems;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
@@ -10,6 +11,7 @@ import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Hold;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
@@ -38,7 +40,7 @@ public final class Director {
 
   private @Nullable Configuration configuration;
   private String hostName = "";
-  private Input.Warnings warnings = new Input.Warnings("", List.of(), -1);
+  private PeerProblems problems = PeerProblems.UNKNOWN;
   private boolean reloaded;
   private long tickAt;
   private long stoppingSince = Moment.NEVER;
@@ -119,7 +121,7 @@ public final class Director {
         parts.services().refresh();
       }
       case Input.PlaneFailed failed -> parts.loader().on(failed, now);
-      case Input.KernelFault fault -> parts.plane().fault(fault.text());
+      case Input.KernelFault fault -> parts.plane().fault(Diagnosis.of(fault.text()));
       case Input.TableApplied applied -> parts.services().on(applied, now);
       case Input.Placement placement -> parts.plane().on(placement.status());
       case Input.Handshakes counted -> parts.services().on(counted, now);
@@ -150,7 +152,8 @@ public final class Director {
       }
       case Input.RoutesAnnounced result -> parts.announcements().on(result);
       case Input.RoutingDaemon router -> parts.announcements().on(router.view());
-      case Input.Warnings own -> warnings = own;
+      case Input.OwnProblems own ->
+          problems = PeerProblems.of(own.version(), own.worst(), own.count());
       case Input.CompareServices asked -> parts.drift().on(asked);
       case Input.ProviderAnswered answer -> parts.floating().on(answer, now);
       case Input.Ordered order -> {
@@ -343,9 +346,10 @@ public final class Director {
                 parts.servers().use(),
                 parts.standing().get(),
                 new PeerReport(
-                    warnings.version(),
-                    warnings.first(),
-                    warnings.count(),
+                    problems.version(),
+                    problems.sentences(),
+                    problems.count(),
+                    problems.lines(),
                     parts.drift().told(),
                     parts.quorums().told(),
                     isStopping() ? null : parts.kubernetes().told()),

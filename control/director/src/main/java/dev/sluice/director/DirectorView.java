@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.VirtualServer;
@@ -12,13 +13,13 @@ import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.readiness.Held;
 import dev.sluice.director.readiness.Purpose;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
@@ -34,7 +35,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,11 +63,6 @@ public final class DirectorView {
   /** The names of the services that run, and of their servers. */
   public NameLookup names() {
     return new NameLookup(plan());
-  }
-
-  /** Adds these names to sentences. */
-  public SentenceNames sentences() {
-    return new SentenceNames(plan());
   }
 
   /** The plan without the runtime overrides. */
@@ -163,7 +158,7 @@ public final class DirectorView {
 
   /** How far servers are that an operator waits for, after {@link Input.Watched}. */
   public ServerWaitAnswer awaited(ServerWait.Until until, List<ServerUse.ServerId> servers) {
-    return parts.servers().answer(until, servers, changeScope().shared()).reworded(sentences()::in);
+    return parts.servers().answer(until, servers, changeScope().shared());
   }
 
   /** Whether the clients have left a drained site. */
@@ -221,12 +216,13 @@ public final class DirectorView {
 
   /** Why the plane could not be loaded the last time; empty: it was, or none is wanted. */
   public String planeFailure() {
-    return parts.loader().failure();
+    Diagnosis failure = parts.loader().failure();
+    return failure == null ? "" : failure.sentence();
   }
 
   /** Why the plane does not forward; null: it does. */
   public @Nullable String planeNote() {
-    return sentences().inOptional(parts.plane().note());
+    return parts.plane().note();
   }
 
   /** Why this director cannot forward a service; null: it can. */
@@ -280,8 +276,7 @@ public final class DirectorView {
 
   /** The site; null: the configuration has none. */
   public @Nullable SiteReport site() {
-    SiteReport site = parts.site().report();
-    return site == null ? null : site.reworded(sentences()::in);
+    return parts.site().report();
   }
 
   // --- the director
@@ -314,14 +309,6 @@ public final class DirectorView {
     return parts.tables().areShared(SyncSnapshot.Peer::giving, stoppingSince.getAsLong());
   }
 
-  /**
-   * The peers that have other services, choose other servers or lack a peer line, a sentence each.
-   */
-  public List<String> peerDifferences() {
-    return Stream.concat(parts.drift().warnings().stream(), parts.tables().warnings().stream())
-        .toList();
-  }
-
   /** The services that have differed from a peer's for a while; null: they cannot be compared. */
   public @Nullable List<String> drifted(InetAddress peer) {
     return parts.drift().drifted(peer);
@@ -342,16 +329,13 @@ public final class DirectorView {
     return parts.instances().all();
   }
 
-  /** What else needs a human, in sentences; {@link #announced} has its own. */
-  public List<String> warnings() {
-    return Stream.of(
-            parts.floating().warnings(),
-            parts.instances().warnings(),
-            parts.site().warnings(),
-            parts.otherSites().warnings(),
-            parts.shared().warnings(),
-            parts.standing().warnings())
-        .flatMap(List::stream)
-        .toList();
+  /** Whether the clients of any service come to this director. */
+  public boolean hasClients() {
+    return new DirectorProblems(parts).servedHere().findAny().isPresent();
+  }
+
+  /** The problems that the director knows of, in no order. */
+  public List<Problem> problems() {
+    return new DirectorProblems(parts).all(missing());
   }
 }

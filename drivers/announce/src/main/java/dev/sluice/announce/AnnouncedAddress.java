@@ -93,9 +93,11 @@ public final class AnnouncedAddress {
     if (is != told.announced()) {
       var change =
           new AnnounceEvent.Changed(
-              now.address(), told.announced(), is, now.reason(), now.troubled());
+              now.address(), told.announced(), is, now.reason().sentence(), now.troubled());
 
-      var history = new ArrayList<>(List.of(new Announcement.Change(at, change)));
+      var history =
+          new ArrayList<>(
+              List.of(new Announcement.Change(at, told.announced(), is, now.reason().fact())));
       told.history().stream().limit(HISTORY - 1).forEach(history::add);
       now = new Announcement(now.address(), is, at, conditions, now.decisive(), history);
       events.accept(change);

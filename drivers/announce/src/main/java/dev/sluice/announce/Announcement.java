@@ -1,5 +1,6 @@
 package dev.sluice.announce;
 
+import dev.sluice.linux.Diagnosis;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
@@ -25,8 +26,9 @@ public record Announcement(
     history = List.copyOf(history);
   }
 
-  /** A change, and when it was. */
-  public record Change(Instant at, AnnounceEvent.Changed what) {}
+  /** A change of class, and when it was; null: withdrawn. */
+  public record Change(
+      Instant at, @Nullable RouteClass from, @Nullable RouteClass to, String cause) {}
 
   /** Whether a condition needs a human. */
   public boolean troubled() {
@@ -36,12 +38,13 @@ public record Announcement(
   }
 
   /** Why it is in this class, or in none. */
-  public String reason() {
+  public Diagnosis reason() {
     if (decisive != null) {
-      return decisive.text();
+      return new Diagnosis(decisive.text(), decisive.remedy());
     }
-    return announced == RouteClass.BACKUP
-        ? "all conditions hold, and the configuration makes this director a backup"
-        : "all conditions hold";
+    return Diagnosis.of(
+        announced == RouteClass.BACKUP
+            ? "all conditions hold, and the configuration makes this director a backup"
+            : "all conditions hold");
   }
 }

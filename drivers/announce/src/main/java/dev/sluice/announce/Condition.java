@@ -4,9 +4,15 @@ package dev.sluice.announce;
  * Something that has to be true of an announced address, as it stands.
  *
  * @param name {@code plane}, {@code table}, {@code quorum}, {@code connections}
- * @param text the evidence, with the remedy where there is one
+ * @param text the evidence
+ * @param remedy empty: there is none
  */
-public record Condition(String name, Effect effect, String text) {
+public record Condition(String name, Effect effect, String text, String remedy) {
+  /** Without a remedy. */
+  public Condition(String name, Effect effect, String text) {
+    this(name, effect, text, "");
+  }
+
   /** What a condition means for the address; the mildest first. */
   public enum Effect {
     /** It is true. */

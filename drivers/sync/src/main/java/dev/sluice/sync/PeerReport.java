@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * What a director tells its peers so that the pair can be operated as one.
  *
  * @param version of its sluice; empty: not known yet
- * @param trouble the first of its warnings
+ * @param trouble its worst problems as sentences, for versions without codes
  * @param troubleCount the number of all its warnings; -1: not known yet
+ * @param problems the same as values, worst first; empty from a version without codes
  * @param services null: it has none to compare, or no peer compares
  * @param quorums null: neither it nor a peer has {@code track_quorum}
  * @param kubernetes null: it serves no cluster
@@ -19,10 +20,11 @@ public record PeerReport(
     String version,
     List<String> trouble,
     int troubleCount,
+    List<ProblemLine> problems,
     @Nullable ServiceDigests services,
     @Nullable Quorums quorums,
     @Nullable Kubernetes kubernetes) {
-  /** The most warnings that are sent. */
+  /** The most sentences, and the most problems, that are sent. */
   public static final int MOST_WARNINGS = 5;
 
   /** The most entries of each other list. */
@@ -30,17 +32,37 @@ public record PeerReport(
 
   public PeerReport {
     trouble = List.copyOf(trouble);
+    problems = List.copyOf(problems);
   }
 
-  /** Of a director without the block {@code kubernetes}. */
+  /** Of a director without problem codes and without the block {@code kubernetes}. */
   public PeerReport(
       String version,
       List<String> trouble,
       int troubleCount,
       @Nullable ServiceDigests services,
       @Nullable Quorums quorums) {
-    this(version, trouble, troubleCount, services, quorums, null);
+    this(version, trouble, troubleCount, List.of(), services, quorums, null);
   }
+
+  /**
+   * A problem that stands for {@code count} of its code and severity. Code, severity and kind are
+   * the API's words, so a later version may add some.
+   *
+   * @param subjectName empty: it has none
+   * @param sinceMillis since the epoch; 0: not known
+   * @param remedy empty: it was too long to be sent
+   */
+  public record ProblemLine(
+      String code,
+      String severity,
+      String subjectKind,
+      String subjectId,
+      String subjectName,
+      long sinceMillis,
+      String summary,
+      String remedy,
+      int count) {}
 
   /**
    * Its Services of Kubernetes.

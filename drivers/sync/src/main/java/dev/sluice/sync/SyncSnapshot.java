@@ -1,6 +1,7 @@
 package dev.sluice.sync;
 
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,10 +12,9 @@ import org.jspecify.annotations.Nullable;
  * The state of synchronisation.
  *
  * @param port where peers reach us
- * @param fault what keeps them from reaching us, or will after the next start, and the remedy;
- *     empty: nothing
+ * @param fault what keeps them from reaching us, or will after the next start; null: nothing
  */
-public record SyncSnapshot(int port, String fault, List<Peer> peers) {
+public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers) {
   public SyncSnapshot {
     peers = List.copyOf(peers);
   }

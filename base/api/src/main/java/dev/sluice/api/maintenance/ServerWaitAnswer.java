@@ -2,7 +2,6 @@ package dev.sluice.api.maintenance;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
-import java.util.function.UnaryOperator;
 
 /**
  * The state of the servers of a {@link ServerWait}.
@@ -25,16 +24,5 @@ public record ServerWaitAnswer(
   public ServerWaitAnswer {
     waitingFor = List.copyOf(waitingFor);
     notes = List.copyOf(notes);
-  }
-
-  /** The same with each sentence changed. */
-  public ServerWaitAnswer reworded(UnaryOperator<String> sentence) {
-    return new ServerWaitAnswer(
-        done,
-        futile,
-        connections,
-        idle,
-        waitingFor.stream().map(sentence).toList(),
-        notes.stream().map(sentence).toList());
   }
 }

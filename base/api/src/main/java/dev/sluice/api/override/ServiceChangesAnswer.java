@@ -2,8 +2,6 @@ package dev.sluice.api.override;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,17 +53,5 @@ public record ServiceChangesAnswer(
   public ServiceChangesAnswer with(@Nullable String other) {
     String both = note == null ? other : other == null ? note : note + "\n" + other;
     return new ServiceChangesAnswer(generation, dryRun, refused, conflict, changes, both, peers);
-  }
-
-  /** The same with each sentence changed. */
-  public ServiceChangesAnswer reworded(UnaryOperator<String> sentence) {
-    return new ServiceChangesAnswer(
-        generation,
-        dryRun,
-        refused == null ? null : sentence.apply(refused),
-        conflict,
-        changes.stream().map(sentence).toList(),
-        note == null ? null : note.lines().map(sentence).collect(Collectors.joining("\n")),
-        peers);
   }
 }

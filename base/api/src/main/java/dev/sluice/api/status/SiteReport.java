@@ -2,7 +2,6 @@ package dev.sluice.api.status;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,16 +33,4 @@ public record SiteReport(String name, String state, List<Address> addresses, Lis
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Other(String name, boolean drained, List<String> directors) {}
-
-  /** The same with each sentence changed. */
-  public SiteReport reworded(UnaryOperator<String> sentence) {
-    List<Address> changed =
-        addresses.stream()
-            .map(a ->
-                a.reason() == null
-                    ? a
-                    : new Address(a.address(), a.healthy(), sentence.apply(a.reason())))
-            .toList();
-    return new SiteReport(name, state, changed, others);
-  }
 }

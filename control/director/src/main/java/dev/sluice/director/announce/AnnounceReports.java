@@ -5,13 +5,16 @@ import dev.sluice.announce.Condition;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.status.StatusReport.Symptom;
 import dev.sluice.api.why.Why;
 import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.config.model.address.Announce;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -36,7 +39,7 @@ public record AnnounceReports(
     @Nullable List<SyncSnapshot.Peer> peers) {
 
   /** The status's part. */
-  public AnnounceReport report(SentenceNames names) {
+  public AnnounceReport report() {
     return new AnnounceReport(
         settings.routingDaemon().word(),
         router.answers(),
@@ -44,15 +47,15 @@ public record AnnounceReports(
         router.sessions().stream()
             .map(s -> new AnnounceReport.Session(s.name(), s.established(), s.state()))
             .toList(),
-        addresses.stream().map(a -> report(a, names)).toList());
+        addresses.stream().map(this::report).toList());
   }
 
-  private AnnounceReport.Address report(Announcement a, SentenceNames names) {
+  private AnnounceReport.Address report(Announcement a) {
     return new AnnounceReport.Address(
         Addresses.text(a.address()),
         RouteClass.word(a.announced()),
         time(a.since()),
-        names.in(a.reason()),
+        a.reason().fact(),
         a.announced() == null ? List.of() : router.exporting(a.address()),
         others(a.address()).stream().map(peer -> Addresses.text(peer.address())).toList(),
         router.aggregate(a.address()).map(Object::toString).orElse(null));
@@ -83,22 +86,44 @@ public record AnnounceReports(
         .orElse(null);
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
-    List<String> warnings = new ArrayList<>();
-    router.troubles().forEach(trouble -> warnings.add("announce: " + trouble));
-    for (Announcement a : addresses) {
-      if (a.troubled()) {
-        warnings.add(
-            "announce: "
-                + Addresses.text(a.address())
-                + (a.announced() == null
-                    ? " is withdrawn: "
-                    : " has the class " + RouteClass.word(a.announced()) + ": ")
-                + a.reason());
-      }
-    }
-    return warnings;
+  /** The problems of the routing daemon and of the addresses. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
+    boolean unrouted =
+        addresses.stream()
+            .anyMatch(a ->
+                a.announced() != null
+                    && router.keepsBack(a.address())
+                    && others(a.address()).isEmpty());
+    router.troubles().forEach(trouble -> all.add(problem(trouble).criticalIf(unrouted)));
+    addresses.stream().filter(Announcement::troubled).map(this::problem).forEach(all::add);
+    return all;
+  }
+
+  private static Problem problem(RouterView.Trouble trouble) {
+    ProblemCode code =
+        switch (trouble.kind()) {
+          case UNREACHABLE -> ProblemCode.ROUTER_UNREACHABLE;
+          case SESSION_DOWN -> ProblemCode.ROUTER_SESSION_DOWN;
+          case NOT_EXPORTED -> ProblemCode.ROUTE_NOT_EXPORTED;
+        };
+    Subject subject =
+        trouble.session().isEmpty()
+            ? Subject.DIRECTOR
+            : Subject.of(Subject.Kind.SESSION, trouble.session());
+    return code.of(subject, trouble.diagnosis().prefixed("announce: "));
+  }
+
+  private Problem problem(Announcement a) {
+    String state =
+        a.announced() == null
+            ? " is withdrawn: "
+            : " has the class " + RouteClass.word(a.announced()) + ": ";
+    return ProblemCode.ANNOUNCEMENT_DEGRADED
+        .of(
+            Subject.address(a.address()),
+            a.reason().prefixed("announce: " + Addresses.text(a.address()) + state))
+        .criticalIf(a.announced() == null && others(a.address()).isEmpty());
   }
 
   /**
@@ -106,22 +131,21 @@ public record AnnounceReports(
    *
    * @param signs that clients are not served, of whatever address
    */
-  public @Nullable WhyAnnounced why(
-      @Nullable InetAddress address, List<Symptom> signs, SentenceNames names) {
+  public @Nullable WhyAnnounced why(@Nullable InetAddress address, List<Symptom> signs) {
     return addresses.stream()
         .filter(a -> a.address().equals(address))
         .findFirst()
-        .map(a -> why(a, signs, names))
+        .map(a -> why(a, signs))
         .orElse(null);
   }
 
-  private WhyAnnounced why(Announcement a, List<Symptom> signs, SentenceNames names) {
-    AnnounceReport.Address told = report(a, names);
+  private WhyAnnounced why(Announcement a, List<Symptom> signs) {
+    AnnounceReport.Address told = report(a);
     List<Why.Term> chain = new ArrayList<>();
     for (Condition c : a.conditions()) {
-      chain.add(new Why.Term(c.name(), c.equals(a.decisive()), names.in(c.text())));
+      chain.add(term(c.name(), c.equals(a.decisive()), new Diagnosis(c.text(), c.remedy())));
     }
-    chain.add(new Why.Term("export", false, export(told)));
+    chain.add(term("export", false, export(told)));
     if (peers != null) {
       chain.add(
           new Why.Term(
@@ -137,26 +161,29 @@ public record AnnounceReports(
         a.history().stream()
             .map(c ->
                 new WhyAnnounced.Change(
-                    time(c.at()),
-                    RouteClass.word(c.what().from()),
-                    RouteClass.word(c.what().to()),
-                    names.in(c.what().cause())))
+                    time(c.at()), RouteClass.word(c.from()), RouteClass.word(c.to()), c.cause()))
             .toList(),
         signs.stream().filter(sign -> told.address().equals(sign.vip())).toList());
   }
 
-  private String export(AnnounceReport.Address told) {
+  private static Why.Term term(String name, boolean decides, Diagnosis found) {
+    return new Why.Term(
+        name, decides, found.fact(), found.remedy().isEmpty() ? null : found.remedy());
+  }
+
+  private Diagnosis export(AnnounceReport.Address told) {
     if (!told.exportedTo().isEmpty()) {
-      return settings.routingDaemon()
-          + " exports it to "
-          + String.join(", ", told.exportedTo())
-          + (told.aggregate() == null
-              ? ""
-              : ", but only in " + told.aggregate() + ", which has no class");
+      return Diagnosis.of(
+          settings.routingDaemon()
+              + " exports it to "
+              + String.join(", ", told.exportedTo())
+              + (told.aggregate() == null
+                  ? ""
+                  : ", but only in " + told.aggregate() + ", which has no class"));
     }
     return router.troubles().isEmpty()
-        ? settings.routingDaemon() + " has not been seen to export it"
-        : router.troubles().getFirst();
+        ? Diagnosis.of(settings.routingDaemon() + " has not been seen to export it")
+        : router.troubles().getFirst().diagnosis();
   }
 
   private static String time(Instant at) {

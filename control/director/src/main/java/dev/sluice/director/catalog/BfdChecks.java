@@ -3,6 +3,7 @@ package dev.sluice.director.catalog;
 import dev.sluice.config.model.check.BfdCheck;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.HashMap;
 import java.util.Map;
@@ -31,15 +32,15 @@ public final class BfdChecks {
   }
 
   /** A service's servers whose session is down, with the reason. */
-  public Map<RealKey, String> lost(VirtualServer service) {
-    Map<RealKey, String> lost = new HashMap<>();
+  public Map<RealKey, Diagnosis> lost(VirtualServer service) {
+    Map<RealKey, Diagnosis> lost = new HashMap<>();
     for (RealServer real : service.realServers()) {
       for (BfdCheck check : real.bfdChecks()) {
         String evidence = down.get(check.bfdInstance());
         if (evidence != null) {
           lost.put(
               new RealKey(real.address(), real.port()),
-              SUBJECT + check.bfdInstance() + " is down: " + evidence);
+              Diagnosis.of(SUBJECT + check.bfdInstance() + " is down: " + evidence));
         }
       }
     }
@@ -60,7 +61,7 @@ public final class BfdChecks {
   }
 
   /** Whether a server is unusable because of its session, and not because of the plane. */
-  public static boolean isReason(String unusable) {
-    return unusable.startsWith(SUBJECT);
+  public static boolean isReason(Diagnosis unusable) {
+    return unusable.fact().startsWith(SUBJECT);
   }
 }

@@ -8,6 +8,7 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolEvent;
 import dev.sluice.lvs.pool.PoolInput;
@@ -127,7 +128,7 @@ final class Pools {
   }
 
   /** Tells a pool which of its servers cannot be used, with the reason. */
-  void unusable(ServicePool pool, Map<RealKey, String> servers, long now) {
+  void unusable(ServicePool pool, Map<RealKey, Diagnosis> servers, long now) {
     if (!servers.isEmpty() || pool.hasUnusable()) {
       step(pool.key(), new PoolInput.Unusable(servers), now);
     }

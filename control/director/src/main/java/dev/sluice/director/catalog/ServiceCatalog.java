@@ -3,9 +3,11 @@ package dev.sluice.director.catalog;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
@@ -27,7 +29,7 @@ public final class ServiceCatalog {
   private final PassiveChecks passive;
   private final Pools pools;
   private ServicePlan plan = ServicePlan.of(Configuration.empty(), false, false);
-  private Map<VirtualServer.Key, Map<RealKey, String>> manualUnusable = Map.of();
+  private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
   private long changes;
   private long tableChanges;
@@ -66,7 +68,7 @@ public final class ServiceCatalog {
   }
 
   /** Takes the servers of ipvsadm's services that no packet can reach. */
-  void manualUnusable(Map<VirtualServer.Key, Map<RealKey, String>> servers) {
+  void manualUnusable(Map<VirtualServer.Key, Map<RealKey, Diagnosis>> servers) {
     if (!servers.equals(manualUnusable)) {
       manualUnusable = servers;
       tableChanges++;
@@ -128,6 +130,11 @@ public final class ServiceCatalog {
   /** The plan that runs. */
   public ServicePlan plan() {
     return plan;
+  }
+
+  /** The names in that plan. */
+  public NameLookup names() {
+    return new NameLookup(plan);
   }
 
   /** The pools, in the order of the configuration. */

@@ -142,7 +142,7 @@ public final class ServiceFlow {
    * for a quarter of its time, and has the rest for commands.
    */
   public void on(Input.TableApplied applied, Moment now) {
-    TableResult news = plane.on(applied);
+    TableResult news = plane.on(applied, catalog.names());
     if (resultWanted) {
       result = news;
       resultWanted = false;

@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -109,6 +110,11 @@ public final class ServiceSources {
   /** The services that are to run, but for those of ipvsadm. */
   public ServicePlan plan() {
     return plan;
+  }
+
+  /** The names in that plan. */
+  public NameLookup names() {
+    return new NameLookup(plan);
   }
 
   /** The same without the runtime overrides. */

@@ -5,6 +5,7 @@ import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
@@ -92,11 +93,11 @@ final class UnusableServers {
   }
 
   /** Takes the plane's answer. */
-  void on(Map<VirtualServer.Key, Map<RealKey, String>> found, long now) {
+  void on(Map<VirtualServer.Key, Map<RealKey, Diagnosis>> found, long now) {
     for (VirtualServer.Key key : asked) {
       ServicePool pool = catalog.pool(key);
       if (pool != null) {
-        Map<RealKey, String> servers = sessions.lost(pool.config());
+        Map<RealKey, Diagnosis> servers = sessions.lost(pool.config());
         servers.putAll(found.getOrDefault(key, Map.of()));
         catalog.pools().unusable(pool, servers, now);
       }

@@ -4,6 +4,7 @@ import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.PeerResult.State;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.override.OverrideValues;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,13 +36,15 @@ final class Confirmations {
   private static final long PATIENCE = Timing.SILENCE + Moment.SECOND;
 
   private final Peers peers;
+  private final Supplier<NameLookup> names;
   private final Outbox out;
   private final List<Command> waiting = new ArrayList<>();
 
   private record Command(long number, List<SharedChange> changes, String site, long deadline) {}
 
-  Confirmations(Peers peers, Outbox out) {
+  Confirmations(Peers peers, Supplier<NameLookup> names, Outbox out) {
     this.peers = peers;
+    this.names = names;
     this.out = out;
   }
 
@@ -122,12 +126,13 @@ final class Confirmations {
             && (behind == null || behind.toNanos() < Timing.SILENCE));
   }
 
-  private static PeerResult confirmation(Peer peer, Command command) {
+  private PeerResult confirmation(Peer peer, Command command) {
     SharedChanges theirs = changesOf(peer);
     DirectorSummary summary = peer.summary();
     if (theirs == null || summary == null) {
       return unconfirmed(peer);
     }
+    NameLookup lookup = names.get();
     String problem = theirs.planeFault().isEmpty() ? null : theirs.planeFault();
     for (SharedChange change : command.changes) {
       SharedChange there = theirs.known().decisive(change.item());
@@ -136,9 +141,9 @@ final class Confirmations {
       }
       String skipped = theirs.skipped().get(there.item());
       if (!Objects.equals(there.value(), change.value())) {
-        problem = OverrideValues.text(there) + " has replaced it";
+        problem = OverrideValues.text(there, lookup) + " has replaced it";
       } else if (skipped != null) {
-        problem = change.item().subject() + ": " + skipped;
+        problem = OverrideValues.label(change.item(), lookup) + ": " + skipped;
       }
     }
     return result(peer, problem == null ? State.APPLIED : State.SKIPPED, problem);

@@ -1,10 +1,12 @@
 package dev.sluice.director.cluster;
 
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ClusterServices;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -35,6 +37,7 @@ public final class KubernetesRole {
   private final Outbox out;
 
   private Map<InetAddress, String> bars = Map.of();
+  private final Map<InetAddress, String> remedies = new HashMap<>();
   private long allocatesFrom = Moment.NEVER;
   private boolean allocates;
 
@@ -55,14 +58,19 @@ public final class KubernetesRole {
 
   /** Compares the Services with those of the peers; before VRRP is told of its holds. */
   public void compare() {
+    remedies.clear();
     Map<InetAddress, String> next = cluster.outdated(addresses::isMastered);
     for (Peer peer : peers.all()) {
       PeerReport.Kubernetes theirs = reportOf(peer);
       InetAddress carrier = theirs == null || theirs.addresses() == 0 ? null : theirs.carrier();
-      String reason = theirs == null || carrier == null ? null : lack(peer, theirs, carrier);
+      Diagnosis reason = theirs == null || carrier == null ? null : lack(peer, theirs, carrier);
       if (carrier != null && reason != null) {
         Map<InetAddress, String> more = new HashMap<>(next);
-        cluster.addressesBeside(carrier).forEach(address -> more.putIfAbsent(address, reason));
+        for (InetAddress address : cluster.addressesBeside(carrier)) {
+          if (more.putIfAbsent(address, reason.fact()) == null) {
+            remedies.put(address, reason.remedy());
+          }
+        }
         next = more;
       }
     }
@@ -72,29 +80,36 @@ public final class KubernetesRole {
   }
 
   /** Why a peer's Services may be missing here; null: they are not. */
-  private @Nullable String lack(Peer peer, PeerReport.Kubernetes theirs, InetAddress carrier) {
+  private @Nullable Diagnosis lack(Peer peer, PeerReport.Kubernetes theirs, InetAddress carrier) {
     if (!cluster.isCarriedWith(carrier)) {
-      return peer.label()
-          + " serves Kubernetes Services in this instance; copy its block 'kubernetes', or remove"
-          + " it there, too";
+      return new Diagnosis(
+          peer.label() + " serves Kubernetes Services in this instance",
+          "copy its block 'kubernetes', or remove it there, too");
     }
     // A master stays: the peer may be the one that lags.
     if (addresses.isMastered(carrier) || theirs.digest() == cluster.digest()) {
       return null;
     }
     if (!cluster.isConnected()) {
-      return "it has lost the API server, and " + peer.label() + " has other Kubernetes Services";
+      return new Diagnosis(
+          "it has lost the API server, and " + peer.label() + " has other Kubernetes Services",
+          ProblemCode.KUBERNETES_UNREACHABLE.remedy());
     }
     return cluster.count() == 0 && theirs.connected()
-        ? "it has none of the Kubernetes Services of "
-            + peer.label()
-            + "; compare the two blocks 'kubernetes'"
+        ? new Diagnosis(
+            "it has none of the Kubernetes Services of " + peer.label(),
+            "compare the two blocks 'kubernetes'")
         : null;
   }
 
   /** The addresses that it must not take from a living master, with the reason. */
   public Map<InetAddress, String> bars() {
     return bars;
+  }
+
+  /** The remedy for one of them. */
+  public String remedy(InetAddress address) {
+    return remedies.getOrDefault(address, ProblemCode.KUBERNETES_UNREACHABLE.remedy());
   }
 
   /**

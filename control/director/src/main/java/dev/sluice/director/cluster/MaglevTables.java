@@ -1,5 +1,8 @@
 package dev.sluice.director.cluster;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
@@ -93,7 +96,7 @@ public final class MaglevTables {
     }
     due = false;
     if (!peers.runs() || plane.placement() == null) {
-      agreement.look(List.of(), List.of(), now.nanos());
+      agreement.look(List.of(), List.of(), catalog.names(), now.nanos());
       shareAll("there are no tables to compare");
       return;
     }
@@ -109,7 +112,10 @@ public final class MaglevTables {
       shareAll(hindrance);
     }
     agreement.look(
-        digests, peers.all().stream().filter(peer -> !isOfOtherSite(peer)).toList(), now.nanos());
+        digests,
+        peers.all().stream().filter(peer -> !isOfOtherSite(peer)).toList(),
+        catalog.names(),
+        now.nanos());
   }
 
   private List<TableDigest> digests() {
@@ -201,19 +207,20 @@ public final class MaglevTables {
                 way -> way.stage() != SyncSnapshot.Stage.IN_STEP || peers.isKnownAfter(way, since));
   }
 
-  /** The directors that choose other servers or lack a peer line, a sentence each. */
-  public List<String> warnings() {
-    List<String> all = new ArrayList<>(agreement.warnings());
+  /** The directors that choose other servers or lack a peer line. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>(agreement.problems());
     // A peer that we do not reach may be the one that connects from another address.
     if (peers.all().stream().noneMatch(p -> p.taking().stage() == SyncSnapshot.Stage.APART)) {
       for (InetAddress address : peers.unnamed()) {
         String other = Addresses.text(address);
         all.add(
-            other
-                + " receives our connections but has no peer line here, so we do not receive its"
-                + " own; remedy: add 'peer "
-                + other
-                + "' to the block, and reload");
+            ProblemCode.SYNC_PEER_MISSING.of(
+                Subject.peer(address, null),
+                "connection_sync: "
+                    + other
+                    + " receives our connections but has no peer line here, so we do not receive its own",
+                "add 'peer " + other + "' to the block, and reload"));
       }
     }
     return all;

@@ -1,6 +1,9 @@
 package dev.sluice.director.cluster;
 
 import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
@@ -11,6 +14,7 @@ import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.OverrideValues;
 import dev.sluice.director.override.Overrides;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
@@ -91,7 +95,7 @@ public final class SharedOverrides {
     this.peers = peers;
     this.origin = origin;
     this.out = out;
-    this.confirmations = new Confirmations(peers, out);
+    this.confirmations = new Confirmations(peers, sources::names, out);
   }
 
   /** Takes the running configuration. Without the line, what is known is kept for its return. */
@@ -232,12 +236,13 @@ public final class SharedOverrides {
   }
 
   private void report(List<Conflict> conflicts) {
+    NameLookup names = sources.names();
     for (Conflict c : conflicts.subList(0, Math.min(conflicts.size(), NAMED_CONFLICTS))) {
       out.event(
           new JournalEvent.ChangeLost(
               c.loser().item().subject(),
-              OverrideValues.text(c.loser()),
-              OverrideValues.text(c.winner())));
+              OverrideValues.text(c.loser(), names),
+              OverrideValues.text(c.winner(), names)));
     }
     if (conflicts.size() > NAMED_CONFLICTS) {
       String rest = "each of " + (conflicts.size() - NAMED_CONFLICTS) + " more changes";
@@ -266,7 +271,7 @@ public final class SharedOverrides {
     var changes =
         new ArrayList<>(
             OverrideText.differences(before.over(touched, now), next.over(touched, now)));
-    changes.addAll(OverrideText.deadlines(before, next));
+    changes.addAll(OverrideText.deadlines(before, next, file));
     if (!changes.isEmpty()) {
       String by = result.authors().stream().limit(3).collect(Collectors.joining(", "));
       out.add(new Effect.OverridesShared(by, changes));
@@ -312,24 +317,41 @@ public final class SharedOverrides {
     return confirmations.recipients(items, site);
   }
 
-  /** The peers that do not share changes, and changes that are refused here, a sentence each. */
-  public List<String> warnings() {
+  /** The peers that do not share changes, and changes that are refused here. */
+  public List<Problem> problems() {
     if (!enabled) {
       return List.of();
     }
-    List<String> all = new ArrayList<>();
+    List<Problem> all = new ArrayList<>();
     for (PeerResult peer :
         confirmations.recipients(Set.of(new Item(Item.ANY, "", "", Aspect.ADMIN)), site)) {
       if (peer.state() == PeerResult.State.NOT_SHARING) {
-        all.add(peer.label() + " does not share changes: " + peer.reason());
+        all.add(
+            ProblemCode.CHANGES_NOT_SHARED.of(
+                new Subject(Subject.Kind.PEER, peer.address(), peer.name()),
+                peer.label() + " does not share changes",
+                Objects.requireNonNullElse(peer.reason(), "")));
       }
     }
+    NameLookup names = sources.names();
+    Map<Subject, String> refused = new LinkedHashMap<>();
     known.all().stream()
         .filter(
             c -> !skipped.getOrDefault(c.item(), SharedChanges.ABSENT).equals(SharedChanges.ABSENT))
         .limit(NAMED_CONFLICTS)
-        .forEach(
-            c -> all.add(OverrideValues.text(c) + " is refused here: " + skipped.get(c.item())));
+        .forEach(c ->
+            refused.merge(
+                subject(c.item(), names),
+                OverrideValues.text(c, names) + " is refused here: " + skipped.get(c.item()),
+                (one, other) -> one + "; " + other));
+    refused.forEach((subject, text) -> all.add(ProblemCode.CHANGE_REFUSED.of(subject, text)));
     return all;
+  }
+
+  private static Subject subject(Item item, NameLookup names) {
+    return item.real().isEmpty()
+        ? new Subject(
+            Subject.Kind.SERVICE, item.service(), names.ofIds(item.service(), null).service())
+        : new Subject(Subject.Kind.SERVER, item.real(), names.ofIds(Item.ANY, item.real()).real());
   }
 }

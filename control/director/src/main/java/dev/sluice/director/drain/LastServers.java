@@ -3,6 +3,7 @@ package dev.sluice.director.drain;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.ServerSelection;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
@@ -52,6 +53,7 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
         }
       }
     }
+    var names = new NameLookup(plan);
     var warnings = new ArrayList<String>();
     for (var entry : leaving.entrySet()) {
       ServicePool pool = pools.apply(entry.getKey());
@@ -69,11 +71,12 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
       if (healthy < wanted) {
         return new LastServers(
             "%s would have %d healthy server%s left, and %d must stay: nothing was changed; 'sluice why service %s' shows the others"
-                .formatted(pool.key(), healthy, healthy == 1 ? "" : "s", wanted, pool.key()),
+                .formatted(
+                    names.label(pool.key()), healthy, healthy == 1 ? "" : "s", wanted, pool.key()),
             null);
       }
       if (after.size() < before.size()) {
-        warning(status, after).ifPresent(warnings::add);
+        warning(names.label(pool.key()), status, after).ifPresent(warnings::add);
       }
     }
     int more = warnings.size() - NAMED;
@@ -95,12 +98,13 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
     };
   }
 
-  private static Optional<String> warning(PoolStatus service, List<PoolStatus.Real> left) {
+  private static Optional<String> warning(
+      String label, PoolStatus service, List<PoolStatus.Real> left) {
     String sorry = "the sorry server gets its new clients";
     if (left.isEmpty()) {
       return Optional.of(
           "warning: this takes out the last healthy server of "
-              + service.key()
+              + label
               + ": "
               + (service.sorry() == null ? "new clients are not served" : sorry));
     }
@@ -108,7 +112,7 @@ public record LastServers(@Nullable String refusal, @Nullable String warning) {
     return service.quorumUp() && weight < service.quorum() - service.hysteresis()
         ? Optional.of(
             "warning: this takes "
-                + service.key()
+                + label
                 + " below its quorum of "
                 + service.quorum()
                 + (service.sorry() == null ? "" : ": " + sorry))

@@ -1,5 +1,8 @@
 package dev.sluice.director.drain;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.sync.DirectorSummary;
@@ -73,12 +76,14 @@ public final class OtherSites {
             .toList();
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
+  /** That no site is left, if so. */
+  public List<Problem> problems() {
     return drains.isSiteDrained() && areAllDrained()
         ? List.of(
-            "every site is drained (%s, %s): name servers find none healthy, and routers none to prefer; remedy: sluice undrain site NAME"
-                .formatted(drains.siteName(), String.join(", ", names())))
+            ProblemCode.ALL_SITES_DRAINED.of(
+                Subject.DIRECTOR,
+                "every site is drained (%s, %s): name servers find none healthy, and routers none to prefer"
+                    .formatted(drains.siteName(), String.join(", ", names()))))
         : List.of();
   }
 }

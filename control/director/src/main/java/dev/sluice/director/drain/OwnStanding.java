@@ -1,5 +1,8 @@
 package dev.sluice.director.drain;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.election.Instances;
@@ -43,16 +46,16 @@ public record OwnStanding(
         .orElse(null);
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
+  /** That no director is left, if so. */
+  public List<Problem> problems() {
     List<DirectorSummary> others =
         peers.all().stream().map(SyncSnapshot.Peer::summary).filter(Objects::nonNull).toList();
     return drainedSince() != null
             && !others.isEmpty()
             && others.stream().allMatch(its -> its.standing() != null && its.standing().drained())
         ? List.of(
-            "every director is drained, and one of them serves anyway; remedy: 'sluice"
-                + " undrain director' on one that stays")
+            ProblemCode.ALL_DIRECTORS_DRAINED.of(
+                Subject.DIRECTOR, "every director is drained, and one of them serves anyway"))
         : List.of();
   }
 }

@@ -387,8 +387,8 @@ public final class ServerDrains {
             .map(id -> watched.containsKey(id) ? watched.get(id) : new WatchedServer(id))
             .toList();
     return switch (until) {
-      case DRAINED -> new WaitAnswers(peerUse).drained(servers, sharesChanges);
-      case UP -> new WaitAnswers(peerUse).up(servers, this::isSuspended);
+      case DRAINED -> new WaitAnswers(peerUse, sources.names()).drained(servers, sharesChanges);
+      case UP -> new WaitAnswers(peerUse, sources.names()).up(servers, this::isSuspended);
     };
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.director.drain;
 
 import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.sync.ServerUse.Admission;
 import dev.sluice.sync.ServerUse.Row;
 import dev.sluice.sync.ServerUse.ServerId;
@@ -15,11 +16,17 @@ final class WaitAnswers {
   private static final int MOST = 5;
 
   private final PeerUse peers;
+  private final NameLookup names;
   private final Set<String> waitingFor = new LinkedHashSet<>();
   private final Set<String> notes = new LinkedHashSet<>();
 
-  WaitAnswers(PeerUse peers) {
+  WaitAnswers(PeerUse peers, NameLookup names) {
     this.peers = peers;
+    this.names = names;
+  }
+
+  private String label(ServerId id) {
+    return names.label(id.service(), id.server()) + " of " + names.label(id.service());
   }
 
   /** Whether no director has a connection to them. */
@@ -27,7 +34,12 @@ final class WaitAnswers {
     for (WatchedServer server : servers) {
       if (server.admin() == null) {
         return new ServerWaitAnswer(
-            false, true, 0, 0, List.of(server.id + " is not drained on this director"), List.of());
+            false,
+            true,
+            0,
+            0,
+            List.of(label(server.id) + " is not drained on this director"),
+            List.of());
       }
     }
     long cutOff = servers.stream().mapToLong(s -> s.cutOff).sum();
@@ -74,7 +86,7 @@ final class WaitAnswers {
     if (!server.serves && !peers.isShared()) {
       notes.add(
           "this director does not have the address of "
-              + server.id.service()
+              + names.label(server.id.service())
               + ", and cannot count another one's connections without connection_sync");
     }
     for (PeerUse.Director peer : peers.reporting()) {
@@ -84,7 +96,7 @@ final class WaitAnswers {
         // Without share_changes, a script drains the directors in turn, and must get to the next.
         (sharesChanges && row.serves() ? waitingFor : notes)
             .add(
-                server.id.server()
+                names.label(server.id.service(), server.id.server())
                     + " is not drained on "
                     + peer.name()
                     + (row.serves()
@@ -100,7 +112,7 @@ final class WaitAnswers {
       boolean leftToPeers =
           server.admin() == null && suspended.test(server.id) && !server.servingPeers.isEmpty();
       if (server.admission != Admission.READY && !leftToPeers) {
-        waitingFor.add(server.id + " " + server.obstacle);
+        waitingFor.add(label(server.id) + " " + server.obstacle);
       }
       for (PeerUse.Director peer : peers.reporting()) {
         Row row = peer.row(server.id);
@@ -108,9 +120,9 @@ final class WaitAnswers {
           waitingFor.add(peer.name() + " has not reported yet");
         } else if (row.admission() == Admission.OUT) {
           (row.serves() ? waitingFor : notes)
-              .add(server.id + " is still drained on " + peer.name());
+              .add(label(server.id) + " is still drained on " + peer.name());
         } else if (row.admission() == Admission.NOT_READY && row.serves()) {
-          waitingFor.add(server.id + " is not up on " + peer.name());
+          waitingFor.add(label(server.id) + " is not up on " + peer.name());
         }
       }
     }

@@ -2,18 +2,23 @@ package dev.sluice.director.drift;
 
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.config.DriftAnswer.Difference;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.drift.LastingDifferences.Mismatch;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceDigests;
 import dev.sluice.sync.ServiceDigests.Setting;
@@ -189,7 +194,8 @@ public final class Drift {
             new JournalEvent.Sync(
                 drifted
                     ? new SyncEvent.ServicesAgree(peer.address())
-                    : new SyncEvent.ServicesDiffer(peer.address(), sentence(peer, its.lasting()))));
+                    : new SyncEvent.ServicesDiffer(
+                        peer.address(), diagnosis(peer, its.lasting()).sentence())));
       }
     }
     compared = next;
@@ -237,14 +243,16 @@ public final class Drift {
     return report == null ? null : report.services();
   }
 
-  private static String sentence(Peer peer, List<String> services) {
+  private Diagnosis diagnosis(Peer peer, List<String> services) {
     int others = services.size() - 1;
-    return services.getFirst()
-        + (others == 0 ? " differs" : " and " + others + " more differ")
-        + " between this director and "
-        + peer.label()
-        + ", so a failover would change how clients are served; remedy: run 'sluice diff --peer',"
-        + " then make the missing change or reload";
+    String first = services.getFirst();
+    return new Diagnosis(
+        ObjectNames.label(sources.names().ofIds(first, null).service(), first)
+            + (others == 0 ? " differs" : " and " + others + " more differ")
+            + " between this director and "
+            + peer.label()
+            + ", so a failover would change how clients are served",
+        "run 'sluice diff --peer', then make the missing change or reload");
   }
 
   /** What the peers hear; null: nothing is compared. */
@@ -258,13 +266,16 @@ public final class Drift {
     return its == null ? null : its.lasting();
   }
 
-  /** A sentence for each peer with such services. */
-  public List<String> warnings() {
-    List<String> all = new ArrayList<>();
+  /** A problem for each peer with such services. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
     for (Peer peer : peers.all()) {
       List<String> services = drifted(peer.address());
       if (services != null && !services.isEmpty()) {
-        all.add(sentence(peer, services));
+        all.add(
+            ProblemCode.PEER_SERVICES_DIFFER.of(
+                Subject.peer(peer.address(), peer.name()),
+                diagnosis(peer, services).prefixed("connection_sync: ")));
       }
     }
     return all;
@@ -315,10 +326,10 @@ public final class Drift {
   }
 
   private List<Difference> named(List<Difference> differences) {
-    var names = new SentenceNames(sources.plan());
+    NameLookup names = sources.names();
     List<Difference> all = new ArrayList<>();
     for (Difference d : differences) {
-      ServerNames its = names.of(d.service(), d.real());
+      ServerNames its = names.ofIds(d.service(), d.real());
       all.add(
           new Difference(
               d.service(), d.real(), d.setting(), d.here(), d.there(), its.service(), its.real()));

@@ -1,5 +1,8 @@
 package dev.sluice.director.election;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.cluster.Routers;
@@ -220,16 +223,14 @@ public final class Instances {
         .orElse(null);
   }
 
-  /**
-   * The instances that cannot forward, a sentence each. A missing plane has a warning of its own.
-   */
-  public List<String> warnings() {
-    List<String> all = new ArrayList<>();
+  /** The instances that cannot forward. A missing plane is a problem of its own. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
     for (Instance instance :
         (loader.isOpen() || !loader.isWanted()) && anyBarred() ? all() : List.<Instance>of()) {
       InetAddress address = unforwarded(instance);
       if (address != null) {
-        all.add(
+        String summary =
             "%s cannot forward %s, %s: %s"
                 .formatted(
                     instance.name(),
@@ -239,7 +240,11 @@ public final class Instances {
                         : "and so does not preempt a running master",
                     loader.isOpen() && plane.noteExplains(address)
                         ? "the warning about the plane says why"
-                        : holds.unforwarded().get(address)));
+                        : holds.unforwarded().get(address));
+        all.add(
+            ProblemCode.CANNOT_FORWARD
+                .of(subject(instance), summary, readiness.remedy(address))
+                .criticalIf(instance.state() == VrrpState.MASTER));
       }
     }
     if (quorums.isOutdone()) {
@@ -248,7 +253,11 @@ public final class Instances {
     return all;
   }
 
-  private Optional<String> shortfall(Instance instance) {
+  private static Subject subject(Instance instance) {
+    return Subject.of(Subject.Kind.INSTANCE, instance.name());
+  }
+
+  private Optional<Problem> shortfall(Instance instance) {
     String state =
         instance.state() == VrrpState.MASTER
             ? " is still MASTER, as no backup can serve all that it serves ("
@@ -257,9 +266,7 @@ public final class Instances {
         .flatMap(address -> Stream.ofNullable(quorums.shortfall(address)))
         .findFirst()
         .map(why ->
-            instance.name()
-                + state
-                + why
-                + ", and a peer has it); remedy: restore this director's way to the servers");
+            ProblemCode.QUORUM_BEHIND_PEER.of(
+                subject(instance), instance.name() + state + why + ", and a peer has it)"));
   }
 }

@@ -8,7 +8,6 @@ import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.cluster.Peers;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.director.readiness.Readiness;
@@ -254,7 +253,7 @@ public final class QuorumTracking {
         gap == null
             ? " has had its quorum back for less than " + HOLD_NANOS / Moment.SECOND + " s"
             : gap.lost() ? " has lost its quorum here" : " has not proven its quorum here yet";
-    return new SentenceNames(catalog.plan()).in("track_quorum: " + service + state);
+    return "track_quorum: " + catalog.names().label(service) + state;
   }
 
   /** The addresses for which this director must not preempt, each with the reason. */

@@ -1,6 +1,8 @@
 package dev.sluice.director.event;
 
 import dev.sluice.announce.AnnounceEvent;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.DiscoveryEvent;
@@ -110,6 +112,15 @@ public sealed interface JournalEvent {
 
   /** It is seen no longer. */
   record SignGone(Explanation sign) implements JournalEvent {}
+
+  /** A problem has appeared. */
+  record ProblemBegan(Problem problem) implements JournalEvent {}
+
+  /** A problem has another severity than before. */
+  record ProblemChanged(Severity from, Problem problem) implements JournalEvent {}
+
+  /** The cause of a problem is gone. */
+  record ProblemEnded(Problem problem) implements JournalEvent {}
 
   /** The plane's table changed. */
   record PlaneChanged(int added, int changed, int removed) implements JournalEvent {}

@@ -1,5 +1,8 @@
 package dev.sluice.director.floating;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.FloatingReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.FloatingAddress;
@@ -7,13 +10,16 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.Remedies;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -38,7 +44,7 @@ public final class FloatingAddresses {
   private static final class Entry {
     final AddressLoop loop;
     VrrpInstance instance;
-    Map<Troubles.Kind, String> troubles = Map.of();
+    Map<Troubles.Kind, Diagnosis> troubles = Map.of();
 
     Entry(AddressLoop loop, VrrpInstance instance) {
       this.loop = loop;
@@ -128,12 +134,12 @@ public final class FloatingAddresses {
   }
 
   private void tellTroubles(Entry entry) {
-    Map<Troubles.Kind, String> before = entry.troubles;
+    Map<Troubles.Kind, Diagnosis> before = entry.troubles;
     InetAddress address = entry.loop.settings().address();
     entry.troubles = Troubles.of(entry.loop, now);
-    entry.troubles.forEach((kind, text) -> {
+    entry.troubles.forEach((kind, found) -> {
       if (!before.containsKey(kind)) {
-        out.event(new JournalEvent.Floating(new FloatingEvent.Trouble(address, text)));
+        out.event(new JournalEvent.Floating(new FloatingEvent.Trouble(address, found.sentence())));
       }
     });
     if (entry.troubles.isEmpty() && !before.isEmpty()) {
@@ -177,7 +183,8 @@ public final class FloatingAddresses {
     return unconfirmed(instances)
         .filter(loop -> !loop.settings().switchoverWait().isZero())
         .map(loop ->
-            name(loop) + Troubles.late(loop, (now - loop.unconfirmedSince()) / Moment.SECOND))
+            name(loop)
+                + Troubles.late(loop, (now - loop.unconfirmedSince()) / Moment.SECOND).sentence())
         .findFirst()
         .orElse(null);
   }
@@ -189,14 +196,28 @@ public final class FloatingAddresses {
   /** All addresses, for the status. */
   public List<FloatingReport> reports() {
     return entries.values().stream()
-        .map(entry -> entry.loop.report(List.copyOf(entry.troubles.values())))
+        .map(entry ->
+            entry.loop.report(entry.troubles.values().stream().map(Diagnosis::sentence).toList()))
         .toList();
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
-    return entries.values().stream()
-        .flatMap(entry -> entry.troubles.values().stream().map(text -> name(entry.loop) + text))
-        .toList();
+  /** The problems of all addresses. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
+    for (Entry entry : entries.values()) {
+      Map<ProblemCode, List<Diagnosis>> byCode = new LinkedHashMap<>();
+      entry.troubles.forEach(
+          (kind, found) -> byCode.computeIfAbsent(kind.code(), _ -> new ArrayList<>()).add(found));
+      // A former master may only have missed the move.
+      boolean undelivered =
+          entry.loop.role() != AddressLoop.Role.OTHER
+              || entry.troubles.containsKey(Troubles.Kind.MISPLACED);
+      Subject subject = Subject.address(entry.loop.settings().address());
+      byCode.forEach((code, found) ->
+          all.add(
+              code.of(subject, Remedies.joined(found).prefixed(name(entry.loop)))
+                  .criticalIf(undelivered && code == ProblemCode.FLOATING_NOT_MOVED)));
+    }
+    return all;
   }
 }

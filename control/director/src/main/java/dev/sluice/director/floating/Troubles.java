@@ -3,8 +3,10 @@ package dev.sluice.director.floating;
 import dev.sluice.announce.provider.ProviderAnswer.Holder;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.director.port.Moment;
+import dev.sluice.linux.Diagnosis;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -22,13 +24,21 @@ final class Troubles {
     SLOW,
     MISPLACED,
     STRANGER,
-    CONTESTED
+    CONTESTED;
+
+    ProblemCode code() {
+      return switch (this) {
+        case READ, TAKE, CHECK -> ProblemCode.FLOATING_API_FAILED;
+        case SLOW, MISPLACED -> ProblemCode.FLOATING_NOT_MOVED;
+        case STRANGER, CONTESTED -> ProblemCode.FLOATING_CONTESTED;
+      };
+    }
   }
 
   private Troubles() {}
 
-  static Map<Kind, String> of(AddressLoop loop, long now) {
-    Map<Kind, String> all = new EnumMap<>(Kind.class);
+  static Map<Kind, Diagnosis> of(AddressLoop loop, long now) {
+    Map<Kind, Diagnosis> all = new EnumMap<>(Kind.class);
     failure(loop, ProviderCall.READ, "cannot ask who holds it")
         .ifPresent(text -> all.put(Kind.READ, text));
     failure(loop, ProviderCall.TAKE, "cannot take it").ifPresent(text -> all.put(Kind.TAKE, text));
@@ -43,10 +53,12 @@ final class Troubles {
     } else if (since == Moment.NEVER && isMisplaced(loop, now)) {
       all.put(
           Kind.MISPLACED,
-          "the master has not taken it; "
-              + whereabouts(loop)
-              + "; remedy: run 'sluice status' on the master"
-              + (loop.isHere() ? ", and check that it has the block and another server_id" : ""));
+          new Diagnosis(
+              "the master has not taken it; " + whereabouts(loop),
+              "run 'sluice status' on the master"
+                  + (loop.isHere()
+                      ? ", and check that it has the block and another server_id"
+                      : "")));
     }
     FloatingAddress settings = loop.settings();
     Holder read = loop.holder();
@@ -57,8 +69,9 @@ final class Troubles {
         && !settings.peerIds().contains(read.holder())) {
       all.put(
           Kind.STRANGER,
-          read.holder()
-              + " holds it, which is neither this director nor a peer_id; remedy: find out what assigned it there, or add the peer_id");
+          new Diagnosis(
+              read.holder() + " holds it, which is neither this director nor a peer_id",
+              "find out what assigned it there, or add the peer_id"));
     }
     if (loop.losses.count() > 0) {
       all.put(Kind.CONTESTED, contested(loop.losses));
@@ -66,9 +79,9 @@ final class Troubles {
     return all;
   }
 
-  private static Optional<String> failure(AddressLoop loop, ProviderCall call, String what) {
+  private static Optional<Diagnosis> failure(AddressLoop loop, ProviderCall call, String what) {
     return Optional.ofNullable(loop.failures.lasting(call))
-        .map(refused -> what + ": " + refused.message() + "; remedy: " + remedy(refused));
+        .map(refused -> new Diagnosis(what + ": " + refused.message(), remedy(refused)));
   }
 
   private static String remedy(Refused refused) {
@@ -82,17 +95,18 @@ final class Troubles {
   }
 
   /** Says that the provider has not followed VRRP. */
-  static String late(AddressLoop loop, long seconds) {
+  static Diagnosis late(AddressLoop loop, long seconds) {
     Refused last = loop.failures.last(ProviderCall.TAKE);
     boolean leaves = loop.role() == AddressLoop.Role.OTHER;
-    return "the provider has not confirmed its move to %s after %d s; %s%s"
-        .formatted(
-            leaves ? "the new master" : "this master",
-            seconds,
-            whereabouts(loop),
-            leaves
-                ? "; remedy: run 'sluice status' on the master"
-                : last == null ? "" : " (" + last.message() + ")");
+    String fact =
+        "the provider has not confirmed its move to %s after %d s; %s%s"
+            .formatted(
+                leaves ? "the new master" : "this master",
+                seconds,
+                whereabouts(loop),
+                leaves || last == null ? "" : " (" + last.message() + ")");
+    return new Diagnosis(
+        fact, leaves ? "run 'sluice status' on the master" : last == null ? "" : remedy(last));
   }
 
   private static boolean isMisplaced(AddressLoop loop, long now) {
@@ -119,18 +133,18 @@ final class Troubles {
             : "it was last seen at " + read.holder();
   }
 
-  private static String contested(Losses losses) {
+  private static Diagnosis contested(Losses losses) {
     String other = losses.lastTo();
     String what =
         other == null ? "it was unassigned from this master" : other + " took it from this master";
-    return what
-        + (losses.count() == 1
-            ? " within the last 10 min"
-            : " " + losses.count() + " times, so sluice waits before it takes it back")
-        + "; remedy: "
-        + (other == null
-            ? "find"
-            : "if that is a director, both are MASTER, so check why adverts do not arrive; otherwise find")
-        + " the person or program that moves the address";
+    return new Diagnosis(
+        what
+            + (losses.count() == 1
+                ? " within the last 10 min"
+                : " " + losses.count() + " times, so sluice waits before it takes it back"),
+        (other == null
+                ? "find"
+                : "if that is a director, both are MASTER, so check why adverts do not arrive; otherwise find")
+            + " the person or program that moves the address");
   }
 }

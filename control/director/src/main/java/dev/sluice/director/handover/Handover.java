@@ -11,7 +11,6 @@ import dev.sluice.director.handover.Stage.Flushing;
 import dev.sluice.director.handover.Stage.Judging;
 import dev.sluice.director.handover.Stage.Moving;
 import dev.sluice.director.handover.Stage.Preparing;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Effect.MoveInstances.Move;
@@ -145,7 +144,9 @@ public final class Handover {
     if (patient && !now.instances().isCurrent()) {
       return judging;
     }
-    var inquiry = new Inquiry(judging.question(), now.survey(), now.readiness().finder());
+    var inquiry =
+        new Inquiry(
+            judging.question(), now.survey(), now.readiness().finder(), now.sources().names());
     if (ordered == null) {
       Plan plan = giveWay.judge(inquiry);
       giveWay.tried(time);
@@ -350,8 +351,7 @@ public final class Handover {
   /** Ends the present order; there is no next stage. */
   private @Nullable Stage answer(Order.Outcome outcome) {
     if (ordered != null) {
-      var names = new SentenceNames(now.sources().plan());
-      out.add(new Effect.Answer(ordered.number(), Outcomes.named(outcome, names)));
+      out.add(new Effect.Answer(ordered.number(), outcome));
       ordered = null;
     }
     return null;

@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.cluster.ServiceSurvey;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.ServiceHealth;
@@ -20,12 +21,14 @@ final class Inquiry {
   private final long question;
   private final ServiceSurvey survey;
   private final AddressServices finder;
+  private final NameLookup names;
   private final IdentityHashMap<List<Service>, ServiceIndex> indexes = new IdentityHashMap<>();
 
-  Inquiry(long question, ServiceSurvey survey, AddressServices finder) {
+  Inquiry(long question, ServiceSurvey survey, AddressServices finder, NameLookup names) {
     this.question = question;
     this.survey = survey;
     this.finder = finder;
+    this.names = names;
   }
 
   /**
@@ -100,7 +103,7 @@ final class Inquiry {
     ServiceIndex there = services(taking);
     return there == null
         ? new Findings(List.of(), List.of(name(taking)))
-        : new Findings(ServiceComparison.losses(moving, name(taking), there), List.of());
+        : new Findings(ServiceComparison.losses(moving, name(taking), there, names), List.of());
   }
 
   /**
@@ -141,7 +144,7 @@ final class Inquiry {
     List<String> losses =
         served.of(lacking, finder).stream()
             .filter(service -> service.forwarded() && service.key().mark() == 0)
-            .map(s -> name(taking) + " lacks the address of " + s.key() + NOT_LISTED)
+            .map(s -> name(taking) + " lacks the address of " + names.label(s.key()) + NOT_LISTED)
             .toList();
     return new Findings(losses, List.of());
   }

@@ -5,7 +5,6 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
@@ -158,37 +157,5 @@ final class Outcomes {
             + "'";
     return new Order.Drained(
         new DirectorAnswer("nobody", moves, reason, plan.connections(), plan.addresses()));
-  }
-
-  /** An answer with the names of the services and servers that it mentions. */
-  static Order.Outcome named(Order.Outcome outcome, SentenceNames names) {
-    return switch (outcome) {
-      case Order.Failed _ -> outcome;
-      case Order.Switched(SwitchoverAnswer move) -> new Order.Switched(named(move, names));
-      case Order.Drained(DirectorAnswer a) ->
-          new Order.Drained(
-              new DirectorAnswer(
-                  a.result(),
-                  a.moves().stream().map(move -> named(move, names)).toList(),
-                  names.inOptional(a.reason()),
-                  names.inOptional(a.connections()),
-                  a.announced().stream().map(address -> named(address, names)).toList(),
-                  a.note()));
-    };
-  }
-
-  private static SwitchoverAnswer named(SwitchoverAnswer a, SentenceNames names) {
-    return new SwitchoverAnswer(
-        a.result(),
-        a.instances(),
-        a.master(),
-        a.tookMs(),
-        names.inOptional(a.reason()),
-        names.inOptional(a.connections()));
-  }
-
-  private static DirectorAnswer.Announced named(DirectorAnswer.Announced a, SentenceNames names) {
-    return new DirectorAnswer.Announced(
-        a.address(), a.state(), a.others(), names.inOptional(a.obstacle()));
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.ServiceHealth.Server;
 import dev.sluice.sync.ServiceHealth.Service;
@@ -23,11 +24,12 @@ final class ServiceComparison {
    *
    * @param successor the name of the director that takes the services
    */
-  static List<String> losses(List<Service> leaving, String successor, ServiceIndex there) {
+  static List<String> losses(
+      List<Service> leaving, String successor, ServiceIndex there, NameLookup names) {
     String place = successor.equals(THIS_DIRECTOR) ? "here" : "there";
     List<String> losses = new ArrayList<>();
     for (Service here : leaving) {
-      String loss = here.forwarded() ? loss(here, there.get(here.key()), place) : null;
+      String loss = here.forwarded() ? loss(here, there.get(here.key()), place, names) : null;
       if (loss != null) {
         losses.add(successor + " " + loss);
       }
@@ -35,34 +37,37 @@ final class ServiceComparison {
     return losses;
   }
 
-  private static @Nullable String loss(Service here, @Nullable Service there, String place) {
+  private static @Nullable String loss(
+      Service here, @Nullable Service there, String place, NameLookup names) {
     List<Server> living = here.servers().stream().filter(Server::up).toList();
     List<Server> busy = living.stream().filter(Server::busy).toList();
     if (there == null) {
-      return here.quorum() || !busy.isEmpty() ? "has no service " + here.key() : null;
+      return here.quorum() || !busy.isEmpty() ? "has no service " + names.label(here.key()) : null;
     }
     if (!there.forwarded()) {
-      return "cannot forward " + here.key();
+      return "cannot forward " + names.label(here.key());
     }
     if (here.quorum() && !there.quorum()) {
-      String servers = lacking(living, there, place);
-      return "has no quorum in " + here.key() + (servers == null ? "" : ": " + servers);
+      String servers = lacking(living, there, place, names);
+      return "has no quorum in "
+          + names.label(here.key())
+          + (servers == null ? "" : ": " + servers);
     }
-    String servers = lacking(busy, there, place);
+    String servers = lacking(busy, there, place, names);
     if (servers != null) {
-      return "would break connections of " + here.key() + ": " + servers;
+      return "would break connections of " + names.label(here.key()) + ": " + servers;
     }
-    List<String> unchecked = unchecked(here, there);
+    List<String> unchecked = unchecked(here, there, names);
     return unchecked.isEmpty()
         ? null
-        : "has no check result yet for " + some(unchecked, ", ") + " of " + here.key();
+        : "has no check result yet for " + some(unchecked, ", ") + " of " + names.label(here.key());
   }
 
   /**
    * The servers that clients would depend on, and that the successor only presumes to be up, as
    * after a start or a reload: those with connections, or all if none has passed its checks there.
    */
-  private static List<String> unchecked(Service here, Service there) {
+  private static List<String> unchecked(Service here, Service there, NameLookup names) {
     boolean all = isProven(here) && !isProven(there);
     Set<ServiceTable.RealKey> needed =
         here.servers().stream()
@@ -71,7 +76,7 @@ final class ServiceComparison {
             .collect(Collectors.toSet());
     return there.servers().stream()
         .filter(server -> server.presumed() && needed.contains(server.key()))
-        .map(server -> server.key().toString())
+        .map(server -> names.label(here.key(), server.key()))
         .toList();
   }
 
@@ -80,13 +85,17 @@ final class ServiceComparison {
   }
 
   /** Those of some servers that are missing or down at the successor; null: none is. */
-  private static @Nullable String lacking(List<Server> some, Service there, String place) {
+  private static @Nullable String lacking(
+      List<Server> some, Service there, String place, NameLookup names) {
     Map<ServiceTable.RealKey, Boolean> up = new HashMap<>();
     there.servers().forEach(server -> up.put(server.key(), server.up()));
     List<String> all =
         some.stream()
             .filter(server -> !up.getOrDefault(server.key(), false))
-            .map(s -> s.key() + (up.containsKey(s.key()) ? " is down " : " is missing ") + place)
+            .map(s ->
+                names.label(there.key(), s.key())
+                    + (up.containsKey(s.key()) ? " is down " : " is missing ")
+                    + place)
             .toList();
     return all.isEmpty() ? null : some(all, ", ");
   }

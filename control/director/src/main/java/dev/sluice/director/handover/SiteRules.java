@@ -7,10 +7,12 @@ import dev.sluice.announce.Announcement;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.handover.Plan.Direction;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
@@ -47,8 +49,9 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     SiteMove move = move();
     List<Announced> addresses = move.addresses();
     boolean asks = !order.force() && !now.drains().orders().drained(site);
-    List<String> doubts = now.site().doubts(site);
-    String obstacle = doubts.isEmpty() ? move.obstacle() : doubts.getFirst() + SiteMove.FORCE;
+    List<Problem> doubts = now.site().doubts(site);
+    String obstacle =
+        doubts.isEmpty() ? move.obstacle() : doubts.getFirst().sentence() + SiteMove.FORCE;
     if (asks && obstacle != null) {
       return refused(obstacle);
     }
@@ -180,6 +183,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     Set<InetAddress> announced = now.announced();
     boolean here = site.equals(now.drains().siteName());
     Site own = now.drains().site();
+    NameLookup names = now.sources().names();
     var affected = new ArrayList<String>();
     for (ServiceTable.Service service : now.services().inForce().services()) {
       if (inquiry.isOf(service.key(), announced)
@@ -191,10 +195,10 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
                     here
                         ? real.method() == ForwardingMethod.FULLNAT
                         : own == null || own.tiers().owns(real.key().address()))
-                .map(real -> real.key().toString())
+                .map(real -> names.label(service.key(), real.key()))
                 .toList();
         if (!servers.isEmpty()) {
-          affected.add(ServiceComparison.some(servers, ", ") + " of " + service.key());
+          affected.add(ServiceComparison.some(servers, ", ") + " of " + names.label(service.key()));
         }
       }
     }

@@ -4,6 +4,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import java.net.InetSocketAddress;
@@ -171,8 +172,9 @@ public final class OverrideEditor {
     for (ServiceOverride o :
         c.operation() == Operation.UNDRAIN ? all.values() : Set.<ServiceOverride>of()) {
       if (o.real() == null && o.admin() != null && concerns(c, o)) {
+        String service = ServiceNames.label(services(o.service()).getFirst());
         throw new IllegalArgumentException(
-            "all of " + o.service() + " is drained: 'sluice undrain service " + o.service() + "'");
+            "all of " + service + " is drained: 'sluice undrain service " + o.service() + "'");
       }
     }
     each(c, edit);
@@ -278,7 +280,7 @@ public final class OverrideEditor {
       if (running.containsKey(service.key())) {
         throw new IllegalArgumentException(
             "the service "
-                + service.key()
+                + ServiceNames.label(running.get(service.key()))
                 + " already exists: remove it first, or change its servers");
       }
       ServerAddresses.requireUnicast(service);
@@ -289,8 +291,13 @@ public final class OverrideEditor {
     VirtualServer service = service(c);
     InetSocketAddress place = ServerAddresses.toAdd(c.real(), service, written(service.key()));
     String name = Addresses.endpoint(place.getAddress(), place.getPort());
-    if (service.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(name))) {
-      throw new IllegalArgumentException(service.key() + " already has the real server " + name);
+    for (RealServer other : service.realServers()) {
+      if (ServiceNames.of(other).equals(name)) {
+        throw new IllegalArgumentException(
+            ServiceNames.label(service)
+                + " already has the real server "
+                + ServiceNames.label(other));
+      }
     }
     ServerAddresses.requireAddable(Objects.requireNonNull(written(service.key())), place);
     boolean written = isWritten(service.key(), name);

@@ -5,12 +5,16 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.ServiceIds;
+import dev.sluice.linux.ObjectNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Changes of services in words. */
@@ -149,9 +153,17 @@ public final class OverrideText {
             + (admin.equals("drain") ? "stays drained" : "stays in maintenance");
   }
 
-  /** The object of an override. */
-  public static String name(ServiceOverride o) {
-    return o.real() == null ? o.service() : o.real() + " of " + o.service();
+  /** The object of an override, with the names that it has among these services. */
+  public static String name(ServiceOverride o, Map<VirtualServer.Key, VirtualServer> services) {
+    String real = o.real();
+    ServerNames names =
+        ServerNames.of(
+            services.get(ServiceIds.service(o.service())),
+            real == null ? null : ServiceIds.server(real));
+    String service = ObjectNames.label(names.service(), o.service());
+    return real == null
+        ? service
+        : ObjectNames.label(o.name() == null ? names.real() : o.name(), real) + " of " + service;
   }
 
   private static String remedy(ServiceOverride o, boolean onlyDrained) {
@@ -159,14 +171,20 @@ public final class OverrideText {
   }
 
   /** New and ended deadlines, and what happens then, a sentence part each. */
-  public static List<String> deadlines(Overrides before, Overrides after) {
+  public static List<String> deadlines(
+      Overrides before, Overrides after, Map<VirtualServer.Key, VirtualServer> file) {
+    Function<ServiceOverride, String> name =
+        o ->
+            name(
+                o,
+                after.added().containsKey(ServiceIds.service(o.service())) ? after.added() : file);
     var found = new ArrayList<String>();
     for (ServiceOverride o : after.all()) {
       Then then = o.then();
       if (then != null && !before.all().contains(o)) {
         found.add(
             "connections to "
-                + name(o)
+                + name.apply(o)
                 + switch (then) {
                   case KEEP -> " are left open at the deadline, ";
                   case RESET -> " are reset at ";
@@ -186,7 +204,7 @@ public final class OverrideText {
       if (o.then() != null
           && o.then() != Then.KEEP
           && unlimited.contains(List.of(o.service(), String.valueOf(o.real())))) {
-        found.add("connections to " + name(o) + " no longer end at " + o.deadline());
+        found.add("connections to " + name.apply(o) + " no longer end at " + o.deadline());
       }
     }
     return found;

@@ -4,6 +4,8 @@ import dev.sluice.api.input.Names;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.sync.SharedChange;
@@ -153,7 +155,7 @@ public final class OverrideValues {
   }
 
   /** A change in words; without the text of a block, which may have passwords. */
-  public static String text(SharedChange change) {
+  public static String text(SharedChange change, NameLookup names) {
     String value = change.value();
     String what =
         switch (change.item().aspect()) {
@@ -165,6 +167,16 @@ public final class OverrideValues {
                   : "weight " + (value.matches("[0-9]{1,10}") ? value : Names.quoted(value));
           case PRESENCE -> value == null ? "reset" : value.equals(REMOVED) ? "removal" : "addition";
         };
-    return "the " + what + " of " + change.item().subject() + " (" + change.author() + ")";
+    return "the " + what + " of " + label(change.item(), names) + " (" + change.author() + ")";
+  }
+
+  /** The server or service of a change, with their names. */
+  public static String label(Item item, NameLookup names) {
+    ServerNames its = names.ofIds(item.service(), item.real().isEmpty() ? null : item.real());
+    String service = ObjectNames.label(its.service(), item.service());
+    return item.real().isEmpty()
+        ? service
+        : ObjectNames.label(its.real(), item.real())
+            + (item.isOfAnyService() ? "" : " of " + service);
   }
 }

@@ -66,7 +66,7 @@ public final class ServerAddresses {
       throw new IllegalArgumentException(
           Addresses.endpoint(server.getAddress(), server.getPort())
               + " is of another address family than "
-              + service.key()
+              + ServiceNames.label(service)
               + ": only a service with 'lb_kind FNAT' or TUN can have such a server");
     }
     requireUsablePort(service, server.getPort());
@@ -75,7 +75,7 @@ public final class ServerAddresses {
             .anyMatch(c -> c instanceof Checker.Misc)) {
       throw new IllegalArgumentException(
           "the first server of "
-              + service.key()
+              + ServiceNames.label(service)
               + " is checked by a script that is specific to it: add the new server to the"
               + " configuration file");
     }
@@ -86,7 +86,7 @@ public final class ServerAddresses {
     if (port == 0 && service.port() != 0) {
       throw new IllegalArgumentException(
           "a real server of %s cannot have port 0: write a port from 1 to 65535, or none for %s"
-              .formatted(service.key(), service.port()));
+              .formatted(ServiceNames.label(service), service.port()));
     }
   }
 
@@ -111,7 +111,8 @@ public final class ServerAddresses {
       for (RealServer server : service.realServers()) {
         String warning = warning(service, server);
         if (warning != null && !known.contains(ServiceNames.of(server))) {
-          lines.add(ServiceNames.of(server) + " of " + key + ": " + warning);
+          lines.add(
+              ServiceNames.label(server) + " of " + ServiceNames.label(service) + ": " + warning);
         }
       }
     });
@@ -198,7 +199,7 @@ public final class ServerAddresses {
       if (name.equals(other.name()) && !other.address().equals(place.getAddress())) {
         throw new IllegalArgumentException(
             "%s already has a server named %s, at %s; choose another name"
-                .formatted(service.key(), name, ServiceNames.of(other)));
+                .formatted(ServiceNames.label(service), name, ServiceNames.of(other)));
       }
     }
     return name;

@@ -1,9 +1,9 @@
 package dev.sluice.director.override;
 
 import dev.sluice.api.override.ServiceOverride;
-import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.ServiceIds;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.net.InetAddress;
@@ -11,7 +11,6 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -27,17 +26,7 @@ final class ServiceNames {
    * @throws IllegalArgumentException when it is none
    */
   static VirtualServer.Key key(String name) {
-    if (name.startsWith("fwmark ")) {
-      String[] words = name.split(" ", -1);
-      return VirtualServer.Key.ofMark(Long.parseLong(words[1]), words.length > 2 ? 6 : 4);
-    }
-    int slash = name.indexOf('/');
-    int colon = name.lastIndexOf(':', slash);
-    String address = name.substring(0, colon).replaceAll("[\\[\\]]", "");
-    return new VirtualServer.Key(
-        InetAddress.ofLiteral(address),
-        Integer.parseInt(name.substring(colon + 1, slash)),
-        Protocol.valueOf(name.substring(slash + 1).toUpperCase(Locale.ROOT)));
+    return ServiceIds.service(name);
   }
 
   /** Whether somebody who types this means this service: protocol and port may be missing. */

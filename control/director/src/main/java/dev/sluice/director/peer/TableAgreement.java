@@ -1,6 +1,12 @@
 package dev.sluice.director.peer;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Table;
 import dev.sluice.sync.SyncEvent;
@@ -23,7 +29,7 @@ public final class TableAgreement {
 
   private final Consumer<SyncEvent> events;
   private Map<Place, Long> differSince = Map.of();
-  private Map<InetAddress, String> warnings = Map.of();
+  private Map<InetAddress, Problem> problems = Map.of();
 
   private record Place(InetAddress peer, String service) {}
 
@@ -32,9 +38,9 @@ public final class TableAgreement {
   }
 
   /** Compares; a peer that is away, or of a release without digests, differs in nothing. */
-  public void look(List<TableDigest> ours, List<Peer> peers, long nowNanos) {
+  public void look(List<TableDigest> ours, List<Peer> peers, NameLookup names, long nowNanos) {
     Map<Place, Long> since = new HashMap<>();
-    Map<InetAddress, String> next = new LinkedHashMap<>();
+    Map<InetAddress, Problem> next = new LinkedHashMap<>();
     for (Peer peer : peers) {
       DirectorSummary summary = peer.summary();
       List<Table> tables = summary == null ? null : summary.tables();
@@ -43,45 +49,50 @@ public final class TableAgreement {
       }
       Map<String, Table> theirs = new HashMap<>();
       tables.forEach(table -> theirs.put(table.service(), table));
-      Map<String, String> lasting = new LinkedHashMap<>();
+      Map<VirtualServer.Key, Diagnosis> lasting = new LinkedHashMap<>();
       for (TableDigest digest : ours) {
         var place = new Place(peer.address(), digest.told().service());
-        String cause = digest.difference(theirs.get(place.service));
+        Diagnosis cause = digest.difference(theirs.get(place.service), names);
         if (cause != null) {
           long began = differSince.getOrDefault(place, nowNanos);
           since.put(place, began);
           if (nowNanos - began >= LASTS_NANOS) {
-            lasting.put(place.service, cause);
+            lasting.put(digest.key(), cause);
           }
         }
       }
-      boolean known = warnings.containsKey(peer.address());
+      boolean known = problems.containsKey(peer.address());
       if (!lasting.isEmpty()) {
-        String text = sentence(peer.address(), lasting);
-        next.put(peer.address(), text);
+        Diagnosis found = diagnosis(peer.address(), lasting, names);
+        next.put(
+            peer.address(),
+            ProblemCode.PEER_TABLES_DIFFER.of(
+                Subject.peer(peer.address(), peer.name()), found.prefixed("connection_sync: ")));
         if (!known) {
-          events.accept(new SyncEvent.TablesDiffer(peer.address(), text));
+          events.accept(new SyncEvent.TablesDiffer(peer.address(), found.sentence()));
         }
       } else if (known) {
         events.accept(new SyncEvent.TablesAgree(peer.address()));
       }
     }
     differSince = since;
-    warnings = next;
+    problems = next;
   }
 
-  private static String sentence(InetAddress peer, Map<String, String> causes) {
-    Map.Entry<String, String> first = causes.entrySet().iterator().next();
-    return Addresses.text(peer)
-        + " gives some clients of "
-        + first.getKey()
-        + (causes.size() == 1 ? "" : " (and of " + (causes.size() - 1) + " more)")
-        + " another server than this director: "
-        + first.getValue();
+  private static Diagnosis diagnosis(
+      InetAddress peer, Map<VirtualServer.Key, Diagnosis> causes, NameLookup names) {
+    var first = causes.entrySet().iterator().next();
+    String effect =
+        Addresses.text(peer)
+            + " gives some clients of "
+            + names.label(first.getKey())
+            + (causes.size() == 1 ? "" : " (and of " + (causes.size() - 1) + " more)")
+            + " another server than this director: ";
+    return first.getValue().prefixed(effect);
   }
 
-  /** A sentence for each peer that has differed for a while. */
-  public List<String> warnings() {
-    return List.copyOf(warnings.values());
+  /** A problem for each peer that has differed for a while. */
+  public List<Problem> problems() {
+    return List.copyOf(problems.values());
   }
 }

@@ -1,6 +1,8 @@
 package dev.sluice.director.peer;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -82,36 +84,36 @@ public record TableDigest(VirtualServer.Key key, Table told, List<RealKey> serve
    *
    * @param theirs null: it has no such service with maglev
    */
-  @Nullable String difference(@Nullable Table theirs) {
-    String files =
-        "; remedy: compare the files of both, and the changes that 'sluice status' lists";
+  @Nullable Diagnosis difference(@Nullable Table theirs, NameLookup names) {
+    String files = "compare the files of both, and the changes that 'sluice status' lists";
+    String reals = "compare 'sluice get reals' of both";
     if (theirs == null) {
-      return "it has no such service with lb_algo maglev" + files;
+      return new Diagnosis("it has no such service with lb_algo maglev", files);
     }
     boolean comparable = told.checked() && theirs.checked();
     if (comparable ? told.table() == theirs.table() : told.configured() == theirs.configured()) {
       return null;
     }
     if (told.configured() != theirs.configured()) {
-      return "it is configured with other servers, weights or flags" + files;
+      return new Diagnosis("it is configured with other servers, weights or flags", files);
     }
     if (told.living() == theirs.living()) {
-      return "the same servers have other weights there, by a check or slow_start; remedy: compare"
-          + " 'sluice get reals' of both";
+      return new Diagnosis(
+          "the same servers have other weights there, by a check or slow_start", reals);
     }
     for (RealKey server : servers) {
       long surplus = told.living() - theirs.living();
       if (surplus == hash(server) || surplus == -hash(server)) {
-        return server
-            + (surplus == hash(server)
-                ? " takes clients here and not there; remedy: see why there, by"
-                : " takes clients there and not here; remedy: see why by")
-            + " 'sluice why real "
-            + server
-            + "'";
+        boolean here = surplus == hash(server);
+        return new Diagnosis(
+            names.label(key, server)
+                + " takes clients "
+                + (here ? "here and not there" : "there and not here"),
+            (here ? "see why there, by" : "see why by") + " 'sluice why real " + server + "'");
       }
     }
-    return "other servers take clients: %d here, %d there; remedy: compare 'sluice get reals' of both"
-        .formatted(told.count(), theirs.count());
+    return new Diagnosis(
+        "other servers take clients: %d here, %d there".formatted(told.count(), theirs.count()),
+        reals);
   }
 }

@@ -1,15 +1,19 @@
 package dev.sluice.director.plan;
 
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.ObjectNames;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +28,16 @@ public final class NameLookup {
 
   private @Nullable Map<RealKey, Set<String>> allServers;
 
-  private record Entry(boolean exists, ServerNames service, Map<RealKey, ServerNames> servers) {}
+  private record Entry(ServerNames service, Map<RealKey, ServerNames> servers) {}
 
   /** Reads nothing until it is asked. */
   public NameLookup(ServicePlan plan) {
     this.plan = plan;
+  }
+
+  /** Uses the names in a configuration, for commands that need no daemon. */
+  public static NameLookup of(Configuration configuration) {
+    return new NameLookup(ServicePlan.of(configuration, false, true));
   }
 
   /** The names of a service, which may be an entry of a group, and of a server as it reaches it. */
@@ -36,13 +45,34 @@ public final class NameLookup {
     if (service == null) {
       return ServerNames.NONE;
     }
+    if (server == null) {
+      return ServerNames.of(plan.pools().get(poolKey(service)), null);
+    }
     Entry entry = cache.computeIfAbsent(service, this::read);
-    return server == null ? entry.service : entry.servers.getOrDefault(server, entry.service);
+    return entry.servers.getOrDefault(server, entry.service);
+  }
+
+  /** The same by {@link ServiceIds}. A peer may send ids that this version cannot read. */
+  public ServerNames ofIds(String service, @Nullable String server) {
+    RealKey real = server == null ? null : parsed(server, ServiceIds::server);
+    VirtualServer.Key key = parsed(service, ServiceIds::service);
+    return key == null && real != null ? new ServerNames(null, ofAnyService(real)) : of(key, real);
+  }
+
+  private static <T> @Nullable T parsed(String id, Function<String, T> parser) {
+    try {
+      return parser.apply(id);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException _) {
+      return null;
+    }
+  }
+
+  private VirtualServer.Key poolKey(VirtualServer.Key service) {
+    return plan.pools().containsKey(service) ? service : plan.groups().pool(service);
   }
 
   private Entry read(VirtualServer.Key service) {
-    VirtualServer.Key key =
-        plan.pools().containsKey(service) ? service : plan.groups().pool(service);
+    VirtualServer.Key key = poolKey(service);
     VirtualServer pool = plan.pools().get(key);
     Map<RealKey, ServerNames> servers = new HashMap<>();
     if (pool != null) {
@@ -55,16 +85,36 @@ public final class NameLookup {
         }
       }
     }
-    return new Entry(pool != null, ServerNames.of(pool, null), servers);
+    return new Entry(ServerNames.of(pool, null), servers);
   }
 
-  /** Whether the plan has this service. */
-  boolean has(VirtualServer.Key service) {
-    return cache.computeIfAbsent(service, this::read).exists;
+  /** {@code shop (192.0.2.10:80/tcp)}, or the address alone. */
+  public String label(VirtualServer.Key service) {
+    return ObjectNames.label(of(service, null).service(), service);
+  }
+
+  /** A server of this service: {@code web1 (192.0.2.21:80)}. */
+  public String label(VirtualServer.Key service, RealKey server) {
+    return ObjectNames.label(of(service, server).real(), server);
+  }
+
+  /** A server of any service. It has no name if the services disagree about it. */
+  public String label(RealKey server) {
+    return ObjectNames.label(ofAnyService(server), server);
+  }
+
+  /** The machine of a service's servers: {@code web1 (192.0.2.21)}. */
+  public String hostLabel(VirtualServer.Key service, InetAddress address) {
+    return ObjectNames.label(ofHost(service, address), Addresses.text(address));
+  }
+
+  /** A service as the subject of a problem. */
+  public Subject subject(VirtualServer.Key service) {
+    return new Subject(Subject.Kind.SERVICE, service.toString(), of(service, null).service());
   }
 
   /** The name of a service's servers at an address; null: they have none, or several. */
-  @Nullable String ofHost(VirtualServer.Key service, InetAddress address) {
+  private @Nullable String ofHost(VirtualServer.Key service, InetAddress address) {
     return only(
         cache.computeIfAbsent(service, this::read).servers.entrySet().stream()
             .filter(server -> server.getKey().address().equals(address))
@@ -73,7 +123,7 @@ public final class NameLookup {
   }
 
   /** The name of a server in whatever service; null: it has none, or several. */
-  @Nullable String ofAnyService(RealKey server) {
+  private @Nullable String ofAnyService(RealKey server) {
     if (allServers == null) {
       allServers =
           plan.pools().values().stream()

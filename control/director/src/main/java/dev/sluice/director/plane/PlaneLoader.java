@@ -6,6 +6,7 @@ import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Options.PlanePolicy;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.machine.TrackerReading;
 import org.jspecify.annotations.Nullable;
 
@@ -98,9 +99,9 @@ public final class PlaneLoader {
     return opened != null && opened.behindFirewall();
   }
 
-  /** Why the last attempt failed; empty: it did not, or no plane is wanted. */
-  public String failure() {
-    return failure == null ? "" : failure.reason();
+  /** Why the last attempt failed; null: it did not, or no plane is wanted. */
+  public @Nullable Diagnosis failure() {
+    return failure == null ? null : failure.reason();
   }
 
   /** Whether a killed MASTER may go on: only if its plane still forwards, and stays. */

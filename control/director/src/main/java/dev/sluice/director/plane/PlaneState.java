@@ -4,11 +4,14 @@ import dev.sluice.announce.RouteClass;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.plan.Remedies;
 import dev.sluice.director.plan.Shortage;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -19,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 public final class PlaneState {
   private final PlaneLoader loader;
   private final Outbox out;
-  private final Set<String> faults = new LinkedHashSet<>();
+  private final Set<Diagnosis> faults = new LinkedHashSet<>();
   private Shortage shortage = Shortage.NONE;
   private Set<VirtualServer.Key> unsupported = Set.of();
+  private Set<Plane.Unsupported> reportedUnsupported = Set.of();
   private String refusal = "";
   private Plane.@Nullable Status placement;
 
@@ -40,7 +45,7 @@ public final class PlaneState {
   private boolean attached;
   private Map<InetAddress, Set<String>> devices = Map.of();
   private boolean hasVirtualServers;
-  private String failure = "";
+  private @Nullable Diagnosis failure;
   private long version;
 
   /** Begins without a plane. */
@@ -64,52 +69,57 @@ public final class PlaneState {
 
   /** Reports a failure to load once, and forgets it when it is over. */
   public void reconcile() {
-    if (!loader.failure().equals(failure)) {
+    if (!Objects.equals(loader.failure(), failure)) {
       faults.remove(failure);
       failure = loader.failure();
       version++;
-      if (!failure.isEmpty()) {
+      if (failure != null) {
         fault(failure);
       }
     }
   }
 
   /** Reports a fault once, and keeps it until the plane takes a table without it. */
-  public void fault(String fault) {
+  public void fault(Diagnosis fault) {
     if (faults.add(fault)) {
       version++;
-      out.event(new JournalEvent.PlaneFailed(fault));
+      out.event(new JournalEvent.PlaneFailed(fault.sentence()));
     }
   }
 
   /** Takes what came of a table, and returns what is new of it. */
-  public TableResult on(Input.TableApplied input) {
-    List<String> found = new ArrayList<>();
+  public TableResult on(Input.TableApplied input, NameLookup names) {
+    List<Diagnosis> found = new ArrayList<>();
+    List<String> news = new ArrayList<>();
     unsupported = new HashSet<>();
     for (Plane.Unsupported u : input.unsupported()) {
-      found.add(u.service() + ": " + u.reason() + "; " + u.remedy());
+      String fact = names.label(u.service()) + ": " + u.reason();
+      found.add(new Diagnosis(fact, u.remedy()));
       unsupported.add(u.service());
+      if (!reportedUnsupported.contains(u)) {
+        news.add(fact + "; " + u.remedy());
+      }
     }
-    List<String> news = found.stream().filter(u -> !faults.contains(u)).toList();
+    reportedUnsupported = new HashSet<>(input.unsupported());
     Shortage before = shortage;
     Plane.ApplyResult result = input.result();
     if (result != null) {
-      shortage = Shortage.of(result.leftOut());
+      shortage = Shortage.of(result.leftOut(), names);
       if (!result.unchanged()) {
         out.event(
             new JournalEvent.PlaneChanged(
                 result.servicesAdded(), result.servicesChanged(), result.servicesRemoved()));
       }
     }
-    refusal = input.refusal();
-    found.addAll(shortage.lines());
+    refusal = input.refusal().fact();
+    shortage.lines().forEach(line -> found.add(Diagnosis.of(line)));
     if (!refusal.isEmpty()) {
-      found.add(refusal);
+      found.add(input.refusal());
     }
     found.forEach(this::fault);
     faults.retainAll(found);
     version++;
-    return new TableResult(refusal, shortage.since(before), news);
+    return new TableResult(input.refusal().sentence(), shortage.since(before), news);
   }
 
   /** Takes where the plane is attached. */
@@ -235,7 +245,18 @@ public final class PlaneState {
 
   /** Why the plane does not have the whole table; empty: it does. */
   public String faults() {
-    return String.join("; ", faults);
+    return faults.isEmpty() ? "" : Remedies.joined(faults).sentence();
+  }
+
+  /**
+   * Why the plane forwards less than it should; null: it does not, or it is not expected to yet.
+   */
+  public @Nullable Diagnosis diagnosis() {
+    if (!faults.isEmpty()) {
+      return Remedies.joined(faults);
+    }
+    String unattached = loader.isOpen() ? nowhere() : null;
+    return unattached == null ? null : Diagnosis.of(unattached);
   }
 
   /** Why the plane does not forward; null: it does. */

@@ -2,12 +2,14 @@ package dev.sluice.director.port;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.router.RouterView;
+import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -112,7 +114,12 @@ public sealed interface Input {
    *
    * @param predecessorForwards that of a killed daemon is still in the kernel
    */
-  record PlaneFailed(String reason, boolean predecessorForwards) implements Input {}
+  record PlaneFailed(Diagnosis reason, boolean predecessorForwards) implements Input {
+    /** Without a known remedy. */
+    public PlaneFailed(String reason, boolean predecessorForwards) {
+      this(Diagnosis.of(reason), predecessorForwards);
+    }
+  }
 
   /** A question to the kernel, or the plane's housekeeping, has failed. */
   record KernelFault(String text) implements Input {}
@@ -122,11 +129,17 @@ public sealed interface Input {
    *
    * @param unsupported services that were taken out of the table first
    * @param result null: the kernel refused, and the plane runs by the table before
-   * @param refusal why; empty: it did not
+   * @param refusal why; its fact is empty if it did not
    */
   record TableApplied(
-      List<Plane.Unsupported> unsupported, Plane.@Nullable ApplyResult result, String refusal)
-      implements Input {}
+      List<Plane.Unsupported> unsupported, Plane.@Nullable ApplyResult result, Diagnosis refusal)
+      implements Input {
+    /** Without a known remedy. */
+    public TableApplied(
+        List<Plane.Unsupported> unsupported, Plane.@Nullable ApplyResult result, String refusal) {
+      this(unsupported, result, Diagnosis.of(refusal));
+    }
+  }
 
   /** The result of {@link Effect.ReadPlacement}. */
   record Placement(Plane.Status status) implements Input {}
@@ -143,7 +156,7 @@ public sealed interface Input {
   /**
    * The result of {@link Effect.FindUnusable}: servers with the reason; services with none lack.
    */
-  record Unusable(Map<VirtualServer.Key, Map<RealKey, String>> servers) implements Input {}
+  record Unusable(Map<VirtualServer.Key, Map<RealKey, Diagnosis>> servers) implements Input {}
 
   /** The result of {@link Effect.ReadAddresses}. */
   record LocalAddresses(HostAddresses addresses) implements Input {}
@@ -192,8 +205,8 @@ public sealed interface Input {
   // --- the operator
   // -------------------------------------------------------------------------------
 
-  /** This daemon's version, and the first of its {@code count} warnings, for the peers. */
-  record Warnings(String version, List<String> first, int count) implements Input {}
+  /** This daemon's version, and the worst of its {@code count} problems, for the peers. */
+  record OwnProblems(String version, List<ProblemGroup> worst, int count) implements Input {}
 
   /** Asks the peers for their settings, by a number that no other director uses; 0 ends that. */
   record CompareServices(long question) implements Input {}

@@ -4,12 +4,15 @@ import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.Remedies;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Judges plane, table and quorum for an address. Pure. A director that still serves somebody is
@@ -79,17 +82,16 @@ public final class AddressConditions {
         return new Condition(
             "plane",
             Effect.WEAKENS,
-            "the forwarding plane is not attached to "
-                + a.name()
-                + ": "
-                + a.reason()
-                + "; remedy: fix that, or choose another --xdp-mode");
+            "the forwarding plane is not attached to " + a.name() + ": " + a.reason(),
+            "fix that, or choose another --xdp-mode");
       }
     }
     return new Condition(
         "plane",
         Effect.HOLDS,
-        status.kind() + " forwards" + (attached.isEmpty() ? "" : " on " + some(attached)));
+        status.kind()
+            + " forwards"
+            + (attached.isEmpty() ? "" : " on " + some(attached, name -> name)));
   }
 
   /**
@@ -97,24 +99,26 @@ public final class AddressConditions {
    *
    * @param refusal why the plane runs by an older table; empty: it does not
    */
-  public static Condition table(List<Service> services, String refusal) {
-    List<String> out = names(services, s -> !s.inPlane);
+  public static Condition table(List<Service> services, String refusal, NameLookup names) {
+    List<VirtualServer.Key> out = keys(services, s -> !s.inPlane);
     if (services.isEmpty()) {
       return new Condition(
           "table",
           Effect.FAILS,
-          "no service has this address; remedy: correct it, or add its virtual_server");
+          "no service has this address",
+          "correct it, or add its virtual_server");
     }
     if (!out.isEmpty()) {
       return new Condition(
           "table",
           out.size() == services.size() ? Effect.FAILS : Effect.WEAKENS,
           "the plane does not have "
-              + some(out)
+              + some(out, names::label)
               + "; 'sluice status' has the reason in a warning of its own");
     }
     return refusal.isEmpty()
-        ? new Condition("table", Effect.HOLDS, "active for " + some(names(services, _ -> true)))
+        ? new Condition(
+            "table", Effect.HOLDS, "active for " + some(keys(services, _ -> true), names::label))
         : new Condition(
             "table", Effect.WEAKENS, "the forwarding plane still uses an older table: " + refusal);
   }
@@ -124,65 +128,66 @@ public final class AddressConditions {
    *
    * @param ofAll {@code quorum_of all}
    */
-  public static Condition quorum(List<Service> services, boolean ofAll) {
-    List<String> without = names(services, s -> !s.quorate);
+  public static Condition quorum(List<Service> services, boolean ofAll, NameLookup names) {
+    List<VirtualServer.Key> without = keys(services, s -> !s.quorate);
     boolean holds = without.isEmpty() || (!ofAll && without.size() < services.size());
-    List<String> presumed = names(services, s -> s.quorate && !s.proven);
+    List<VirtualServer.Key> presumed = keys(services, s -> s.quorate && !s.proven);
     // Servers count as alive until their first checks, which is no reason to take clients from
     // other directors. After a power cut a director is back before its servers.
     if (holds
         && !presumed.isEmpty()
         && (ofAll || presumed.size() + without.size() == services.size())) {
       return new Condition(
-          "quorum", Effect.WAITS, "no server of " + some(presumed) + " has passed its checks yet");
+          "quorum",
+          Effect.WAITS,
+          "no server of " + some(presumed, names::label) + " has passed its checks yet");
     }
-    String instead = fallbacks(services);
+    String instead = fallbacks(services, names);
     if (without.isEmpty()) {
       return new Condition(
           "quorum",
           Effect.HOLDS,
           services.isEmpty() ? "no service" : "every service has it" + instead);
     }
-    String fact = "no quorum in " + some(without);
+    String fact = "no quorum in " + some(without, names::label);
     if (holds) {
       return new Condition("quorum", Effect.HOLDS, fact + ", and another service has it" + instead);
     }
     String remedy = Remedies.whyService(without.getFirst());
     if (services.stream().anyMatch(s -> s.serves && s.proven)) {
       return new Condition(
-          "quorum", Effect.WEAKENS, fact + ", but some clients are served" + instead + remedy);
+          "quorum", Effect.WEAKENS, fact + ", but some clients are served" + instead, remedy);
     }
     return services.stream().anyMatch(Service::serves)
         ? new Condition(
             "quorum",
             Effect.EXHAUSTS,
-            fact
-                + ", and no server that has passed its checks takes new clients"
-                + instead
-                + remedy)
-        : new Condition("quorum", Effect.FAILS, fact + ", and no server takes clients" + remedy);
+            fact + ", and no server that has passed its checks takes new clients" + instead,
+            remedy)
+        : new Condition("quorum", Effect.FAILS, fact + ", and no server takes clients", remedy);
   }
 
   /** Who gets clients in place of living servers, as clauses to append; empty: nobody. */
-  private static String fallbacks(List<Service> services) {
-    List<String> open = names(services, s -> s.fallback == Fallback.FAIL_OPEN);
-    List<String> sorry = names(services, s -> s.fallback == Fallback.SORRY_SERVER);
+  private static String fallbacks(List<Service> services, NameLookup names) {
+    List<VirtualServer.Key> open = keys(services, s -> s.fallback == Fallback.FAIL_OPEN);
+    List<VirtualServer.Key> sorry = keys(services, s -> s.fallback == Fallback.SORRY_SERVER);
     boolean one = services.size() == 1;
     return (open.isEmpty()
             ? ""
-            : "; " + (one ? "" : "in " + some(open) + " ") + ServerTrouble.FAILS_OPEN)
+            : "; " + (one ? "" : "in " + some(open, names::label) + " ") + ServerTrouble.FAILS_OPEN)
         + (sorry.isEmpty()
             ? ""
-            : "; " + (one ? "" : "in " + some(sorry) + " ") + "the sorry server takes all traffic");
+            : "; "
+                + (one ? "" : "in " + some(sorry, names::label) + " ")
+                + "the sorry server takes all traffic");
   }
 
-  private static List<String> names(List<Service> services, Predicate<Service> which) {
-    return services.stream().filter(which).map(s -> s.key.toString()).toList();
+  private static List<VirtualServer.Key> keys(List<Service> services, Predicate<Service> which) {
+    return services.stream().filter(which).map(Service::key).toList();
   }
 
-  private static String some(List<String> names) {
-    return names.size() <= 3
-        ? String.join(", ", names)
-        : String.join(", ", names.subList(0, 3)) + " and " + (names.size() - 3) + " more";
+  private static <T> String some(List<T> all, Function<T, String> label) {
+    return all.stream().limit(3).map(label).collect(Collectors.joining(", "))
+        + (all.size() <= 3 ? "" : " and " + (all.size() - 3) + " more");
   }
 }

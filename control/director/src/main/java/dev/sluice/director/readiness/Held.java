@@ -10,7 +10,7 @@ public record Held(Hold hold, Condition condition) {
     return condition.effect() != Condition.Effect.HOLDS;
   }
 
-  /** The evidence, with the remedy where there is one. */
+  /** The evidence. */
   public String reason() {
     return condition.text();
   }

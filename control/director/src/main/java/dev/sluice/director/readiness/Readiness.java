@@ -9,8 +9,10 @@ import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
@@ -116,17 +118,23 @@ public final class Readiness {
     Plane.Status placement = plane.placement();
     if (placement == null) {
       Effect effect = loader.isAwaited() ? Effect.WAITS : Effect.FAILS;
-      String why = Objects.requireNonNullElse(plane.note(), "the plane is being loaded");
-      return List.of(new Held(Hold.PLANE, new Condition("plane", effect, why)));
+      Diagnosis why = plane.diagnosis();
+      if (why == null) {
+        why = Diagnosis.of(Objects.requireNonNullElse(plane.note(), "the plane is being loaded"));
+      }
+      return List.of(
+          new Held(Hold.PLANE, new Condition("plane", effect, why.fact(), why.remedy())));
     }
+    NameLookup names = catalog.names();
     List<Held> all = new ArrayList<>();
     all.add(new Held(Hold.PLANE, announced ? AddressConditions.plane(placement) : plane(address)));
-    all.add(new Held(Hold.TABLE, AddressConditions.table(its, plane.refusal())));
-    Condition quorum = AddressConditions.quorum(its, quorumOfAll);
+    all.add(new Held(Hold.TABLE, AddressConditions.table(its, plane.refusal(), names)));
+    Condition quorum = AddressConditions.quorum(its, quorumOfAll, names);
     all.add(new Held(quorum.effect() == Effect.WAITS ? Hold.FIRST_CHECK : Hold.QUORUM, quorum));
     String site = drains.siteName();
     if (site != null) {
-      all.add(new Held(Hold.SITE_QUORUM, SiteConditions.quorum(site, own(its), quorumOfAll)));
+      all.add(
+          new Held(Hold.SITE_QUORUM, SiteConditions.quorum(site, own(its), quorumOfAll, names)));
       addWait(all, Hold.SITE_ORDERS, "the peers have not reported yet whether the site is drained");
     }
     all.add(new Held(Hold.CONNECTIONS, connections()));
@@ -205,12 +213,22 @@ public final class Readiness {
     return unforwarded;
   }
 
+  /** The remedy for one of these addresses; empty: the plane is the cause. */
+  public String remedy(InetAddress address) {
+    String bar = kubernetes.bars().get(address);
+    return bar != null && (plane.forwardsAll() || !loader.isWanted())
+        ? kubernetes.remedy(address)
+        : "";
+  }
+
   /** What keeps VRRP's instances from becoming MASTER. */
   public VrrpHolds ofVrrp() {
+    Diagnosis failure = loader.failure();
+
     // With --plane none something else may forward.
     return new VrrpHolds(
         loader.reading(),
-        loader.failure(),
+        failure == null ? "" : failure.fact(),
         waits.beforePreempting(),
         loader.isWanted() ? unforwarded() : kubernetes.bars());
   }

@@ -3,6 +3,7 @@ package dev.sluice.director.readiness;
 import dev.sluice.announce.Condition;
 import dev.sluice.announce.Condition.Effect;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.Remedies;
 import dev.sluice.lvs.pool.OwnServers;
 import java.util.List;
@@ -19,22 +20,20 @@ public final class SiteConditions {
    * @param ofAll {@code quorum_of all}
    */
   public static Condition quorum(
-      String site, Map<VirtualServer.Key, OwnServers> services, boolean ofAll) {
+      String site, Map<VirtualServer.Key, OwnServers> services, boolean ofAll, NameLookup names) {
     List<Map.Entry<VirtualServer.Key, OwnServers>> below =
         services.entrySet().stream().filter(e -> !e.getValue().quorate()).toList();
     if (below.isEmpty()) {
       return new Condition("site", Effect.HOLDS, site + " has its quorum of own servers");
     }
-    String fact = below(site, below.getFirst().getKey(), below.getFirst().getValue());
+    String fact = below(site, names.label(below.getFirst().getKey()), below.getFirst().getValue());
     return !ofAll && below.size() < services.size()
         ? new Condition("site", Effect.HOLDS, fact + ", and has it in another service")
         : new Condition(
-            "site",
-            Effect.WEAKENS,
-            fact + Remedies.whyService(below.getFirst().getKey().toString()));
+            "site", Effect.WEAKENS, fact, Remedies.whyService(below.getFirst().getKey()));
   }
 
-  public static String below(String site, VirtualServer.Key service, OwnServers own) {
+  public static String below(String site, String service, OwnServers own) {
     return "site " + site + " is below its quorum in " + service + ", with " + own.text();
   }
 }

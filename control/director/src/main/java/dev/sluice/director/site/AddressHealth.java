@@ -2,6 +2,7 @@ package dev.sluice.director.site;
 
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.OwnServers;
@@ -25,17 +26,17 @@ public final class AddressHealth {
    */
   public record Service(
       VirtualServer.Key key, boolean inPlane, boolean up, boolean presumed, OwnServers own) {
-    private @Nullable String fault(String site) {
+    private @Nullable String fault(String site, NameLookup names) {
       if (!inPlane) {
-        return "the plane does not have " + key;
+        return "the plane does not have " + names.label(key);
       }
       if (!own.quorate()) {
-        return SiteConditions.below(site, key, own);
+        return SiteConditions.below(site, names.label(key), own);
       }
       if (!up) {
-        return "no quorum in " + key;
+        return "no quorum in " + names.label(key);
       }
-      return presumed ? "no server of " + key + " has passed its checks yet" : null;
+      return presumed ? "no server of " + names.label(key) + " has passed its checks yet" : null;
     }
   }
 
@@ -53,9 +54,14 @@ public final class AddressHealth {
    * @param ofAll each service has to be well, and not just one
    */
   static SiteReport.Address of(
-      InetAddress address, String site, Order order, List<Service> services, boolean ofAll) {
+      InetAddress address,
+      String site,
+      Order order,
+      List<Service> services,
+      boolean ofAll,
+      NameLookup names) {
     List<String> faults =
-        services.stream().map(s -> s.fault(site)).filter(Objects::nonNull).toList();
+        services.stream().map(s -> s.fault(site, names)).filter(Objects::nonNull).toList();
     boolean well = faults.isEmpty() || (!ofAll && faults.size() < services.size());
     String reason =
         switch (order) {

@@ -1,5 +1,8 @@
 package dev.sluice.director.site;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
@@ -14,6 +17,7 @@ import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.DirectorSummary;
@@ -125,30 +129,31 @@ public final class SiteHealth {
             : awaitsOrders ? AddressHealth.Order.AWAITED : AddressHealth.Order.NONE;
     boolean ofAll = readiness.needsAllQuorums();
     return byAddress.entrySet().stream()
-        .map(e -> AddressHealth.of(e.getKey(), site.name(), order, e.getValue(), ofAll))
+        .map(e ->
+            AddressHealth.of(e.getKey(), site.name(), order, e.getValue(), ofAll, catalog.names()))
         .toList();
   }
 
   /**
-   * The peers that stand in this site and name another one, or the other way round, a sentence
-   * each.
+   * The peers that stand in this site and name another one, or the other way round.
    *
    * @param about only doubts that concern the site of this name
    */
-  public List<String> doubts(@Nullable String about) {
+  public List<Problem> doubts(@Nullable String about) {
     Site own = drains.site();
-    List<String> doubts = new ArrayList<>();
+    List<Problem> doubts = new ArrayList<>();
     for (Peer peer : peers.all()) {
       DirectorSummary its = peer.summary();
       if (own != null
           && its != null
           && (own.name().equals(about) || Objects.equals(its.site(), about))) {
-        String doubt =
+        Diagnosis doubt =
             own.name().equals(its.site())
                 ? SiteNames.copied(own, isAtHome(), peer.address(), its.standing())
                 : SiteNames.doubt(own, peer.address(), its.site());
         if (doubt != null) {
-          doubts.add(doubt);
+          doubts.add(
+              ProblemCode.SITE_MISMATCH.of(Subject.peer(peer.address(), peer.name()), doubt));
         }
       }
     }
@@ -188,21 +193,24 @@ public final class SiteHealth {
             .toList());
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
-    List<String> warnings = doubts(drains.siteName());
+  /** The problems of this site. */
+  public List<Problem> problems() {
+    List<Problem> all = doubts(drains.siteName());
     List<AddressHealth.Service> borrowing = judged.stream().filter(s -> s.own().borrows()).toList();
     if (!borrowing.isEmpty()) {
-      warnings.add(
+      String summary =
           "site %s has %s in %s%s: it also uses healthy servers of other sites"
               .formatted(
                   drains.siteName(),
                   borrowing.getFirst().own().text(),
-                  borrowing.getFirst().key(),
+                  catalog.names().label(borrowing.getFirst().key()),
                   borrowing.size() == 1
                       ? ""
-                      : " (and too few in " + (borrowing.size() - 1) + " more)"));
+                      : " (and too few in " + (borrowing.size() - 1) + " more)");
+      all.add(
+          ProblemCode.SITE_BORROWS_SERVERS.of(
+              Subject.of(Subject.Kind.SITE, String.valueOf(drains.siteName())), summary));
     }
-    return warnings;
+    return all;
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.director.site;
 
 import dev.sluice.config.model.service.Site;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DrainStanding;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ final class SiteNames {
    *
    * @param named the site that it tells; null: none
    */
-  static @Nullable String doubt(Site own, InetAddress peer, @Nullable String named) {
+  static @Nullable Diagnosis doubt(Site own, InetAddress peer, @Nullable String named) {
     if (own.name().equals(named)) {
       return null;
     }
@@ -26,14 +27,16 @@ final class SiteNames {
         .filter(network -> network.bits() > 0 && network.contains(peer))
         .findFirst()
         .map(network ->
-            Addresses.text(peer)
-                + " is in network "
-                + network
-                + " of site "
-                + own.name()
-                + ", but names "
-                + (named == null ? "no site" : "site " + named)
-                + ", so they are not drained together; remedy: the same 'site NAME' on both, or correct 'network'")
+            new Diagnosis(
+                Addresses.text(peer)
+                    + " is in network "
+                    + network
+                    + " of site "
+                    + own.name()
+                    + ", but names "
+                    + (named == null ? "no site" : "site " + named)
+                    + ", so they are not drained together",
+                "write the same 'site NAME' on both, or correct 'network'"))
         .orElse(null);
   }
 
@@ -44,7 +47,7 @@ final class SiteNames {
    * @param atHome whether this director has an address in a network of the site
    * @param its null: the peer cannot tell
    */
-  static @Nullable String copied(
+  static @Nullable Diagnosis copied(
       Site own, boolean atHome, InetAddress peer, @Nullable DrainStanding its) {
     if (its == null
         || its.atHome() == atHome
@@ -53,7 +56,10 @@ final class SiteNames {
       return null;
     }
     String other = Addresses.text(peer);
-    return "%s names site %s as %s does, but has no address in its networks: if the block 'site' was copied from another site, both are drained together; remedy: correct its name and 'network' there"
-        .formatted(atHome ? other : "this director", own.name(), atHome ? "this director" : other);
+    return new Diagnosis(
+        "%s names site %s as %s does, but has no address in its networks: if the block 'site' was copied from another site, both are drained together"
+            .formatted(
+                atHome ? other : "this director", own.name(), atHome ? "this director" : other),
+        "correct its name and 'network' there");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.testing.EveryInterface;
+import dev.sluice.linux.Diagnosis;
 import org.junit.jupiter.api.Test;
 
 class BfdChecksTest {
@@ -39,7 +40,7 @@ class BfdChecksTest {
     assertThat(checks.session("left", false, "silence")).isTrue();
     assertThat(checks.session("left", false, "silence")).isFalse();
     assertThat(checks.lost(SERVICE).values())
-        .containsExactly("BFD session left is down: silence")
+        .containsExactly(Diagnosis.of("BFD session left is down: silence"))
         .allMatch(BfdChecks::isReason);
     assertThat(checks.session("left", true, "up")).isTrue();
     assertThat(checks.lost(SERVICE)).isEmpty();

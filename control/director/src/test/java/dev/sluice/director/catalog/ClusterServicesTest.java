@@ -121,7 +121,7 @@ class ClusterServicesTest {
 
   private static void hear(
       TestDirector director, String name, PeerReport.@Nullable Kubernetes its) {
-    var report = new PeerReport("1", List.of(), 0, null, null, its);
+    var report = new PeerReport("1", List.of(), 0, List.of(), null, null, its);
     director.hear(
         TestDirector.peer(
             SyncSnapshot.Stage.IN_STEP,
@@ -149,20 +149,20 @@ class ClusterServicesTest {
     var serving = new PeerReport.Kubernetes(true, 0, 1, 1, VIP);
     hear(director, "lb2", serving);
     assertThat(director.last(Effect.HoldVrrp.class).holds().unforwarded()).containsOnlyKeys(VIP);
-    assertThat(director.view().warnings())
+    assertThat(director.warnings())
         .singleElement()
         .asString()
         .contains("does not preempt", "lb2 (192.0.2.2) serves Kubernetes Services");
 
     director.configure(Blocks.SYNC + Blocks.instance(100) + cluster("web"));
     director.give(new Input.Kubernetes(List.of(), Origin.API_SERVER));
-    assertThat(director.view().warnings())
+    assertThat(director.warnings())
         .singleElement()
         .asString()
         .contains("has none of the Kubernetes Services of lb2");
 
     director.give(services(Origin.API_SERVER));
-    assertThat(director.view().warnings()).isEmpty();
+    assertThat(director.warnings()).isEmpty();
   }
 
   @Test

@@ -21,6 +21,8 @@ import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.PeerResult.State;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
@@ -234,7 +236,10 @@ class SharedOverridesTest {
     a.hear(TestDirector.peer(Stage.IN_STEP, TestPair.with(b.told(), null)));
     edit(a, weight(5), false);
     assertThat(answer(a).getFirst().warning()).contains("does not share changes: its version");
-    assertThat(a.view().warnings()).anyMatch(text -> text.contains("does not share changes"));
+    assertThat(a.warnings()).anyMatch(text -> text.contains("does not share changes"));
+    var life = ProblemLifecycle.raised(ProblemCode.CHANGES_NOT_SHARED, a.view()::problems);
+    talk();
+    life.assertEnded();
   }
 
   @Test
@@ -271,7 +276,14 @@ class SharedOverridesTest {
                 null,
                 sent)));
     assertThat(b.view().overrides().all()).isEmpty();
-    assertThat(b.view().warnings()).filteredOn(text -> text.contains("is refused here")).hasSize(6);
+    assertThat(b.warnings(ProblemCode.CHANGE_REFUSED))
+        .as("two of the six are of one server")
+        .hasSize(5)
+        .anyMatch(text -> text.contains("weight") && text.contains("the drain"));
+    var life = ProblemLifecycle.raised(ProblemCode.CHANGE_REFUSED, b.view()::problems);
+    values.replaceAll((_, _) -> null);
+    b.give(new Input.Edited(1, values, "ann", false));
+    life.assertEnded();
   }
 
   @Test

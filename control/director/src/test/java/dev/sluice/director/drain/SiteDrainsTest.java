@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;
@@ -75,11 +77,14 @@ class SiteDrainsTest {
   void everySiteDrainedIsTrouble() {
     var pair = new TestPair(NORTH + SERVICE, SOUTH + SERVICE);
     pair.order(order("north", false));
-    assertThat(pair.a.view().warnings()).noneMatch(w -> w.contains("every site"));
+    assertThat(pair.a.warnings()).noneMatch(w -> w.contains("every site"));
     pair.order(order("south", false));
     for (TestDirector director : List.of(pair.a, pair.b)) {
-      assertThat(director.view().warnings()).anyMatch(w -> w.startsWith("every site is drained"));
+      assertThat(director.warnings()).anyMatch(w -> w.startsWith("every site is drained"));
     }
+    var life = ProblemLifecycle.raised(ProblemCode.ALL_SITES_DRAINED, pair.a.view()::problems);
+    pair.order(order("north", true));
+    life.assertEnded();
   }
 
   private static HostAddresses at(String address) {
@@ -92,12 +97,13 @@ class SiteDrainsTest {
     pair.a.addresses = at("192.0.2.1");
     pair.b.addresses = at("10.2.0.1");
     pair.pass(2_000);
-    assertThat(pair.a.view().warnings()).anyMatch(w -> w.startsWith("192.0.2.2 names site north"));
-    assertThat(pair.b.view().warnings())
-        .anyMatch(w -> w.startsWith("this director names site north"));
+    assertThat(pair.a.warnings()).anyMatch(w -> w.startsWith("192.0.2.2 names site north"));
+    assertThat(pair.b.warnings()).anyMatch(w -> w.startsWith("this director names site north"));
+    var life = ProblemLifecycle.raised(ProblemCode.SITE_MISMATCH, pair.a.view()::problems);
     pair.a.addresses = at("10.2.0.2");
     pair.pass(2_000);
-    assertThat(pair.a.view().warnings())
+    life.assertEnded();
+    assertThat(pair.a.warnings())
         .as("both in a network of their own")
         .noneMatch(w -> w.contains("names site"));
   }

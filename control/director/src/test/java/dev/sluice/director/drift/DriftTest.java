@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
@@ -73,7 +75,8 @@ class DriftTest {
   private static void assertDrifted(TestPair pair, String... services) {
     for (TestDirector one : List.of(pair.a, pair.b)) {
       assertThat(one.view().drifted(PEER)).containsExactly(services);
-      assertThat(one.view().peerDifferences()).hasSize(services.length == 0 ? 0 : 1);
+      assertThat(one.warnings(ProblemCode.PEER_SERVICES_DIFFER))
+          .hasSize(services.length == 0 ? 0 : 1);
     }
   }
 
@@ -85,11 +88,13 @@ class DriftTest {
 
     pair.pass(7_000);
     assertDrifted(pair, NAME);
-    assertThat(pair.a.view().peerDifferences().getFirst())
+    assertThat(pair.a.warnings(ProblemCode.PEER_SERVICES_DIFFER).getFirst())
         .contains(NAME, "lb2", "sluice diff --peer");
+    var life = ProblemLifecycle.raised(ProblemCode.PEER_SERVICES_DIFFER, pair.a.view()::problems);
 
     reload(pair.b, SERVICE);
     pair.pass(2_500);
+    life.assertEnded();
     assertDrifted(pair);
     assertThat(pair.a.all(Effect.Event.class).stream().map(Effect.Event::event))
         .filteredOn(JournalEvent.Sync.class::isInstance)
@@ -193,7 +198,7 @@ class DriftTest {
     pair.pass(30_000);
 
     assertThat(pair.a.view().drifted(PEER)).isNull();
-    assertThat(pair.a.view().peerDifferences()).isEmpty();
+    assertThat(pair.a.warnings(ProblemCode.PEER_SERVICES_DIFFER)).isEmpty();
     assertThat(diff(pair).result()).isEqualTo("unknown");
   }
 

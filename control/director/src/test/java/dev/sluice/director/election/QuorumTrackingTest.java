@@ -4,6 +4,8 @@ import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.director.port.Effect;
@@ -49,7 +51,8 @@ class QuorumTrackingTest {
     assertThat(pair.isAtA()).as("the backup may still see the same").isTrue();
     pair.pass(3_000);
     assertThat(pair.isAtA()).isFalse();
-    assertThat(pair.a.view().warnings()).singleElement().asString().contains("does not preempt");
+    assertThat(pair.a.warnings()).singleElement().asString().contains("does not preempt");
+    var life = ProblemLifecycle.raised(ProblemCode.QUORUM_BEHIND_PEER, pair.a.view()::problems);
 
     pair.b.check(false, ONE);
     pair.pass(60_000);
@@ -66,6 +69,7 @@ class QuorumTrackingTest {
     }
     pair.a.check(true, ONE);
     pair.pass(22_000);
+    life.assertEnded();
     assertThat(isBarred(pair.a)).isFalse();
   }
 
@@ -98,7 +102,7 @@ class QuorumTrackingTest {
     pair.b.check(false, TWO);
     assertStays(pair);
     assertThat(isBarred(pair.b)).isTrue();
-    assertThat(pair.a.view().warnings()).singleElement().asString().contains("is still MASTER");
+    assertThat(pair.a.warnings()).singleElement().asString().contains("is still MASTER");
 
     pair.b.check(true, TWO);
     pair.pass(2_000);

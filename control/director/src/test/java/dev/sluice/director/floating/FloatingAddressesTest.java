@@ -10,6 +10,9 @@ import dev.sluice.announce.provider.ProviderAnswer.Reason;
 import dev.sluice.announce.provider.ProviderAnswer.Refused;
 import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -82,7 +85,7 @@ class FloatingAddressesTest {
   }
 
   private String trouble() {
-    return String.join("\n", director.view().warnings());
+    return String.join("\n", director.warnings());
   }
 
   @Test
@@ -144,9 +147,11 @@ class FloatingAddressesTest {
     rivalTakesBack = true;
     assertThat(callsDuring(360)).filteredOn(TAKE::equals).hasSizeBetween(4, 6);
     assertThat(trouble()).contains("lb2 took it from this master", "both are MASTER");
+    var life = ProblemLifecycle.raised(ProblemCode.FLOATING_CONTESTED, director.view()::problems);
     rivalTakesBack = false;
     director.win();
     run(1);
+    life.assertEnded();
     assertThat(holder).isEqualTo("lb1");
     assertThat(trouble()).isEmpty();
   }
@@ -160,9 +165,14 @@ class FloatingAddressesTest {
     refusals.put(TAKE, new Refused(Reason.DENIED, "token_readonly"));
     run(5);
     assertThat(callsDuring(60)).filteredOn(TAKE::equals).hasSize(2);
+    var life = ProblemLifecycle.raised(ProblemCode.FLOATING_NOT_MOVED, director.view()::problems);
+    assertThat(life.problem().severity()).isEqualTo(Severity.CRITICAL);
+    var api = ProblemLifecycle.raised(ProblemCode.FLOATING_API_FAILED, director.view()::problems);
     refusals.clear();
     director.configure(FILE);
     run(1);
+    life.assertEnded();
+    api.assertEnded();
     assertThat(holder).isEqualTo("lb1");
     assertThat(trouble()).isEmpty();
   }
@@ -188,7 +198,7 @@ class FloatingAddressesTest {
     refusals.clear();
     holder = null;
     run(100);
-    assertThat(director.view().warnings()).singleElement().asString().contains("unassigned");
+    assertThat(director.warnings()).singleElement().asString().contains("unassigned");
   }
 
   @Test

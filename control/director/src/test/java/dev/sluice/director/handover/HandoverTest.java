@@ -10,6 +10,7 @@ import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -127,7 +128,10 @@ class HandoverTest {
     of.a.interfaces = NOWHERE;
     of.pass(30_000);
     assertThat(of.a.all(Effect.MoveInstances.class)).isEmpty();
-    assertThat(of.a.view().warnings()).singleElement().asString().contains("no working backup");
+    assertThat(of.a.warnings(ProblemCode.CANNOT_FORWARD))
+        .singleElement()
+        .asString()
+        .contains("no working backup");
   }
 
   @Test

@@ -5,6 +5,7 @@ import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.sync.ServiceHealth.Server;
 import dev.sluice.sync.ServiceHealth.Service;
 import java.util.List;
@@ -21,7 +22,8 @@ class ServiceComparisonTest {
   }
 
   private static List<String> losses(Service here, Service... there) {
-    return ServiceComparison.losses(List.of(here), "lb2", new ServiceIndex(List.of(there)));
+    return ServiceComparison.losses(
+        List.of(here), "lb2", new ServiceIndex(List.of(there)), Blocks.noNames());
   }
 
   @Test

@@ -101,11 +101,11 @@ class OverridesTest {
     Overrides first = change(Overrides.NONE, drain("10.0.0.2", Duration.ofMinutes(1), Then.RESET));
     Overrides again =
         change(first, new ServiceChange(Operation.DRAIN, null, "10.0.0.2", null, null, null, null));
-    assertThat(OverrideText.deadlines(first, again))
+    assertThat(OverrideText.deadlines(first, again, Map.of()))
         .singleElement()
         .asString()
         .endsWith("no longer end at 2026-11-01T12:01:00Z");
-    assertThat(OverrideText.deadlines(first, Overrides.NONE)).isEmpty();
+    assertThat(OverrideText.deadlines(first, Overrides.NONE, Map.of())).isEmpty();
   }
 
   @Test

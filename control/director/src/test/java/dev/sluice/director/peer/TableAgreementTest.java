@@ -2,9 +2,13 @@ package dev.sluice.director.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.sync.DirectorSummary;
@@ -54,12 +58,17 @@ class TableAgreementTest {
         new SufficientTables(Set.of(InetAddress.ofLiteral("198.51.100.10"))));
   }
 
+  private static @Nullable String difference(TableDigest ours, @Nullable Table theirs) {
+    Diagnosis found = ours.difference(theirs, Blocks.noNames());
+    return found == null ? null : found.fact();
+  }
+
   @Test
   void whatChangesNoChoiceIsNoDifference() {
-    assertThat(WHOLE.difference(digest(THREE.reversed(), THREE.reversed()).told())).isNull();
-    assertThat(WHOLE.difference(digest(reals(5, 5, 5), reals(5, 5, 5)).told())).isNull();
-    assertThat(WHOLE.difference(digest(reals(1, 1, 1, 1), reals(1, 1, 1, 0)).told())).isNull();
-    assertThat(WHOLE.difference(digest(THREE, reals(1), false, false).told()))
+    assertThat(difference(WHOLE, digest(THREE.reversed(), THREE.reversed()).told())).isNull();
+    assertThat(difference(WHOLE, digest(reals(5, 5, 5), reals(5, 5, 5)).told())).isNull();
+    assertThat(difference(WHOLE, digest(reals(1, 1, 1, 1), reals(1, 1, 1, 0)).told())).isNull();
+    assertThat(difference(WHOLE, digest(THREE, reals(1), false, false).told()))
         .as("ha_suspend on a backup")
         .isNull();
   }
@@ -67,13 +76,14 @@ class TableAgreementTest {
   @Test
   void eachCauseIsNamed() {
     TableDigest less = digest(THREE, reals(1, 1));
-    assertThat(WHOLE.difference(less.told())).contains("192.0.2.23:80 takes clients here and not");
-    assertThat(less.difference(WHOLE.told())).contains("192.0.2.23:80 takes clients there and not");
-    assertThat(WHOLE.difference(digest(THREE, reals(1)).told())).contains("3 here, 1 there");
-    assertThat(WHOLE.difference(digest(THREE, reals(1, 1, 2)).told())).contains("other weights");
-    assertThat(WHOLE.difference(digest(reals(1, 1), reals(1, 1)).told())).contains("configured");
-    assertThat(WHOLE.difference(digest(THREE, THREE, true, true).told())).contains("configured");
-    assertThat(WHOLE.difference(null)).contains("no such service");
+    assertThat(difference(WHOLE, less.told())).contains("192.0.2.23:80 takes clients here and not");
+    assertThat(difference(less, WHOLE.told()))
+        .contains("192.0.2.23:80 takes clients there and not");
+    assertThat(difference(WHOLE, digest(THREE, reals(1)).told())).contains("3 here, 1 there");
+    assertThat(difference(WHOLE, digest(THREE, reals(1, 1, 2)).told())).contains("other weights");
+    assertThat(difference(WHOLE, digest(reals(1, 1), reals(1, 1)).told())).contains("configured");
+    assertThat(difference(WHOLE, digest(THREE, THREE, true, true).told())).contains("configured");
+    assertThat(difference(WHOLE, null)).contains("no such service");
   }
 
   @Test
@@ -141,18 +151,23 @@ class TableAgreementTest {
     List<Table> other = List.of(digest(THREE, reals(1, 1)).told());
     long second = 1_000_000_000L;
     for (int i = 0; i < 20; i++) {
-      agreement.look(List.of(WHOLE), peer(i % 5 == 4 ? List.of(WHOLE.told()) : other), i * second);
+      agreement.look(
+          List.of(WHOLE),
+          peer(i % 5 == 4 ? List.of(WHOLE.told()) : other),
+          Blocks.noNames(),
+          i * second);
     }
     for (int i = 20; i < 40; i++) {
-      agreement.look(List.of(WHOLE), peer(null), i * second);
+      agreement.look(List.of(WHOLE), peer(null), Blocks.noNames(), i * second);
     }
     assertThat(events).isEmpty();
     for (int i = 40; i < 60; i++) {
-      agreement.look(List.of(WHOLE), peer(other), i * second);
+      agreement.look(List.of(WHOLE), peer(other), Blocks.noNames(), i * second);
     }
-    assertThat(agreement.warnings()).singleElement().asString().startsWith("192.0.2.12 gives some");
-    agreement.look(List.of(WHOLE), peer(List.of(WHOLE.told())), 60 * second);
-    assertThat(agreement.warnings()).isEmpty();
+    var life = ProblemLifecycle.raised(ProblemCode.PEER_TABLES_DIFFER, agreement::problems);
+    assertThat(life.problem().summary()).startsWith("connection_sync: 192.0.2.12 gives some");
+    agreement.look(List.of(WHOLE), peer(List.of(WHOLE.told())), Blocks.noNames(), 60 * second);
+    life.assertEnded();
     assertThat(events).hasSize(2).endsWith(new SyncEvent.TablesAgree(PEER));
   }
 }

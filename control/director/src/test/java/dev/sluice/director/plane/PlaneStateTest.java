@@ -8,6 +8,7 @@ import static dev.sluice.director.testing.Blocks.key;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Environment;
@@ -99,15 +100,17 @@ class PlaneStateTest {
 
     assertThat(holds().unforwarded()).as("it does not expire").containsOnlyKeys(VIP);
     assertThat(director.view().planeNote()).contains("eth0: another program has the hook");
-    assertThat(director.view().warnings())
+    assertThat(director.view().problems())
+        .extracting(Problem::summary)
         .containsExactly(
+            "plane: " + director.view().planeNote(),
             "web cannot forward 192.0.2.10, and so does not preempt a running master: the"
                 + " warning about the plane says why");
 
     director.interfaces = List.of(TestDirector.attached("eth0"));
     director.pass(1_000);
     assertThat(holds().unforwarded()).isEmpty();
-    assertThat(director.view().warnings()).isEmpty();
+    assertThat(director.warnings()).isEmpty();
   }
 
   @Test
@@ -124,7 +127,11 @@ class PlaneStateTest {
     assertThat(director.view().unforwarded(WEB)).isEqualTo(reason);
     assertThat(director.view().unforwarded(key("192.0.2.11"))).isNull();
     assertThat(director.view().planeNote()).isNull();
-    assertThat(director.view().warnings()).singleElement().asString().endsWith(reason);
+    assertThat(director.view().problems())
+        .map(Problem::summary)
+        .singleElement()
+        .asString()
+        .endsWith(reason);
   }
 
   @Test

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.readiness.AddressConditions.Service;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.lvs.Plane;
 import java.net.InetAddress;
 import java.util.List;
@@ -25,33 +27,44 @@ class AddressConditionsTest {
   private static final Service LEFT_OUT = new Service(key(83), false, true, true, true);
   private static final Service UNCHECKED = new Service(key(84), true, true, true, false);
 
+  private final NameLookup names = Blocks.noNames();
+
   private static VirtualServer.Key key(int port) {
     return new VirtualServer.Key(InetAddress.ofLiteral("198.51.100.10"), port, Protocol.TCP);
   }
 
   @Test
   void quorum() {
-    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), false).effect()).isEqualTo(HOLDS);
-    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), true).effect()).isEqualTo(WEAKENS);
-    assertThat(AddressConditions.quorum(List.of(SORRY, FEW), false).effect()).isEqualTo(WEAKENS);
-    assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false).effect()).isEqualTo(EXHAUSTS);
-    assertThat(AddressConditions.quorum(List.of(DEAD), false).effect()).isEqualTo(FAILS);
+    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), false, names).effect())
+        .isEqualTo(HOLDS);
+    assertThat(AddressConditions.quorum(List.of(GOOD, DEAD), true, names).effect())
+        .isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(SORRY, FEW), false, names).effect())
+        .isEqualTo(WEAKENS);
+    assertThat(AddressConditions.quorum(List.of(SORRY, DEAD), false, names).effect())
+        .isEqualTo(EXHAUSTS);
+    assertThat(AddressConditions.quorum(List.of(DEAD), false, names).effect()).isEqualTo(FAILS);
   }
 
   @Test
   void serversThatNobodyHasCheckedBeginNoAnnouncement() {
-    assertThat(AddressConditions.quorum(List.of(UNCHECKED, DEAD), false).effect()).isEqualTo(WAITS);
-    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), false).effect()).isEqualTo(HOLDS);
-    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), true).effect()).isEqualTo(WAITS);
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, DEAD), false, names).effect())
+        .isEqualTo(WAITS);
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), false, names).effect())
+        .isEqualTo(HOLDS);
+    assertThat(AddressConditions.quorum(List.of(UNCHECKED, GOOD), true, names).effect())
+        .isEqualTo(WAITS);
   }
 
   @Test
   void table() {
-    assertThat(AddressConditions.table(List.of(GOOD), "").effect()).isEqualTo(HOLDS);
-    assertThat(AddressConditions.table(List.of(GOOD), "no memory").effect()).isEqualTo(WEAKENS);
-    assertThat(AddressConditions.table(List.of(GOOD, LEFT_OUT), "").effect()).isEqualTo(WEAKENS);
-    assertThat(AddressConditions.table(List.of(LEFT_OUT), "").effect()).isEqualTo(FAILS);
-    assertThat(AddressConditions.table(List.of(), "").effect()).isEqualTo(FAILS);
+    assertThat(AddressConditions.table(List.of(GOOD), "", names).effect()).isEqualTo(HOLDS);
+    assertThat(AddressConditions.table(List.of(GOOD), "no memory", names).effect())
+        .isEqualTo(WEAKENS);
+    assertThat(AddressConditions.table(List.of(GOOD, LEFT_OUT), "", names).effect())
+        .isEqualTo(WEAKENS);
+    assertThat(AddressConditions.table(List.of(LEFT_OUT), "", names).effect()).isEqualTo(FAILS);
+    assertThat(AddressConditions.table(List.of(), "", names).effect()).isEqualTo(FAILS);
   }
 
   @Test
@@ -86,13 +99,16 @@ class AddressConditionsTest {
         new Service(key(81), true, false, true, false, AddressConditions.Fallback.SORRY_SERVER);
     var quorate =
         new Service(key(82), true, true, true, true, AddressConditions.Fallback.FAIL_OPEN);
-    assertThat(AddressConditions.quorum(List.of(open), false).text())
-        .contains("takes new clients; fail_open sends clients to servers that are down; remedy: ");
-    assertThat(AddressConditions.quorum(List.of(open, sorry), false).text())
+    assertThat(AddressConditions.quorum(List.of(open), false, names).text())
+        .contains("takes new clients; fail_open sends clients to servers that are down");
+    assertThat(AddressConditions.quorum(List.of(open), false, names).remedy())
+        .contains("sluice why service");
+    assertThat(AddressConditions.quorum(List.of(open, sorry), false, names).text())
         .contains(
             "in 198.51.100.10:80/tcp fail_open sends", "in 198.51.100.10:81/tcp the sorry server");
-    assertThat(AddressConditions.quorum(List.of(quorate), false).text()).contains("fail_open");
-    assertThat(AddressConditions.quorum(List.of(GOOD), false).text())
+    assertThat(AddressConditions.quorum(List.of(quorate), false, names).text())
+        .contains("fail_open");
+    assertThat(AddressConditions.quorum(List.of(GOOD), false, names).text())
         .isEqualTo("every service has it");
   }
 }

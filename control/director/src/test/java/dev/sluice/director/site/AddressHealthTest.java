@@ -8,6 +8,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.director.site.AddressHealth.Order;
 import dev.sluice.director.site.AddressHealth.Service;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.lvs.pool.OwnServers;
 import java.net.InetAddress;
 import java.util.List;
@@ -28,7 +29,7 @@ class AddressHealthTest {
   }
 
   private static SiteReport.Address health(Order order, boolean ofAll, Service... services) {
-    return AddressHealth.of(VIP, "north", order, List.of(services), ofAll);
+    return AddressHealth.of(VIP, "north", order, List.of(services), ofAll, Blocks.noNames());
   }
 
   @Test
@@ -49,7 +50,7 @@ class AddressHealthTest {
   @Test
   void theRemedyForTooFewServersLeadsBeyondTheStatus() {
     var none = Map.of(service(80, false).key(), new OwnServers(0, 2, false, true));
-    assertThat(SiteConditions.quorum("north", none, false).text())
+    assertThat(SiteConditions.quorum("north", none, false, Blocks.noNames()).remedy())
         .endsWith("'sluice why service 198.51.100.10:80/tcp'");
   }
 }

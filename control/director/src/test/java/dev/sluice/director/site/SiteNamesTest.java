@@ -22,8 +22,9 @@ class SiteNamesTest {
   void aPeerInTheSitesNetworkHasItsName() {
     Site north = north(new Net(InetAddress.ofLiteral("10.1.0.0"), 16));
     assertThat(SiteNames.doubt(north, NEAR, "nort"))
+        .asString()
         .startsWith("10.1.0.12 is in network 10.1.0.0/16 of site north, but names site nort,");
-    assertThat(SiteNames.doubt(north, NEAR, null)).contains("names no site");
+    assertThat(SiteNames.doubt(north, NEAR, null)).asString().contains("names no site");
     assertThat(SiteNames.doubt(north, NEAR, "north")).isNull();
     assertThat(SiteNames.doubt(north, FAR, "south")).isNull();
   }

@@ -1,7 +1,9 @@
 package dev.sluice.director.testing;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
 
@@ -64,5 +66,17 @@ public final class Blocks {
   /** A site that has all servers of 192.0.2.0/24. */
   public static String site(String name, String option) {
     return "site %s {\n network 192.0.2.0/24\n %s\n}\n".formatted(name, option);
+  }
+
+  /** For parts that are tested without a director. */
+  public static NameLookup noNames() {
+    return NameLookup.of(Configuration.empty());
+  }
+
+  /** The same blocks, in which {@link #WEB} is "shop" and {@link #ONE} is "web1". */
+  public static String named(String blocks) {
+    return blocks
+        .replace("192.0.2.10 80 {", "192.0.2.10 80 {\nname shop")
+        .replace("192.0.2.21 80 {", "192.0.2.21 80 {\nname web1");
   }
 }

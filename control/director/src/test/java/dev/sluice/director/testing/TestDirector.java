@@ -1,5 +1,7 @@
 package dev.sluice.director.testing;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
@@ -277,5 +279,15 @@ public final class TestDirector {
   /** What the peers hear. */
   public DirectorSummary told() {
     return last(Effect.Tell.class).summary();
+  }
+
+  /** Its problems as sentences. */
+  public List<String> warnings() {
+    return view().problems().stream().map(Problem::sentence).toList();
+  }
+
+  /** Those with one code. */
+  public List<String> warnings(ProblemCode code) {
+    return view().problems().stream().filter(p -> p.is(code)).map(Problem::sentence).toList();
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
@@ -75,7 +76,7 @@ final class SiteInvariant implements Watcher {
       judgeBorrowing(machine, view, drained.contains(Layout.site(machine.index() + 1)));
     }
     if (!drained.isEmpty()) {
-      boolean warns = view.warnings().stream().anyMatch(w -> w.startsWith("every site is drained"));
+      boolean warns = view.problems().stream().anyMatch(p -> p.is(ProblemCode.ALL_SITES_DRAINED));
       require(
           warns == (drained.size() == 2),
           machine + (warns ? " reports" : " does not report") + " that every site is drained");

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
@@ -68,7 +69,10 @@ final class TruthInvariant {
     require(machine, !forwards || outdated || unforwarded == null, "that it cannot forward");
     require(
         machine,
-        forwards || outdated || !story.layout().usesVrrp() || !view.warnings().isEmpty(),
+        forwards
+            || outdated
+            || !story.layout().usesVrrp()
+            || view.problems().stream().anyMatch(p -> p.is(ProblemCode.CANNOT_FORWARD)),
         "no trouble, and cannot forward");
     require(
         machine,

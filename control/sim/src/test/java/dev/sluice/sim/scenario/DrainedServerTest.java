@@ -11,6 +11,7 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
@@ -107,7 +108,9 @@ class DrainedServerTest {
       assertThat(ask(pair, pair.b, ServerWait.Until.UP).done()).isFalse();
     }
     assertThat(ScriptedPair.weights(pair.a)).as("--local").containsEntry(11, 0);
-    assertThat(view(pair.a).peerDifferences()).hasSize(1);
+    assertThat(view(pair.a).problems())
+        .filteredOn(p -> p.is(ProblemCode.PEER_SERVICES_DIFFER))
+        .hasSize(1);
 
     pair.change(pair.b, first(Operation.UNDRAIN), false);
     pair.await("the server to be up", () -> ask(pair, pair.b, ServerWait.Until.UP).done());

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
@@ -72,15 +73,18 @@ class SiteDrainTest {
   void aCopiedBlockIsTroubleOnBothUntilItIsCorrected(RepetitionInfo seed) {
     String copied = NORTH + SYNC + ANNOUNCE + SERVICE;
     var pair = new ScriptedPair(seed.getCurrentRepetition(), copied, copied).start();
-    assertThat(view(pair.a).warnings()).anyMatch(w -> w.startsWith("10.98.0.2 names site north"));
-    assertThat(view(pair.b).warnings())
+    assertThat(view(pair.a).problems())
+        .map(Problem::summary)
+        .anyMatch(w -> w.startsWith("10.98.0.2 names site north"));
+    assertThat(view(pair.b).problems())
+        .map(Problem::summary)
         .anyMatch(w -> w.startsWith("this director names site north"));
     assertThat(pair.order(pair.a, drain(false)).reason()).contains("was copied");
 
     pair.b.reload(ScriptedPair.setup(copied.replace(NORTH, SOUTH)));
     pair.pass(5);
-    assertThat(view(pair.a).warnings()).isEmpty();
-    assertThat(view(pair.b).warnings()).isEmpty();
+    assertThat(view(pair.a).problems()).isEmpty();
+    assertThat(view(pair.b).problems()).isEmpty();
     assertThat(pair.order(pair.a, drain(false)).result()).isEqualTo("done");
   }
 
@@ -145,7 +149,7 @@ class SiteDrainTest {
     assertThat(pair.change(pair.a, weight, false)).isEmpty();
     pair.stays(
         "b keeps its weight", 30, () -> ScriptedPair.weights(pair.b).equals(Map.of(11, 0, 12, 1)));
-    assertThat(view(pair.b).peerDifferences()).isEmpty();
+    assertThat(view(pair.b).problems()).isEmpty();
 
     assertThat(pair.change(pair.a, ServiceChange.of(Operation.DRAIN, null, "10.98.0.12"), false))
         .hasSize(1);

@@ -1,9 +1,11 @@
 package dev.sluice.announce.router;
 
 import dev.sluice.announce.router.RouterView.Session;
+import dev.sluice.announce.router.RouterView.Trouble.Kind;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
@@ -26,10 +28,17 @@ final class RouterTroubles {
   /**
    * A trouble.
    *
-   * @param text with the remedy
    * @param end what is said when it is over
    */
-  record Trouble(String text, String end) {}
+  record Trouble(RouterView.Trouble what, String end) {
+    Trouble(Kind kind, String session, String fact, String remedy, String end) {
+      this(new RouterView.Trouble(kind, session, new Diagnosis(fact, remedy)), end);
+    }
+
+    String text() {
+      return what.diagnosis().sentence();
+    }
+  }
 
   /** Of a daemon that could not be asked; by a key that stays while the trouble lasts. */
   Map<String, Trouble> unanswered(Announce settings, IOException failure) {
@@ -43,7 +52,7 @@ final class RouterTroubles {
       remedy = "put the daemon's user into the group of that socket";
     } else {
       remedy =
-          "systemctl start "
+          "systemctl enable --now "
               + daemon.word()
               + (daemon == RoutingDaemon.FRR
                   ? ", with bgpd=yes or ospfd=yes in /etc/frr/daemons"
@@ -53,13 +62,15 @@ final class RouterTroubles {
     return Map.of(
         "",
         new Trouble(
+            Kind.UNREACHABLE,
+            "",
             daemon
                 + " does not answer at "
                 + settings.controlSocket()
                 + " ("
                 + reason
-                + "), and without it routers send no client here; remedy: "
-                + remedy,
+                + "), and without it routers send no client here",
+            remedy,
             daemon + " answers again"));
   }
 
@@ -72,11 +83,11 @@ final class RouterTroubles {
       troubles.put(
           "sessions",
           new Trouble(
+              Kind.SESSION_DOWN,
+              "",
               daemon
-                  + " has no BGP session and runs no OSPF, so no address is known to be exported;"
-                  + " remedy: add either, as "
-                  + print
-                  + " shows",
+                  + " has no BGP session and runs no OSPF, so no address is known to be exported",
+              "add either, as " + print + " shows",
               daemon + " has a BGP session, or runs OSPF"));
     }
     for (Session session : sessions) {
@@ -90,11 +101,14 @@ final class RouterTroubles {
       troubles.put(
           "export",
           new Trouble(
+              Kind.NOT_EXPORTED,
+              "",
               daemon
                   + " exports "
                   + String.join(", ", more > 0 ? refused.subList(0, NAMED) : refused)
                   + (more > 0 ? " and " + more + " more" : "")
-                  + " to no router; remedy: give it what "
+                  + " to no router",
+              "give it what "
                   + print
                   + " prints, and a session of that address family whose filter lets it out"
                   + (daemon == RoutingDaemon.FRR
@@ -116,11 +130,10 @@ final class RouterTroubles {
           case FRR -> "vtysh -c 'show bgp neighbors " + session.name() + "'";
         };
     return new Trouble(
-        subject
-            + " is not established ("
-            + session.state()
-            + "); remedy: compare address, AS and password with the router's; see "
-            + details,
+        Kind.SESSION_DOWN,
+        session.name(),
+        subject + " is not established (" + session.state() + ")",
+        "compare address, AS and password with the router's; see " + details,
         subject + " is no longer down");
   }
 
@@ -135,11 +148,10 @@ final class RouterTroubles {
                   + " neighbor'";
         };
     return new Trouble(
-        subject
-            + " has no full neighbour ("
-            + ospf.state()
-            + "); remedy: compare area, timers, MTU and password with the router's; see "
-            + details,
+        Kind.SESSION_DOWN,
+        ospf.name(),
+        subject + " has no full neighbour (" + ospf.state() + ")",
+        "compare area, timers, MTU and password with the router's; see " + details,
         subject + " has a neighbour");
   }
 

@@ -1,6 +1,7 @@
 package dev.sluice.announce.router;
 
 import dev.sluice.config.model.address.Announce.RoutingDaemon;
+import dev.sluice.linux.Diagnosis;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;
@@ -13,13 +14,27 @@ import java.util.Set;
  * @param answers false also before it was asked
  * @param troubles what needs a human, each with its remedy
  */
-public record RouterView(boolean answers, List<Session> sessions, List<String> troubles) {
+public record RouterView(boolean answers, List<Session> sessions, List<Trouble> troubles) {
   /** Before the first answer. */
   public static final RouterView NOT_ASKED = new RouterView(false, List.of(), List.of());
 
   public RouterView {
     sessions = List.copyOf(sessions);
     troubles = List.copyOf(troubles);
+  }
+
+  /**
+   * Something that the routing daemon fails to do.
+   *
+   * @param session its name; empty: it is not about one session
+   */
+  public record Trouble(Kind kind, String session, Diagnosis diagnosis) {
+    /** What fails. */
+    public enum Kind {
+      UNREACHABLE,
+      SESSION_DOWN,
+      NOT_EXPORTED
+    }
   }
 
   /** The routing protocols that can be asked. */

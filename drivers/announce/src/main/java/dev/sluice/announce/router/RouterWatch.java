@@ -87,7 +87,7 @@ public final class RouterWatch implements AutoCloseable {
       return;
     }
     RouterView before = view;
-    view = new RouterView(answers, sessions, now.values().stream().map(Trouble::text).toList());
+    view = new RouterView(answers, sessions, now.values().stream().map(Trouble::what).toList());
     if (!view.equals(before)) {
       changed.run();
     }

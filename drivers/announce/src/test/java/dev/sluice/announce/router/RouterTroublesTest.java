@@ -82,4 +82,15 @@ class RouterTroublesTest {
     assertThat(RouterView.configCommand(RoutingDaemon.FRR, List.of(SILENT)))
         .isEqualTo("'sluice announce-config frr --as NUMBER'");
   }
+
+  @Test
+  void eachTroubleHasItsKindAndItsSession() {
+    var sessions = List.of(SILENT, new Session(Protocol.BGP, "r2", "Active", Set.of()));
+    for (int i = 0; i < 3; i++) {
+      assertThat(look(SILENT)).isEmpty();
+    }
+    assertThat(words.of(RoutingDaemon.BIRD, sessions, Set.of(VIP)).values())
+        .map(t -> t.what().kind() + " " + t.what().session())
+        .containsExactly("SESSION_DOWN r2", "NOT_EXPORTED ");
+  }
 }

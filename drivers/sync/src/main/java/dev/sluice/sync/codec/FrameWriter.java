@@ -25,7 +25,10 @@ public final class FrameWriter {
   /** One TLS record; a page grows when necessary. */
   private static final int FIRST = 1 << 14;
 
-  /** The longest frame, connections aside: a reason, each character of at most three bytes. */
+  /**
+   * The longest frame, connections and problems aside: a reason, each character of at most three
+   * bytes.
+   */
   private static final int LONGEST = FrameFormat.HEADER + 3 * FrameFormat.MAX_REASON;
 
   private final OutputStream out;
@@ -297,7 +300,7 @@ public final class FrameWriter {
 
   /** A frame that comes before the connections of the page. */
   private ByteBuffer frame(int type, int length) throws IOException {
-    if (first.remaining() < LONGEST) {
+    if (first.remaining() < Math.max(LONGEST, FrameFormat.HEADER + length)) {
       out.write(first.array(), 0, first.position());
       first.clear();
     }

@@ -50,12 +50,15 @@ final class ReportFormat {
 
   static final int KUBERNETES_BYTES = 1 + Long.BYTES + Integer.BYTES + Long.BYTES;
 
+  /** See {@link ProblemFrame}. */
+  static final int PROBLEM = 50;
+
   /** The most characters of a name or a value; four of them fit into one frame. */
   static final int LONGEST_WORD = 72;
 
   private ReportFormat() {}
 
   static boolean has(int type) {
-    return (type >= REPORT && type <= BARRED) || type == KUBERNETES;
+    return (type >= REPORT && type <= BARRED) || type == KUBERNETES || type == PROBLEM;
   }
 }

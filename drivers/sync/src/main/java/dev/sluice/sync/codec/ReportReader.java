@@ -22,6 +22,7 @@ final class ReportReader {
   private String version = "";
   private final List<String> trouble = new ArrayList<>();
 
+  private final List<PeerReport.ProblemLine> problems = new ArrayList<>();
   private final List<Long> buckets = new ArrayList<>();
   private long listed;
   private long question;
@@ -39,7 +40,7 @@ final class ReportReader {
   /** Most words of a long answer repeat; each is cleaned and kept once. */
   private final Map<String, String> words = new HashMap<>();
 
-  private final int[] counts = new int[ReportFormat.KUBERNETES - ReportFormat.REPORT + 1];
+  private final int[] counts = new int[ReportFormat.PROBLEM - ReportFormat.REPORT + 1];
 
   void read(int type, ByteBuffer body) throws ProtocolException {
     if (begun == (type == ReportFormat.REPORT)) {
@@ -55,6 +56,7 @@ final class ReportReader {
         version = word(body);
       }
       case ReportFormat.TROUBLE -> trouble.add(FrameReader.oneLine(body, FrameFormat.MAX_REASON));
+      case ReportFormat.PROBLEM -> problems.add(ProblemFrame.read(body));
       case ReportFormat.DIGESTS -> digests(body);
       case ReportFormat.SERVICE_DIGEST -> {
         long digest = FrameReader.need(type, body, Long.BYTES).getLong();
@@ -86,7 +88,7 @@ final class ReportReader {
   private static int most(int type) {
     return switch (type) {
       case ReportFormat.DIGESTS, ReportFormat.QUORUMS, ReportFormat.KUBERNETES -> 1;
-      case ReportFormat.TROUBLE -> PeerReport.MOST_WARNINGS;
+      case ReportFormat.TROUBLE, ReportFormat.PROBLEM -> PeerReport.MOST_WARNINGS;
       default -> PeerReport.MOST_ENTRIES;
     };
   }
@@ -132,6 +134,7 @@ final class ReportReader {
         version,
         trouble,
         troubleCount,
+        problems,
         buckets.isEmpty()
             ? null
             : new ServiceDigests(buckets, listed, services, drains, question, answer),

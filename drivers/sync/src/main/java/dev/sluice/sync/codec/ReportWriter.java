@@ -24,6 +24,9 @@ final class ReportWriter {
     for (String warning : report.trouble().stream().limit(PeerReport.MOST_WARNINGS).toList()) {
       frame(ReportFormat.TROUBLE, bytes(warning, FrameFormat.MAX_REASON), out);
     }
+    for (var problem : report.problems().stream().limit(PeerReport.MOST_WARNINGS).toList()) {
+      ProblemFrame.write(problem, out);
+    }
     ServiceDigests digests = report.services();
     if (digests != null
         && fit(digests.services().keySet(), digests.drains(), digests.answer().settings())) {

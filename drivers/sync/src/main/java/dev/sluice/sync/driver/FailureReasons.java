@@ -27,8 +27,7 @@ final class FailureReasons {
   /** Why the other director cannot be reached. */
   static String ofConnecting(IOException e, int port) {
     return switch (e) {
-      case SocketTimeoutException _ ->
-          "it does not answer at TCP port " + port + ": is it down, or a firewall between?";
+      case SocketTimeoutException _ -> "it does not answer at TCP port " + port;
       case ConnectException _ when String.valueOf(e.getMessage()).contains("refused") ->
           "nothing listens at its TCP port "
               + port

@@ -1,5 +1,6 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.process.PortOwner;
 import dev.sluice.sync.SyncEvent;
 import java.io.IOException;
@@ -25,7 +26,7 @@ final class PeerAcceptor implements Runnable {
   private final PendingHandshakes<Socket> waiting =
       new PendingHandshakes<>(WAITING, PeerLink::close);
   private volatile @Nullable ServerSocket socket;
-  private volatile String fault = "";
+  private volatile @Nullable Diagnosis fault;
   private volatile boolean closed;
 
   /**
@@ -44,8 +45,8 @@ final class PeerAcceptor implements Runnable {
     }
   }
 
-  /** Why nobody can connect, and the remedy; empty: everybody can. */
-  String fault() {
+  /** Why nobody can connect; null: everybody can. */
+  @Nullable Diagnosis fault() {
     return fault;
   }
 
@@ -61,17 +62,18 @@ final class PeerAcceptor implements Runnable {
       throw e;
     }
     socket = made;
-    fault = "";
+    fault = null;
   }
 
-  private String why(IOException e, String holder) {
+  private Diagnosis why(IOException e, String holder) {
     return e instanceof BindException && String.valueOf(e.getMessage()).contains("in use")
-        ? holder
-            + " has TCP port "
-            + port
-            + ", so that peers cannot receive connections from this director: stop that"
-            + " program, or choose another port in connection_sync on all directors"
-        : "TCP port " + port + " cannot be opened for peers: " + e.getMessage();
+        ? new Diagnosis(
+            holder
+                + " has TCP port "
+                + port
+                + ", so that peers cannot receive connections from this director",
+            "stop and disable that program, or choose another port in connection_sync on all directors")
+        : Diagnosis.of("TCP port " + port + " cannot be opened for peers: " + e.getMessage());
   }
 
   @Override
@@ -101,9 +103,10 @@ final class PeerAcceptor implements Runnable {
       } catch (IOException e) {
         if (!reported) {
           reported = true;
-          fault = why(e, PortOwner.ofTcp(port).orElse("another program"));
+          Diagnosis found = why(e, PortOwner.ofTcp(port).orElse("another program"));
+          fault = found;
           shared.changed.run();
-          shared.events.accept(new SyncEvent.Warning(fault));
+          shared.events.accept(new SyncEvent.Warning(found.sentence()));
         }
       }
       LockSupport.parkNanos(AGAIN_NANOS);

@@ -1,5 +1,6 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncDesired;
@@ -174,12 +175,14 @@ public final class SyncDriver implements AutoCloseable {
   public SyncSnapshot snapshot() {
     Running now = running;
     if (now == null) {
-      return new SyncSnapshot(0, "", List.of());
+      return new SyncSnapshot(0, null, List.of());
     }
     String fault = now.shared.keys.fault();
     return new SyncSnapshot(
         now.acceptor.port,
-        fault.isEmpty() ? now.acceptor.fault() : fault,
+        fault.isEmpty()
+            ? now.acceptor.fault()
+            : new Diagnosis(fault, "give every director a readable copy of the same key file"),
         now.peers.stream().map(ReceiverDriver::snapshot).toList());
   }
 

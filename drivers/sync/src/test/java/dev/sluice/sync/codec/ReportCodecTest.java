@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,22 @@ import org.junit.jupiter.api.Test;
 class ReportCodecTest {
   private static final String DIRECTOR = "00000005 0b 00 0000 61";
   private static final String REPORT = "00000006 1e 00000001 31";
+
+  private static final String PROBLEM =
+      "00000021 32 00000002 0000000000000007 000163 000173 00016b 000169 0000 000177 000172";
+
+  private static PeerReport.ProblemLine line(String summary, String remedy) {
+    return new PeerReport.ProblemLine("c", "s", "k", "i", "", 7, summary, remedy, 2);
+  }
+
+  private static Message problems(int times, PeerReport.ProblemLine line) {
+    return summary(
+        new PeerReport("1", List.of("w"), 1, Collections.nCopies(times, line), null, null, null));
+  }
+
+  private static byte[] hex(String text) {
+    return HexFormat.of().parseHex(text.replace(" ", ""));
+  }
 
   private static Message summary(PeerReport report) {
     return new Message.Summary(
@@ -69,7 +86,14 @@ class ReportCodecTest {
             random.nextInt(9),
             random.nextLong(),
             random.nextBoolean() ? null : Samples.ip("2001:db8::1"));
-    return new PeerReport("1.0", List.of("web is FAULT"), 3, digests, quorums, cluster);
+    return new PeerReport(
+        "1.0",
+        List.of("web is FAULT"),
+        3,
+        List.of(line("web is FAULT", "fix it")),
+        digests,
+        quorums,
+        cluster);
   }
 
   /** Its frames come first, and have types that earlier releases skip. */
@@ -87,7 +111,7 @@ class ReportCodecTest {
     var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
     CodecTest.same(
         REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, null, null, cluster)));
+        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster)));
   }
 
   @Test
@@ -137,5 +161,35 @@ class ReportCodecTest {
         assertThat(e).hasMessageStartingWith("it ");
       }
     }
+  }
+
+  @Test
+  void problemsFollowTheSentencesInFramesThatEarlierReleasesSkip() throws IOException {
+    String sent = REPORT + "00000002 1f 77" + PROBLEM + DIRECTOR;
+    CodecTest.same(sent, problems(1, line("w", "r")));
+    assertThat(read(hex(sent.replace("21 32", "21 fe"))))
+        .as("to a reader that does not know the type")
+        .containsExactly(summary(new PeerReport("1", List.of("w"), 1, null, null)));
+    assertThat(read(hex(sent.replace("21 32", "22 32").replace("000172", "000172 ff"))))
+        .as("with a field of a later version")
+        .containsExactly(problems(1, line("w", "r")));
+  }
+
+  @Test
+  void problemsAreFewAndShortAndNoRemedyIsCutInHalf() throws IOException {
+    String wide = "\u20ac".repeat(ProblemFrame.LONGEST_TEXT);
+    assertThat(read(CodecTest.written(problems(9, line(wide + wide, wide)))))
+        .containsExactly(problems(5, line(wide, wide)));
+    assertThat(read(CodecTest.written(problems(1, line("a\nb", wide + "x")))))
+        .containsExactly(problems(1, line("a b", "")));
+  }
+
+  @Test
+  void aMalformedProblemIsRefused() {
+    CodecTest.refused(PROBLEM, "out of turn");
+    CodecTest.refused(REPORT + PROBLEM.repeat(6), "more than 5");
+    CodecTest.refused(REPORT + PROBLEM.replace("32 00000002", "32 00000000"), "the count 0");
+    CodecTest.refused(REPORT + PROBLEM.replace("000163", "000120"), "malformed code");
+    CodecTest.refused(REPORT + PROBLEM.replace("000172", "000272"), "ends after");
   }
 }

@@ -24,7 +24,7 @@ final class Node implements AutoCloseable {
   final SyncDriver driver;
 
   /** As of the last call of {@code changed}: a change without one lets the tests time out. */
-  volatile SyncSnapshot shown = new SyncSnapshot(0, "", List.of());
+  volatile SyncSnapshot shown = new SyncSnapshot(0, null, List.of());
 
   volatile List<InetAddress> unnamed = List.of();
 

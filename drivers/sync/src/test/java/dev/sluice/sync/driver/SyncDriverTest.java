@@ -260,14 +260,15 @@ class SyncDriverTest {
     assertThat(holder.inputReader().readLine()).isEqualTo("here");
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
-    assertThat(one.driver.snapshot().fault()).contains("has TCP port " + port);
+    assertThat(one.driver.snapshot().fault()).asString().contains("has TCP port " + port);
     until("one takes all the same", () -> one.inStep());
     until("a warning", () -> !one.heard(SyncEvent.Warning.class).isEmpty());
     assertThat(one.driver.snapshot().fault())
+        .asString()
         .startsWith("perl (process " + holder.pid() + ") has TCP port " + port);
     holder.destroyForcibly();
     until("two takes", () -> two.inStep());
-    until("no fault", () -> one.driver.snapshot().fault().isEmpty());
+    until("no fault", () -> one.driver.snapshot().fault() == null);
     assertThat(one.heard(SyncEvent.Warning.class)).hasSize(1);
   }
 
@@ -276,11 +277,11 @@ class SyncDriverTest {
     Path late = folder.resolve("late");
     Node one = node(ONE, 1).with(late, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);
-    until("the fault", () -> one.shown.fault().contains(late.toString()));
+    until("the fault", () -> String.valueOf(one.shown.fault()).contains(late.toString()));
     until("one warning", () -> one.heard(SyncEvent.Warning.class).size() == 1);
     Files.copy(key, late);
     until("in step", () -> one.inStep() && two.inStep());
-    until("no fault", () -> one.driver.snapshot().fault().isEmpty());
+    until("no fault", () -> one.driver.snapshot().fault() == null);
   }
 
   @Test

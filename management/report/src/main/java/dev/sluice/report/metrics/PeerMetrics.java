@@ -26,7 +26,9 @@ final class PeerMetrics {
       return;
     }
     each(
-        gauge(out, "peer_up", "0: the peer is down."), peers, p -> p.sync().equals("down") ? 0 : 1);
+        gauge(out, "peer_up", "0: the peer does not answer."),
+        peers,
+        p -> p.sync().equals("down") ? 0 : 1);
     each(
         gauge(
             out,

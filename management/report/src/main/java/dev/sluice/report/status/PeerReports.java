@@ -1,9 +1,14 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.SyncSnapshot;
 import java.time.Duration;
@@ -12,8 +17,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The status's part about directors that connections are shared with. */
-final class PeerReports {
-  /** {@code sluice doctor} finds them by it. */
+public final class PeerReports {
   private static final String PREFIX = "connection_sync: ";
 
   /** The most missing servers that are named: one is enough to begin with. */
@@ -49,57 +53,88 @@ final class PeerReports {
         behind == null ? null : behind.toNanos() / 1e6);
   }
 
-  static List<String> warnings(
+  /**
+   * The problems of {@code connection_sync} and of the backups.
+   *
+   * @param missing servers that the peers have connections to, and this director lacks
+   */
+  public static List<Problem> problems(
       @Nullable SyncSnapshot snapshot, List<Server> missing, DirectorView view) {
     if (snapshot == null) {
       return List.of();
     }
-    List<String> warnings = new ArrayList<>();
-    if (!snapshot.fault().isEmpty()) {
-      warnings.add(PREFIX + snapshot.fault());
+    List<Problem> all = new ArrayList<>();
+    if (snapshot.fault() != null) {
+      all.add(ProblemCode.SYNC_FAILED.of(Subject.DIRECTOR, snapshot.fault().prefixed(PREFIX)));
     } else if (snapshot.port() != 0 && snapshot.peers().isEmpty()) {
-      warnings.add(
-          PREFIX
-              + "no other director is named, so connections break if this one fails; remedy: write 'peer"
-              + " ADDRESS' into the block, for each of the others");
+      all.add(
+          ProblemCode.SYNC_PEER_MISSING.of(
+              Subject.DIRECTOR,
+              PREFIX + "no other director is named, so connections break if this one fails",
+              "write 'peer ADDRESS' into the block, for each of the others"));
     }
     var states = new PeerStates(snapshot.peers(), view);
     for (SyncSnapshot.Peer p : snapshot.peers()) {
-      String unready = states.unreadiness(p);
-      if (unready != null) {
-        warnings.add(PREFIX + unready);
+      Diagnosis unfit = states.unfitness(p);
+      if (unfit != null) {
+        all.add(
+            ProblemCode.BACKUP_UNFIT.of(
+                Subject.peer(p.address(), p.name()), unfit.prefixed(PREFIX)));
       }
-      String peer = Addresses.text(p.address());
-      if (states.isDown(p)) {
-        warnings.add(
-            PREFIX + states.down(p) + "; remedy: check " + peer + ": " + p.taking().reason());
-      } else if (p.tried() && p.taking().stage() == SyncSnapshot.Stage.APART) {
-        warnings.add(
-            PREFIX
-                + "connections of "
-                + peer
-                + " are not in sync here, and would break if it failed: "
-                + p.taking().reason());
-      } else if (p.tried() && p.giving().stage() == SyncSnapshot.Stage.APART) {
-        warnings.add(
-            PREFIX
-                + "connections from here are not known at "
-                + peer
-                + ", and would break if this director failed; remedy: see why by 'sluice get peers' there");
+      if (p.tried()
+          && (p.taking().stage() == SyncSnapshot.Stage.APART
+              || p.giving().stage() == SyncSnapshot.Stage.APART)) {
+        all.add(apart(p, states, snapshot.port()));
       }
     }
-    view.peerDifferences().forEach(difference -> warnings.add(PREFIX + difference));
-    missing.stream()
-        .limit(MOST)
-        .map(server ->
-            PREFIX
-                + "connections go to "
-                + server.real()
-                + " in "
-                + server.service()
-                + ", which the configuration here does not have: they would break if this director"
-                + " took over; remedy: compare the configurations of both")
-        .forEach(warnings::add);
-    return warnings;
+    NameLookup names = view.names();
+    missing.stream().limit(MOST).forEach(server -> all.add(unknown(server, names)));
+    return all;
+  }
+
+  private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port) {
+    Subject subject = Subject.peer(p.address(), p.name());
+    String peer = Addresses.text(p.address());
+    String firewall = "allow TCP port " + port + " in the saved firewall rules of both directors";
+    if (states.isDown(p)) {
+      return ProblemCode.PEER_DOWN.of(
+          subject,
+          PREFIX + states.down(p) + " (" + p.taking().reason() + ")",
+          "enable and start sluice on " + peer + "; if it runs, " + firewall);
+    }
+    if (p.taking().stage() != SyncSnapshot.Stage.APART) {
+      return ProblemCode.PEER_NOT_IN_SYNC.of(
+          subject,
+          PREFIX
+              + "connections from here are not known at "
+              + peer
+              + ", and would break if this director failed",
+          "see why by 'sluice get peers' there");
+    }
+    boolean refused = p.absence() != null && p.absence().refused();
+    return ProblemCode.PEER_NOT_IN_SYNC.of(
+        subject,
+        PREFIX
+            + "connections of "
+            + peer
+            + " are not in sync here, and would break if it failed: "
+            + (!refused && states.advertises(p) ? "its VRRP adverts arrive, but " : "")
+            + p.taking().reason(),
+        refused
+            ? "give both directors the same key file and compatible versions"
+            : "check that connection_sync runs there, and " + firewall);
+  }
+
+  private static Problem unknown(Server server, NameLookup names) {
+    return ProblemCode.PEER_SERVER_UNKNOWN.of(
+        Subject.of(Subject.Kind.SERVER, server.real().toString()),
+        PREFIX
+            + "connections go to "
+            + names.label(server.real())
+            + " in "
+            + names.label(server.service())
+            + ", which the configuration here does not have: they would break if this director"
+            + " took over",
+        "compare the configurations of both");
   }
 }

@@ -3,7 +3,9 @@ package dev.sluice.report.status;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.cluster.Routers;
+import dev.sluice.director.peer.PeerProblems;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
@@ -41,7 +43,8 @@ final class PeerStates {
         drifted == null ? 0 : drifted.size(),
         report == null ? List.of() : report.trouble(),
         report == null || report.troubleCount() < 0 ? null : report.troubleCount(),
-        view.instances().stream().filter(i -> isBackup(peer, i)).map(Instance::name).toList());
+        view.instances().stream().filter(i -> isBackup(peer, i)).map(Instance::name).toList(),
+        report == null ? List.of() : PeerProblems.in(report));
   }
 
   private String sync(Peer peer) {
@@ -75,7 +78,12 @@ final class PeerStates {
         && peer.taking().stage() == Stage.APART
         && peer.giving().stage() == Stage.APART
         && (peer.absence() == null || !peer.absence().refused())
-        && view.instances().stream().noneMatch(instance -> follows(instance, peer));
+        && !advertises(peer);
+  }
+
+  /** Whether its VRRP adverts arrive. */
+  boolean advertises(Peer peer) {
+    return view.instances().stream().anyMatch(instance -> follows(instance, peer));
   }
 
   /** In a pair the master is the peer, also if adverts come from another of its addresses. */
@@ -85,13 +93,13 @@ final class PeerStates {
         && (peers.size() == 1 || peer.address().equals(instance.master()));
   }
 
-  /** "lb2 is down: there is no backup". */
+  /** A backup sends no adverts, so a dead one cannot be told from one behind a firewall. */
   String down(Peer peer) {
     String name = peer.name() == null ? Addresses.text(peer.address()) : peer.name();
     boolean alone =
         peers.stream().allMatch(this::isDown)
             || view.instances().stream().anyMatch(this::lacksBackup);
-    return name + " is down" + (alone ? ": there is no backup" : "");
+    return name + " does not answer on the sync port" + (alone ? ": there is no known backup" : "");
   }
 
   private boolean lacksBackup(Instance instance) {
@@ -123,19 +131,37 @@ final class PeerStates {
             .orElse(null);
   }
 
-  /** That a peer could not serve an address that this director is MASTER of; null: it could. */
-  @Nullable String unreadiness(Peer peer) {
+  /** Why a peer would not safely take over from this MASTER; null: it would, or does not say. */
+  @Nullable Diagnosis unfitness(Peer peer) {
     DirectorSummary summary = peer.summary();
+    if (summary == null) {
+      return null;
+    }
+    boolean backsUp = false;
     for (Instance instance : view.instances()) {
-      InetAddress address = summary == null ? null : unforwarded(summary, instance);
-      if (address != null && instance.state() == VrrpState.MASTER) {
-        return peer.label()
-            + " cannot forward "
-            + Addresses.text(address)
-            + (lacksBackup(instance) ? ": there is no working backup" : "")
-            + "; remedy: 'sluice status' there says why";
+      if (instance.state() == VrrpState.MASTER) {
+        DirectorSummary.Router theirs =
+            summary.routers().stream()
+                .filter(Routers.of(instance)::isSame)
+                .findFirst()
+                .orElse(null);
+        InetAddress address = unforwarded(summary, instance);
+        if (address != null || (theirs != null && theirs.state() == DirectorSummary.State.FAULT)) {
+          return new Diagnosis(
+              peer.label()
+                  + (address != null
+                      ? " cannot forward " + Addresses.text(address)
+                      : " is in FAULT for " + instance.name())
+                  + (lacksBackup(instance) ? ": there is no working backup" : ""),
+              "'sluice status' there says why");
+        }
+        backsUp |= theirs != null;
       }
     }
-    return null;
+    return backsUp && summary.standing() != null && summary.standing().drained()
+        ? new Diagnosis(
+            peer.label() + " is drained, so it may not be ready to take over",
+            "run 'sluice undrain director' there when the work on it is done")
+        : null;
   }
 }

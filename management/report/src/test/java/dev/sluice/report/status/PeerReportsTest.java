@@ -1,0 +1,205 @@
+package dev.sluice.report.status;
+
+import static dev.sluice.api.problem.ProblemLifecycle.raised;
+import static dev.sluice.director.testing.Blocks.WEB;
+import static dev.sluice.director.testing.Blocks.instance;
+import static dev.sluice.director.testing.Blocks.service;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemGroup;
+import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.Severity;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Order;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.director.testing.TestPair;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.vrrp.VrrpState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What a director says of its peer, which is a real director unless it is away. */
+class PeerReportsTest {
+  private final TestPair pair =
+      new TestPair(instance(150) + Blocks.named(service()), instance(100) + service());
+  private @Nullable Diagnosis fault;
+  private List<Server> missing = List.of();
+
+  private SyncSnapshot snapshot() {
+    return new SyncSnapshot(4000, fault, pair.a.peers);
+  }
+
+  private List<Problem> problems() {
+    return PeerReports.problems(snapshot(), missing, pair.a.view());
+  }
+
+  private PeerState state() {
+    return Objects.requireNonNull(PeerReports.of(snapshot(), pair.a.view()).getFirst().state());
+  }
+
+  private void hear() {
+    pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told()));
+  }
+
+  @Test
+  void aMasterSaysOnlyThatItsBackupDoesNotAnswer() {
+    pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
+    var life = raised(ProblemCode.PEER_DOWN, this::problems);
+    assertThat(life.problem().summary())
+        .contains("does not answer on the sync port")
+        .doesNotContain("down");
+    assertThat(state().sync()).isEqualTo("down");
+    hear();
+    life.assertEnded();
+  }
+
+  @Test
+  void aPeerWhoseAdvertsArriveIsNotDown() {
+    pair.a.become(VrrpState.BACKUP);
+    pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
+    var life = raised(ProblemCode.PEER_NOT_IN_SYNC, this::problems);
+    assertThat(problems()).hasSize(1);
+    assertThat(life.problem().sentence()).contains("adverts arrive", "TCP port 4000");
+    assertThat(state().sync()).isEqualTo("one_way");
+    hear();
+    life.assertEnded();
+  }
+
+  private void assertUnfit(String why, Runnable repair) {
+    pair.pass(2_000);
+    var life = raised(ProblemCode.BACKUP_UNFIT, this::problems);
+    assertThat(life.problem().summary()).contains("lb2 (192.0.2.2) " + why);
+    repair.run();
+    pair.b.pass(2_000);
+    hear();
+    assertThat(pair.isAtA()).isTrue();
+    life.assertEnded();
+  }
+
+  @Test
+  void aBackupInFault() {
+    pair.b.become(VrrpState.FAULT);
+    assertUnfit(
+        "is in FAULT for web: there is no working backup", () -> pair.b.become(VrrpState.BACKUP));
+  }
+
+  @Test
+  void aBackupThatCannotForward() {
+    pair.b.interfaces = List.of(TestDirector.refused("eth0"));
+    assertUnfit(
+        "cannot forward 192.0.2.10",
+        () -> pair.b.interfaces = List.of(TestDirector.attached("eth0")));
+  }
+
+  private void drainBackup(boolean back) {
+    var _ = pair.b.order(new Order.DrainDirector(new DirectorOrder(back, true, false, false)));
+    pair.pass(20_000);
+  }
+
+  @Test
+  void aDrainedBackup() {
+    drainBackup(false);
+    assertUnfit("is drained", () -> drainBackup(true));
+  }
+
+  @Test
+  void aClosedPortAndAnUnknownServer() {
+    fault = Diagnosis.of("TCP port 4000 cannot be opened for peers");
+    missing =
+        List.of(new Server(WEB, new RealKey(Blocks.ip("192.0.2.23"), 80), ForwardingMethod.DR));
+    var port = raised(ProblemCode.SYNC_FAILED, this::problems);
+    var server = raised(ProblemCode.PEER_SERVER_UNKNOWN, this::problems);
+    assertThat(server.problem().summary()).contains("192.0.2.23:80 in shop (192.0.2.10:80/tcp)");
+    fault = null;
+    missing = List.of();
+    port.assertEnded();
+    server.assertEnded();
+  }
+
+  @Test
+  void oneOutageAmong200MinorProblemsComesFirstAtPeersOfBothVersions() {
+    List<Problem> all = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      all.add(ProblemCode.CONFIG_IGNORED.of(Subject.of(Subject.Kind.FILE, "f:" + i), "a typo"));
+    }
+    Problem outage =
+        ProblemCode.SERVICE_DOWN
+            .of(pair.a.view().names().subject(WEB), "shop is down")
+            .begunAt(TestDirector.START);
+    all.add(outage);
+    pair.b.give(new Input.OwnProblems("2", Problems.fold(all), all.size()));
+    hear();
+
+    assertThat(state().problemGroups())
+        .containsExactly(new ProblemGroup(outage, 1), new ProblemGroup(all.getFirst(), 200));
+    assertThat(state().trouble()).containsExactly("shop is down", "a typo (and 199 more like it)");
+    assertThat(state().troubleCount()).isEqualTo(201);
+  }
+
+  private void hearReport(PeerReport report) {
+    pair.a.hear(
+        TestDirector.peer(
+            SyncSnapshot.Stage.IN_STEP,
+            new DirectorSummary(
+                "lb2",
+                false,
+                false,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                SiteOrders.NONE,
+                null,
+                null,
+                null,
+                null,
+                report,
+                null)));
+  }
+
+  @Test
+  void theSentencesOfAReleasedPeerAreWarnings() {
+    hearReport(new PeerReport("1", List.of("a", "b", "c", "d"), 4, null, null));
+    var life =
+        raised(
+            ProblemCode.UNCLASSIFIED,
+            () -> state().problemGroups().stream().map(ProblemGroup::problem).toList());
+    assertThat(life.problem().severity()).isEqualTo(Severity.WARNING);
+    assertThat(state().problemGroups()).map(ProblemGroup::line).containsExactly("a", "b", "c", "d");
+    hearReport(new PeerReport("1", List.of(), 0, null, null));
+    life.assertEnded();
+  }
+
+  @Test
+  void aLaterVersionMayUseOtherWords() {
+    var line =
+        new PeerReport.ProblemLine("new_code", "dire", "rack", "7", "", 0, "hot", "cool it", 1);
+    hearReport(new PeerReport("9", List.of("hot"), 1, List.of(line), null, null, null));
+    assertThat(state().problemGroups().getFirst().problem())
+        .isEqualTo(
+            new Problem(
+                "new_code",
+                Severity.WARNING,
+                Subject.of(Subject.Kind.UNKNOWN, "7"),
+                null,
+                "hot",
+                "cool it"));
+  }
+}
