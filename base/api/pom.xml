@@ -9,6 +9,10 @@
   </parent>
   <artifactId>sluice-api</artifactId>
 
+  <properties>
+    <!-- Other modules need its test-jar, also when only their own tests are selected. -->
+    <maven.test.skip>false</maven.test.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>
@@ -38,6 +42,17 @@
             </path>
           </annotationProcessorPaths>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -1,6 +1,6 @@
 /** Requests, reports, and the control socket that carries them. */
 module dev.sluice.api {
-  requires dev.sluice.linux;
+  requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;
   requires transitive io.avaje.json;
   requires transitive io.avaje.jsonb;
@@ -17,6 +17,7 @@ module dev.sluice.api {
   exports dev.sluice.api.ipvs;
   exports dev.sluice.api.maintenance;
   exports dev.sluice.api.override;
+  exports dev.sluice.api.problem;
   exports dev.sluice.api.request;
   exports dev.sluice.api.status;
   exports dev.sluice.api.token;

@@ -1,5 +1,7 @@
 package dev.sluice.api;
 
+import dev.sluice.api.problem.Severity;
+import dev.sluice.api.problem.Subject;
 import io.avaje.json.JsonWriter;
 import io.avaje.jsonb.Jsonb;
 import java.io.FilterOutputStream;
@@ -10,7 +12,12 @@ import java.io.StringWriter;
 
 /** JSON of this module's records, and back: one line each. */
 public final class Api {
-  private static final Jsonb JSONB = Jsonb.builder().serializeNulls(true).build();
+  private static final Jsonb JSONB =
+      Jsonb.builder()
+          .add(Severity.class, new WordAdapter<>(Severity::word, Severity::of))
+          .add(Subject.Kind.class, new WordAdapter<>(Subject.Kind::word, Subject.Kind::of))
+          .serializeNulls(true)
+          .build();
 
   private Api() {}
 

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param cause in a sentence part; null: none is told apart from the text
  * @param serviceName the service's name; null: it has none
  * @param realName the name of the real server that is its subject; null: it has none
+ * @param code of the problem that began, changed or ended; null: the event is of another type
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Event(
@@ -32,7 +33,8 @@ public record Event(
     @Nullable String after,
     @Nullable String cause,
     @Nullable String serviceName,
-    @Nullable String realName) {
+    @Nullable String realName,
+    @Nullable String code) {
 
   /** Without names. */
   public Event(
@@ -46,7 +48,7 @@ public record Event(
       @Nullable String before,
       @Nullable String after,
       @Nullable String cause) {
-    this(id, at, type, level, text, subject, service, before, after, cause, null, null);
+    this(id, at, type, level, text, subject, service, before, after, cause, null, null, null);
   }
 
   /** The type of an event that comes with every change of a server, and is for programs only. */

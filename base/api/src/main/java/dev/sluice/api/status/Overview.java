@@ -1,5 +1,6 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.problem.ProblemGroup;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param since {@code services} has only those that changed since this edition; null: all
  * @param site of this director, with the other sites; null: it has none
  * @param sharesChanges whether {@code share_changes} is configured
+ * @param problemGroups the problems, worst first; many of one code are folded into one entry
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Overview(
@@ -39,7 +41,8 @@ public record Overview(
     @Nullable Long edition,
     @Nullable Long since,
     @Nullable SiteReport site,
-    boolean sharesChanges) {
+    boolean sharesChanges,
+    List<ProblemGroup> problemGroups) {
 
   /**
    * A director.

@@ -1,5 +1,8 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemGroup;
+import dev.sluice.api.problem.Problems;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param services {@code "same"}; {@code "different"}: some have differed for a while; {@code
  *     "unknown"}: it is down, or of a release that does not compare
  * @param drifted the number of services that have differed for a while
- * @param trouble the first of its own warnings, without their remedies
- * @param troubleCount the number of all its warnings; null: it does not tell
+ * @param trouble the lines of {@code problem_groups}
+ * @param troubleCount the number of all its problems; null: it does not tell
  * @param backupOf the VRRP instances of this director that it could take over
+ * @param problemGroups its worst problems; many of one code are folded into one entry
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record PeerState(
@@ -31,4 +35,12 @@ public record PeerState(
     int drifted,
     List<String> trouble,
     @Nullable Integer troubleCount,
-    List<String> backupOf) {}
+    List<String> backupOf,
+    List<ProblemGroup> problemGroups) {
+  public PeerState {
+    // A daemon may be older than the command.
+    if (problemGroups == null) {
+      problemGroups = Problems.fold(trouble.stream().map(Problem::ofOlderVersion).toList());
+    }
+  }
+}

@@ -1,7 +1,8 @@
 package dev.sluice.api.status;
 
-import dev.sluice.api.Remedy;
-import dev.sluice.linux.Addresses;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Says in a sentence which servers of a service are down, and why. */
+/** Says which servers of a service are down, and why. */
 public final class ServerTrouble {
   /** What is said of a service while {@code fail_open} is in force. */
   public static final String FAILS_OPEN = "fail_open sends clients to servers that are down";
@@ -19,30 +20,77 @@ public final class ServerTrouble {
 
   private ServerTrouble() {}
 
-  /** The sentence about a service; none: it is as it should be. */
-  public static List<String> of(StatusReport.Service s) {
+  /** The problem of a service, which commands know by {@code id}; none: it is as it should be. */
+  public static List<Problem> of(String id, StatusReport.Service s) {
+    String summary = summary(s);
+    var subject = new Subject(Subject.Kind.SERVICE, id, s.name());
+    return summary.isEmpty()
+        ? List.of()
+        : List.of(code(s).of(subject, summary, remedy(id, s)).criticalIf(failsClients(s)));
+  }
+
+  /** What is wrong with a service; empty: nothing. */
+  public static String summary(StatusReport.Service s) {
     String state =
-        switch (s.state()) {
-          case "down" -> " is down";
-          case "below_quorum" -> " is below its quorum of " + s.quorum();
-          default -> "";
+        switch (s.condition()) {
+          case DOWN -> " is down";
+          case BELOW_QUORUM -> " is below its quorum of " + s.quorum();
+          case UP, DEGRADED, NEVER_REACHED, UNKNOWN -> "";
         };
     String servers = servers(s);
-    if (state.isEmpty() && servers.isEmpty()) {
-      return List.of();
+    return state.isEmpty() && servers.isEmpty()
+        ? ""
+        : s.label() + state + (servers.isEmpty() ? "" : ": " + servers);
+  }
+
+  private static ProblemCode code(StatusReport.Service s) {
+    if (s.failOpenActive() && !lacksQuorum(s)) {
+      return ProblemCode.SERVICE_FAILS_OPEN;
     }
-    return List.of(s.label() + state + (servers.isEmpty() ? "" : ": " + servers));
+    return switch (s.condition()) {
+      case DOWN -> ProblemCode.SERVICE_DOWN;
+      case BELOW_QUORUM -> ProblemCode.SERVICE_BELOW_QUORUM;
+      case UP, DEGRADED, NEVER_REACHED, UNKNOWN -> ProblemCode.SERVERS_DOWN;
+    };
+  }
+
+  private static boolean lacksQuorum(StatusReport.Service s) {
+    return s.condition() == ServiceCondition.DOWN || s.condition() == ServiceCondition.BELOW_QUORUM;
+  }
+
+  /**
+   * A sorry server's answer is a failure to the client. A backup leaves the alarm to the master.
+   */
+  private static boolean failsClients(StatusReport.Service s) {
+    boolean served =
+        !s.sorryServerActive()
+            && s.reals().stream().anyMatch(r -> r.carriesTraffic() && r.weight() > 0);
+    return lacksQuorum(s) && !served && !s.isLeftToPeers();
+  }
+
+  private static String remedy(String id, StatusReport.Service s) {
+    for (StatusReport.Real r : s.reals()) {
+      if (r.check() != null && r.check().remedy() != null) {
+        return r.check().remedy();
+      }
+    }
+    String typed = id.contains(" ") ? '"' + id + '"' : id;
+    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
+      return "sluice undrain service " + typed;
+    }
+    return s.reals().stream().anyMatch(r -> r.condition() == ServerCondition.DOWN)
+        ? "start or repair the servers; 'sluice why service " + typed + "' shows their checks"
+        : "add servers, or raise their weights; see 'sluice why service " + typed + "'";
   }
 
   /** The servers of a service that are down, and why; empty: all are up. */
   public static String servers(StatusReport.Service s) {
     Map<String, List<String>> down = new LinkedHashMap<>();
-    Optional<String> remedy = Optional.empty();
+
     for (StatusReport.Real r : s.reals()) {
-      if (r.state().equals("down")) {
+      if (r.condition() == ServerCondition.DOWN) {
         String why = r.check() == null ? "" : r.check().evidence();
-        remedy = remedy.or(() -> Remedy.in(why));
-        down.computeIfAbsent(Remedy.cut(why), _ -> new ArrayList<>())
+        down.computeIfAbsent(why, _ -> new ArrayList<>())
             .add(r.name() == null ? r.address() : r.name() + " at " + r.address());
       }
     }
@@ -53,14 +101,11 @@ public final class ServerTrouble {
       parts.add("it has no server");
     }
     long drained = s.reals().stream().filter(ServerTrouble::isDrained).count();
-    if (drained > 0 && (s.state().equals("down") || s.state().equals("below_quorum"))) {
+    if (drained > 0 && lacksQuorum(s)) {
       parts.add("an operator drains " + drained + " of " + s.reals().size());
-      remedy =
-          remedy.or(
-              () -> Optional.of("sluice undrain service " + Addresses.endpoint(s.vip(), s.port())));
     }
     fallback(s).ifPresent(parts::add);
-    return Remedy.with(String.join("; ", parts), remedy);
+    return String.join("; ", parts);
   }
 
   /** Who gets the clients in place of living servers; empty: nobody. */
@@ -73,8 +118,8 @@ public final class ServerTrouble {
 
   private static boolean isDrained(StatusReport.Real real) {
     return real.drain() != null
-        || real.state().equals("draining")
-        || real.state().equals("maintenance");
+        || real.condition() == ServerCondition.DRAINING
+        || real.condition() == ServerCondition.MAINTENANCE;
   }
 
   /** {@code 2 of 3 servers are down (10.0.0.11, 10.0.0.12: connection refused)}. */

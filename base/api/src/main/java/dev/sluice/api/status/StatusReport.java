@@ -1,12 +1,16 @@
 package dev.sluice.api.status;
 
+import dev.sluice.api.PagedList;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param generation counts accepted configurations, from 1; 0: none yet
  * @param configFile null: started without a file
  * @param startedAt ISO-8601, UTC
- * @param warnings what needs a human, in sentences; empty when all is calm
+ * @param warnings the {@code problems} as sentences, except those in {@code flapping}
  * @param vrrpLoop how punctual VRRP is
  * @param signs that clients are not served although checks pass, or will not be
  * @param bfdUnmatched packets of no BFD session, by why they were dropped
@@ -35,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param kubernetes the cluster whose Services are served; null: there is none
  * @param flapping a sentence for each instance that has failed over repeatedly of late; unlike
  *     {@code warnings}, which end with their cause, these stay for up to 15 minutes
+ * @param problems all that needs an operator, worst first
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -63,7 +68,8 @@ public record StatusReport(
     List<String> editedFiles,
     List<FloatingReport> floatingAddresses,
     @Nullable KubernetesReport kubernetes,
-    List<String> flapping) {
+    List<String> flapping,
+    List<Problem> problems) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -75,11 +81,54 @@ public record StatusReport(
     editedFiles = editedFiles == null ? List.of() : editedFiles;
     floatingAddresses = floatingAddresses == null ? List.of() : floatingAddresses;
     flapping = flapping == null ? List.of() : flapping;
+    problems = problems == null ? ofOlderVersion(warnings, flapping) : problems;
   }
 
-  /** All that is listed under Trouble. */
-  public Stream<String> trouble() {
-    return Stream.concat(warnings.stream(), flapping.stream());
+  private static List<Problem> ofOlderVersion(
+      @Nullable List<String> warnings, List<String> flapping) {
+    return Stream.of(warnings, flapping)
+        .filter(Objects::nonNull)
+        .flatMap(List::stream)
+        .map(Problem::ofOlderVersion)
+        .toList();
+  }
+
+  /** The same with these problems, and with the sentences that are derived from them. */
+  public StatusReport with(List<Problem> all) {
+    return new StatusReport(
+        version,
+        pid,
+        generation,
+        configFile,
+        startedAt,
+        vrrp,
+        syncGroups,
+        scripts,
+        services,
+        plane,
+        bfd,
+        sentences(all, false),
+        vrrpLoop,
+        signs,
+        bfdUnmatched,
+        peers,
+        refusal,
+        fileFaults,
+        overrides,
+        announce,
+        sources,
+        site,
+        editedFiles,
+        floatingAddresses,
+        kubernetes,
+        sentences(all, true),
+        all);
+  }
+
+  private static List<String> sentences(List<Problem> all, boolean flapping) {
+    return new PagedList<>(
+        all,
+        p -> p.is(ProblemCode.INSTANCE_FLAPPING) == flapping ? List.of(p.sentence()) : List.of());
   }
 
   /**
@@ -131,7 +180,8 @@ public record StatusReport(
         List.of(),
         List.of(),
         null,
-        List.of());
+        List.of(),
+        ofOlderVersion(warnings, List.of()));
   }
 
   /**
@@ -467,6 +517,18 @@ public record StatusReport(
       return ObjectNames.label(name, Addresses.endpoint(vip, port) + "/" + protocol);
     }
 
+    /** Its {@code state} as a value. */
+    public ServiceCondition condition() {
+      return ServiceCondition.of(state);
+    }
+
+    /** Whether this director is not MASTER of its address, or has withdrawn the route to it. */
+    public boolean isLeftToPeers() {
+      return "standby".equals(serving)
+          || "elsewhere".equals(serving)
+          || "withdrawn".equals(serving);
+    }
+
     /** Whether its clients go to another director, or to none. */
     public boolean clientsStayAway() {
       return switch (serving) {
@@ -551,6 +613,11 @@ public record StatusReport(
       boolean reserve,
       @Nullable String name,
       @Nullable ServerDrain drain) {
+
+    /** Its {@code state} as a value. */
+    public ServerCondition condition() {
+      return ServerCondition.of(state);
+    }
 
     /** Its state for people: that of an operator's drain, and whether it is down besides. */
     public String shownState() {
@@ -655,10 +722,22 @@ public record StatusReport(
    * The newest result of a real server's checks; of several, the one that decides.
    *
    * @param since ISO-8601, UTC: same verdict since; null: not checked yet
+   * @param remedy for a server that the plane cannot use; else null
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Check(
-      String type, boolean up, String evidence, double durationMs, @Nullable String since) {}
+      String type,
+      boolean up,
+      String evidence,
+      double durationMs,
+      @Nullable String since,
+      @Nullable String remedy) {
+    /** Without a remedy. */
+    public Check(
+        String type, boolean up, String evidence, double durationMs, @Nullable String since) {
+      this(type, up, evidence, durationMs, since, null);
+    }
+  }
 
   /**
    * One check of a real server with all that is known of it.
@@ -746,13 +825,6 @@ public record StatusReport(
     /** The same of a server whose ports did. */
     public boolean stillScarce() {
       return ports > 0 && 100 * used > 75 * ports;
-    }
-
-    /** The consequence for clients. */
-    public String fact() {
-      return ("%,d of %,d local ports to %s/%s are in use: without a free one new connections are"
-              + " dropped")
-          .formatted(used, ports, server, protocol);
     }
 
     /** The remedy. */

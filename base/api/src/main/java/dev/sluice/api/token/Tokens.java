@@ -2,6 +2,7 @@ package dev.sluice.api.token;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.LostState;
@@ -99,9 +100,9 @@ public final class Tokens {
         if (isName(name) && read(name) == null && Files.exists(file)) {
           LostState.report(
               file,
-              ("the token %s is lost: %s is damaged; remedy: 'sluice token revoke %s', then"
-                      + " create a new one")
-                  .formatted(name, file, name));
+              new Diagnosis(
+                  "the token " + name + " is lost: " + file + " is damaged",
+                  "'sluice token revoke " + name + "', then create a new one"));
         } else {
           LostState.withdraw(file);
         }

@@ -1,6 +1,5 @@
 package dev.sluice.api.why;
 
-import dev.sluice.api.Remedy;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.StatusReport;
@@ -68,9 +67,15 @@ public record Why(
    * @param name {@code fault}, {@code start}, {@code switchover}, {@code priority}, {@code
    *     election}, {@code preempt}, {@code preempt_delay}, {@code sync_group}, {@code timer}
    * @param decides whether the state follows from this one
+   * @param remedy null: there is none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
-  public record Term(String name, boolean decides, String text) {}
+  public record Term(String name, boolean decides, String text, @Nullable String remedy) {
+    /** Without a remedy. */
+    public Term(String name, boolean decides, String text) {
+      this(name, decides, text, null);
+    }
+  }
 
   /** The explanation of an instance of a report. */
   public static Why of(StatusReport report, Vrrp i) {
@@ -224,7 +229,7 @@ public record Why(
       var text = new StringBuilder();
       text.append(i.effectivePriority()).append(" = ").append(String.join(" ", i.priorityTerms()));
       for (Tracker t : i.trackers()) {
-        String evidence = t.evidence().isEmpty() ? "" : ": " + Remedy.cut(t.evidence());
+        String evidence = t.evidence().isEmpty() ? "" : ": " + t.evidence();
         if (t.term() == 0 && t.weight() > 0 && t.standing().equals("down")) {
           text.append(" (+%d is missing, as %s fails%s)".formatted(t.weight(), t.name(), evidence));
         } else if (t.term() != 0 && !evidence.isEmpty()) {

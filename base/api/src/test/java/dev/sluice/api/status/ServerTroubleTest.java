@@ -2,6 +2,11 @@ package dev.sluice.api.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.problem.Severity;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -9,11 +14,27 @@ class ServerTroubleTest {
   private static StatusReport.Real real(int number, String state) {
     var check = new StatusReport.Check("TCP_CHECK", false, "connection refused", 1, null);
     return new StatusReport.Real(
-        "10.0.0." + number, 80, 0, 1, state, 0, 0, 0, 0, 0, check, List.of(), false);
+        "10.0.0." + number,
+        80,
+        state.equals("up") ? 1 : 0,
+        1,
+        state,
+        0,
+        0,
+        0,
+        0,
+        0,
+        check,
+        List.of(),
+        false);
   }
 
-  private static List<String> of(String state, StatusReport.Real... reals) {
+  private List<Problem> problems = List.of();
+
+  private static List<Problem> of(
+      String state, String serving, boolean failsOpen, StatusReport.Real... reals) {
     return ServerTrouble.of(
+        "192.0.2.10:80/tcp",
         new StatusReport.Service(
             "192.0.2.10",
             80,
@@ -29,9 +50,40 @@ class ServerTroubleTest {
             0,
             List.of(reals),
             false,
-            "master",
+            serving,
             0,
-            32));
+            32,
+            0,
+            0,
+            null,
+            null,
+            false,
+            failsOpen,
+            null));
+  }
+
+  private static List<String> of(String state, StatusReport.Real... reals) {
+    return of(state, "master", false, reals).stream().map(Problem::sentence).toList();
+  }
+
+  @Test
+  void onlyAServiceThatFailsItsClientsIsCritical() {
+    List<ProblemLifecycle> stages = new ArrayList<>();
+    problems = of("degraded", "master", false, real(1, "down"), real(2, "up"));
+    stages.add(ProblemLifecycle.raised(ProblemCode.SERVERS_DOWN, () -> problems));
+    problems = of("degraded", "master", true, real(1, "down"), real(2, "up"));
+    stages.add(ProblemLifecycle.raised(ProblemCode.SERVICE_FAILS_OPEN, () -> problems));
+    problems = of("below_quorum", "master", false, real(1, "down"), real(2, "up"));
+    stages.add(ProblemLifecycle.raised(ProblemCode.SERVICE_BELOW_QUORUM, () -> problems));
+    problems = of("down", "standby", false, real(1, "down"));
+    stages.add(ProblemLifecycle.raised(ProblemCode.SERVICE_DOWN, () -> problems));
+    assertThat(stages).map(stage -> stage.problem().severity()).containsOnly(Severity.WARNING);
+    assertThat(of("down", "master", false, real(1, "down")))
+        .map(Problem::severity)
+        .containsExactly(Severity.CRITICAL);
+
+    problems = of("up", "master", false, real(1, "up"));
+    stages.forEach(ProblemLifecycle::assertEnded);
   }
 
   /** Somebody may have forgotten it. */
@@ -40,7 +92,7 @@ class ServerTroubleTest {
     assertThat(of("down", real(1, "down"), real(2, "draining")))
         .containsExactly(
             "192.0.2.10:80/tcp is down: 1 of 2 servers is down (10.0.0.1: connection refused); an"
-                + " operator drains 1 of 2; remedy: sluice undrain service 192.0.2.10:80");
+                + " operator drains 1 of 2; remedy: sluice undrain service 192.0.2.10:80/tcp");
   }
 
   @Test

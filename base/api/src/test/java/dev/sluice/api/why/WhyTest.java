@@ -198,7 +198,8 @@ class WhyTest {
     assertThat(why.history()).containsExactly(WON);
     assertThat(Api.toJson(why))
         .startsWith("{\"instance\":\"VI_1\",\"state\":\"MASTER\"")
-        .contains("\"chain\":[{\"name\":\"fault\",\"decides\":false,\"text\":\"none\"}");
+        .contains(
+            "\"chain\":[{\"name\":\"fault\",\"decides\":false,\"text\":\"none\",\"remedy\":null}");
   }
 
   @Test

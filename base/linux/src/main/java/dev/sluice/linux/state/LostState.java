@@ -1,13 +1,14 @@
 package dev.sluice.linux.state;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
 
 /**
  * The stored state that this process found cut off or damaged, for the log and the status. A loss
@@ -17,7 +18,7 @@ public final class LostState {
   private static final System.Logger LOG = System.getLogger(LostState.class.getName());
 
   /** The warning about each damaged file. */
-  private static final Map<Path, String> WARNINGS = new ConcurrentSkipListMap<>();
+  private static final Map<Path, Diagnosis> WARNINGS = new ConcurrentSkipListMap<>();
 
   /** Damaged files that could not be renamed, each with the next attempt. */
   private static final Map<Path, Runnable> IN_PLACE = new ConcurrentSkipListMap<>();
@@ -46,8 +47,9 @@ public final class LostState {
     }
     report(
         kept,
-        "%s: %s is damaged: %s; remedy: restore what is missing, then delete %s"
-            .formatted(loss, file, cause, kept));
+        new Diagnosis(
+            "%s: %s is damaged: %s".formatted(loss, file, cause),
+            "restore what is missing, then delete " + kept));
   }
 
   /**
@@ -68,7 +70,7 @@ public final class LostState {
   }
 
   /** Reports a file that stays where it is. */
-  public static void report(Path file, String warning) {
+  public static void report(Path file, Diagnosis warning) {
     if (!warning.equals(WARNINGS.put(file, warning))) {
       LOG.log(System.Logger.Level.WARNING, "{0}", warning);
     }
@@ -79,12 +81,11 @@ public final class LostState {
     WARNINGS.remove(file);
   }
 
-  /** The losses in a directory and below it, a sentence each. */
-  public static List<String> warnings(Path directory) {
+  /** The losses in a directory and below it, by file. */
+  public static Map<Path, Diagnosis> warnings(Path directory) {
     WARNINGS.keySet().removeIf(file -> Files.notExists(file, LinkOption.NOFOLLOW_LINKS));
     return WARNINGS.entrySet().stream()
         .filter(entry -> entry.getKey().startsWith(directory))
-        .map(Map.Entry::getValue)
-        .toList();
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 }

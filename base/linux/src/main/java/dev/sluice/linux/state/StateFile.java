@@ -1,5 +1,6 @@
 package dev.sluice.linux.state;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
@@ -7,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -273,10 +274,12 @@ public final class StateFile {
             + "; it is retried every second";
   }
 
-  /** For the status: a sentence while the disk refuses the file, else none. */
-  public List<String> warnings() {
+  /** For the status: an entry while the disk refuses the file, else none. */
+  public Map<Path, Diagnosis> warnings() {
     String why = refusal;
-    return why == null ? List.of() : List.of(loss + ": cannot write " + path + ": " + why);
+    return why == null
+        ? Map.of()
+        : Map.of(path, Diagnosis.of(loss + ": cannot write " + path + ": " + why));
   }
 
   private boolean isAnothers() throws IOException {

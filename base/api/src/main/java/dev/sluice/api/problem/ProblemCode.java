@@ -1,0 +1,348 @@
+package dev.sluice.api.problem;
+
+import static dev.sluice.api.problem.Severity.CRITICAL;
+import static dev.sluice.api.problem.Severity.NOTICE;
+import static dev.sluice.api.problem.Severity.WARNING;
+
+import dev.sluice.linux.Diagnosis;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Every kind of problem, with its entry in the reference. The names are part of the API. Within a
+ * severity, problems are listed in this order: causes stand before their effects.
+ */
+public enum ProblemCode {
+  PLANE_FAILED(
+      CRITICAL,
+      "The forwarding plane is not loaded, is not attached, or lacks part of its table.",
+      "fix the cause that 'sluice doctor' names, then run 'sluice reload'"),
+  CANNOT_FORWARD(
+      CRITICAL,
+      "This director cannot forward an address of a VRRP instance.",
+      "fix the cause that 'sluice doctor' names; until then, let another director serve the address"),
+  FORWARDING_OFF(
+      CRITICAL,
+      "IP forwarding is off, so the replies of servers with NAT or full NAT are dropped.",
+      "turn forwarding on in a file in /etc/sysctl.d, and run 'sysctl --system'"),
+  SERVICE_DOWN(
+      CRITICAL,
+      "A service has no server that takes new clients.",
+      "start or undrain its servers; 'sluice why service ADDRESS' shows their checks"),
+  SERVICE_BELOW_QUORUM(
+      CRITICAL,
+      "A service has fewer healthy servers than its quorum.",
+      "start or undrain its servers, or lower the quorum and reload"),
+  SPLIT_BRAIN(
+      CRITICAL,
+      "Another machine is also master of an address of this director.",
+      "let VRRP adverts pass in both directions, and give both directors the same instance settings"),
+  ADDRESS_TAKEN(
+      CRITICAL,
+      "Another machine answers ARP or neighbor discovery for a virtual address.",
+      "remove the address there; on a real server, run 'sluice realserver add VIP --persist' to hide it"),
+  ADDRESS_NOT_ADDED(
+      CRITICAL,
+      "A master could not add a virtual address to its interface.",
+      "fix the cause that the kernel gives; sluice keeps trying"),
+  CLIENTS_UNANSWERED(
+      CRITICAL,
+      "Servers pass their checks, but the connections of clients are refused or never completed.",
+      "follow the steps of 'sluice why service ADDRESS'"),
+  SERVER_LOOPS(
+      CRITICAL,
+      "A server sends the clients' packets back to the director.",
+      "put the virtual address on the server's loopback interface; 'sluice realserver add VIP --persist' does that"),
+  LOCAL_PORTS_EXHAUSTED(
+      CRITICAL,
+      "Full NAT has no free local port to a server, so new clients are dropped.",
+      "add a local_address and reload"),
+  TABLE_FULL(
+      CRITICAL,
+      "The connection table is full.",
+      "make the table larger in the configuration, or shorten the timeouts"),
+  FLOATING_NOT_MOVED(
+      CRITICAL,
+      "The provider does not deliver a floating address to the master.",
+      "run 'sluice status' on the master, and check the provider's status"),
+  FLOATING_CONTESTED(
+      WARNING,
+      "Another machine or program has taken a floating address.",
+      "stop what moves the address; if it is a director, check why adverts do not arrive"),
+  ROUTER_UNREACHABLE(
+      CRITICAL,
+      "BIRD or FRR does not answer, so routers may send no clients here.",
+      "enable and start the routing daemon, or correct routing_daemon and control_socket"),
+  ROUTE_NOT_EXPORTED(
+      CRITICAL,
+      "The routing daemon exports an announced address to no router.",
+      "correct the routing daemon's sessions and export filter"),
+  ANNOUNCEMENT_DEGRADED(
+      CRITICAL,
+      "An announced address is withdrawn, or has a worse route class than configured.",
+      "fix the condition that 'sluice why vip ADDRESS' marks"),
+  ALL_SITES_DRAINED(
+      CRITICAL,
+      "Every site is drained, so name servers find none healthy.",
+      "run 'sluice undrain site NAME' for one of them"),
+  SERVICE_UNREACHABLE(
+      WARNING,
+      "No VRRP instance, interface or match line brings packets to a service.",
+      "correct the service's address, or add it to virtual_ipaddress"),
+  INSTANCE_FAULT(
+      CRITICAL,
+      "A VRRP instance is in FAULT, so this director cannot hold its addresses.",
+      "fix the interface or the tracker that 'sluice why instance NAME' shows"),
+  PEER_DOWN(
+      WARNING,
+      "Neither sync nor VRRP shows a sign of life from a peer.",
+      "start the peer, or restore the network to it"),
+  BACKUP_UNFIT(
+      WARNING,
+      "A backup is drained, is in FAULT or cannot forward, so it would not take over safely.",
+      "run 'sluice status' there, and undrain or fix it"),
+  ALL_DIRECTORS_DRAINED(
+      WARNING,
+      "Every director is drained, and one of them serves anyway.",
+      "run 'sluice undrain director' on one that stays"),
+  SERVICE_FAILS_OPEN(
+      WARNING,
+      "Too few servers pass their checks, so fail_open sends clients to all of them.",
+      "fix the servers, or the check if they are healthy"),
+  QUORUM_BEHIND_PEER(
+      WARNING,
+      "A service lacks its quorum here, while a peer has it.",
+      "restore this director's route to the servers"),
+  ADVERT_DROPPED(
+      WARNING,
+      "Adverts of another router are dropped, so both may become master.",
+      "give both routers the same instance settings, or different virtual_router_ids"),
+  INSTANCE_FLAPPING(
+      WARNING,
+      "A VRRP instance has failed over repeatedly in the last 15 minutes.",
+      "'sluice why instance NAME' lists the causes; preempt_delay or nopreempt keeps the address in place"),
+  ROUTE_MISSING(
+      WARNING,
+      "A configured route, rule or static address is not in the kernel.",
+      "fix the cause, then run 'sluice reload'"),
+  SERVER_BEHIND_ROUTER(
+      WARNING,
+      "A server with direct routing is not on a network of this director.",
+      "use lb_kind TUN or NAT for it, or move it to this network"),
+  SERVERS_DOWN(
+      WARNING,
+      "Some servers of a service are down. The others serve its clients.",
+      "start them, or remove them from the configuration; 'sluice why service ADDRESS' shows their checks"),
+  SYNC_FAILED(
+      WARNING,
+      "connection_sync cannot run, so connections would break in a failover.",
+      "fix the key file or the address that it listens on"),
+  SYNC_PEER_MISSING(
+      WARNING,
+      "connection_sync lacks the peer line of another director.",
+      "add 'peer ADDRESS' to the block, and reload"),
+  PEER_NOT_IN_SYNC(
+      WARNING,
+      "Connections are not shared with a peer in both directions.",
+      "open the sync port in both firewalls, and give both directors the same key"),
+  PEER_SERVICES_DIFFER(
+      WARNING,
+      "A peer has other services or servers, so a failover would change how clients are served.",
+      "run 'sluice diff --peer', and apply the same configuration to both"),
+  PEER_TABLES_DIFFER(
+      WARNING,
+      "A peer's maglev table sends clients to other servers.",
+      "compare 'sluice get reals' on both directors"),
+  PEER_SERVER_UNKNOWN(
+      WARNING,
+      "A peer has connections to a server that is not configured here.",
+      "apply the same configuration to both directors"),
+  CHANGES_NOT_SHARED(
+      WARNING,
+      "A peer does not share runtime changes, so a failover would undo them.",
+      "set share_changes on every director"),
+  CHANGE_REFUSED(
+      WARNING,
+      "A runtime change of a peer cannot be applied here.",
+      "apply the same configuration to both directors, or undo the change"),
+  IPVS_SYNC_FAILED(
+      WARNING,
+      "lvs_sync_daemon does not send or receive connections.",
+      "correct its interface and addresses, and reload"),
+  IPVS_SYNC_REJECTED(
+      WARNING,
+      "lvs_sync_daemon rejects connections from a machine that VRRP does not know.",
+      "if it is the other director, make its VRRP send from that address too"),
+  ROUTER_SESSION_DOWN(
+      CRITICAL,
+      "The routing daemon has no BGP session or OSPF neighbor, or one of them is down.",
+      "compare the session's settings with the router's"),
+  FLOATING_API_FAILED(
+      WARNING,
+      "Calls to the provider's API fail, so a floating address would not follow a failover.",
+      "check the credentials and the route to the API, then run 'sluice reload'"),
+  BFD_NOT_RUNNING(
+      WARNING,
+      "A BFD session cannot run, so failures are detected more slowly.",
+      "free the BFD port, or correct the session's addresses and interface"),
+  SITE_BORROWS_SERVERS(
+      WARNING,
+      "This site has too few healthy servers, and also uses those of other sites.",
+      "start or undrain this site's servers"),
+  SITE_MISMATCH(
+      WARNING,
+      "A peer's site name does not match the network that it is in.",
+      "correct the block 'site' on one of the directors"),
+  HEALTH_FILE_NOT_WRITTEN(
+      WARNING,
+      "The health_file cannot be written, so name servers do not follow this site.",
+      "create its directory, and make it writable for the daemon"),
+  LOCAL_PORTS_LOW(
+      WARNING,
+      "Full NAT has few free local ports left to a server.",
+      "add a local_address and reload"),
+  SCRIPT_NOT_RUN(
+      WARNING, "A script of the configuration cannot be run.", "fix its path, mode or user"),
+  SOURCE_FAILED(
+      WARNING,
+      "A DNS name or a file that lists real servers cannot be read.",
+      "fix the name or the file; sluice keeps trying"),
+  SOURCE_IGNORED(
+      WARNING,
+      "Some of the servers that a DNS name or a file lists are not used as listed.",
+      "correct the list"),
+  KUBERNETES_UNREACHABLE(
+      WARNING,
+      "The Kubernetes API cannot be read, so changes in the cluster are not followed.",
+      "check the kubeconfig, its permissions and the route to the API server"),
+  KUBERNETES_WRITE_FAILED(
+      WARNING,
+      "Addresses or Events cannot be recorded in the Kubernetes cluster.",
+      "give sluice's service account the permissions that the manual lists"),
+  KUBERNETES_SERVICE(
+      WARNING,
+      "A Kubernetes Service is not served as it is specified.",
+      "correct the Service or the pool; 'kubectl describe service' shows its Events"),
+  CERTIFICATE_EXPIRING(
+      WARNING,
+      "The client certificate of the checks is not valid, or expires soon.",
+      "renew it, then reload"),
+  CONFIG_REFUSED(
+      WARNING,
+      "The last reload was refused, or was applied only in part.",
+      "fix the file, then run 'sluice reload'"),
+  CONFIG_IGNORED(
+      WARNING,
+      "A line of the active configuration has an error, and is ignored.",
+      "fix what 'sluice check' shows, then run 'sluice reload'"),
+  STATE_NOT_STORED(
+      WARNING,
+      "A state file cannot be written, so its contents would be lost in a restart.",
+      "free space on that file system, or make the directory writable for the daemon"),
+  STATE_DAMAGED(
+      WARNING,
+      "A state file was found damaged, and its contents are lost.",
+      "restore what is missing, then delete the damaged file"),
+  API_FAILED(
+      WARNING,
+      "An address of the HTTP API is not open, or its certificate needs attention.",
+      "correct the block 'api' or its files; sluice keeps trying"),
+  UNCLASSIFIED(
+      WARNING,
+      "A peer or a daemon of an older version reported this without a code.",
+      "see 'sluice status' and the log on that director"),
+  IPVS_SETTING_REFUSED(
+      NOTICE,
+      "The kernel does not accept a setting of IPVS.",
+      "set it in a file in /etc/sysctl.d, or remove it from lvs_settings"),
+  IPVS_FOREIGN_ENTRIES(
+      NOTICE,
+      "The kernel's IPVS table has entries that sluice did not create.",
+      "add them to the configuration, or remove them and what creates them"),
+  IPVS_SYNC_OPEN(
+      NOTICE,
+      "lvs_sync_daemon accepts connections from any machine on its network.",
+      "allow its UDP port only from the other director, in the firewall's saved rules"),
+  FIREWALL_BYPASSED(
+      NOTICE,
+      "A firewall rule names a virtual address, but forwarded packets never reach that rule.",
+      "use the configuration lines that 'sluice doctor' shows instead"),
+  PLANE_CHANGE_PENDING(
+      NOTICE,
+      "The next start of the daemon will use another forwarding plane.",
+      "restart the daemon while it is a backup, or set lvs_plane to the running plane"),
+  CONFIG_ON_TRIAL(
+      NOTICE,
+      "A configuration is on trial, and will be rolled back unless it is confirmed.",
+      "'sluice apply FILE' keeps it, 'sluice rollback' ends the trial now"),
+  CONFIG_EDITED(
+      NOTICE,
+      "The configuration was edited and not reloaded, so a restart would change what runs.",
+      "'sluice diff' shows the changes, 'sluice reload' applies them");
+
+  private static final Map<String, ProblemCode> BY_WORD =
+      Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(ProblemCode::word, c -> c));
+
+  private final String word = name().toLowerCase(Locale.ROOT);
+  private final Severity severity;
+  private final String meaning;
+  private final String remedy;
+
+  ProblemCode(Severity severity, String meaning, String remedy) {
+    this.severity = severity;
+    this.meaning = meaning;
+    this.remedy = remedy;
+  }
+
+  /** The code with this word; empty: this version has none. */
+  public static Optional<ProblemCode> named(String word) {
+    return Optional.ofNullable(BY_WORD.get(word));
+  }
+
+  /** The word in JSON and metrics. */
+  public String word() {
+    return word;
+  }
+
+  /** Its worst severity. A critical code is a warning while no client depends on this director. */
+  public Severity severity() {
+    return severity;
+  }
+
+  /** What it means, in whole sentences. */
+  public String meaning() {
+    return meaning;
+  }
+
+  /** The general remedy. Most problems have a more exact one. */
+  public String remedy() {
+    return remedy;
+  }
+
+  /** A problem with the general remedy. */
+  public Problem of(Subject subject, String summary) {
+    return of(subject, summary, "");
+  }
+
+  /** A problem that a driver found. */
+  public Problem of(Subject subject, Diagnosis diagnosis) {
+    return of(subject, diagnosis.fact(), diagnosis.remedy());
+  }
+
+  /** A problem for each of a driver's findings, whose keys are subjects of one kind. */
+  public List<Problem> ofEach(Subject.Kind kind, Map<?, Diagnosis> findings) {
+    return findings.entrySet().stream()
+        .map(e -> of(Subject.of(kind, e.getKey().toString()), e.getValue()))
+        .toList();
+  }
+
+  /** A problem with its own remedy, unless that is empty. The collector adds the time. */
+  public Problem of(Subject subject, String summary, String ownRemedy) {
+    return new Problem(
+        word, severity, subject, null, summary, ownRemedy.isEmpty() ? remedy : ownRemedy);
+  }
+}
