@@ -86,7 +86,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     this.daemonScripts = new DaemonScripts(parts.scripts, parts.journal::append, manager);
     this.reloader =
         new Reloader(options, home, new ReloadTarget(), parts.journal::append, StateFile.thread());
-    this.answers = new EngineAnswers(options, parts, reloader::refusal, home);
+    this.answers = new EngineAnswers(options, parts, reloader::problems, home);
   }
 
   /**
@@ -327,6 +327,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
    */
   @Override
   public void close() {
+    answers.stop();
     parts.director.post(new Input.Stopping());
     parts.vrrp.close();
     parts.announced.close();

@@ -15,6 +15,9 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject.Kind;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
@@ -35,7 +38,6 @@ import dev.sluice.daemon.reload.EditedFiles;
 import dev.sluice.daemon.reload.FileFaults;
 import dev.sluice.daemon.reload.HomeNamespace;
 import dev.sluice.daemon.sync.PeerComparison;
-import dev.sluice.daemon.sync.TroubleSharing;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.ObjectNames;
@@ -47,6 +49,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.report.dump.DumpInput;
 import dev.sluice.report.history.EarlierEvents;
 import dev.sluice.report.history.Failovers;
+import dev.sluice.report.history.ProblemHistory;
 import dev.sluice.report.source.Version;
 import dev.sluice.report.status.Choosing;
 import dev.sluice.report.status.KubernetesReports;
@@ -82,23 +85,21 @@ final class EngineAnswers implements CommandTexts.Subject {
   private final Subsystems parts;
   private final DirectorView view;
   private final RunningConfiguration running;
-  private final Supplier<@Nullable String> refusal;
+  private final Supplier<List<Problem>> refusal;
   private final EditedFiles edited;
   private final PeerComparison comparison;
-  private final TroubleSharing trouble;
+  private final ProblemHistory history = new ProblemHistory();
+  private final ProblemMonitor problems;
   private final MetricsAnswer metrics;
   private final String startedAt = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
 
   /**
    * Answers for these.
    *
-   * @param refusal of the newest file, in a sentence; null: that file is in force
+   * @param refusal of the newest file; empty: that file is in force
    */
   EngineAnswers(
-      RunOptions options,
-      Subsystems parts,
-      Supplier<@Nullable String> refusal,
-      HomeNamespace home) {
+      RunOptions options, Subsystems parts, Supplier<List<Problem>> refusal, HomeNamespace home) {
     this.options = options;
     this.core = parts.core;
     this.parts = parts;
@@ -108,10 +109,12 @@ final class EngineAnswers implements CommandTexts.Subject {
     this.metrics = new MetricsAnswer(parts);
     this.edited = new EditedFiles(home.source(), StateFile.thread());
     this.comparison = new PeerComparison(parts.director, core);
-    this.trouble =
-        new TroubleSharing(
+    this.problems =
+        new ProblemMonitor(
             parts.sync,
-            () -> status("").trouble().toList(),
+            () -> status("").problems(),
+            history,
+            parts.journal::append,
             parts.director::post,
             StateFile.thread());
   }
@@ -119,7 +122,12 @@ final class EngineAnswers implements CommandTexts.Subject {
   /** Once a second. */
   void tick() {
     edited.tick();
-    trouble.tick();
+    problems.tick();
+  }
+
+  /** The daemon begins to stop. */
+  void stop() {
+    problems.stop();
   }
 
   /** How the services of the peers differ. */
@@ -308,7 +316,8 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.bfd,
             parts.sync,
             parts.services.behindFirewall() ? List.of() : parts.firewall.rules(),
-            core)
+            core,
+            history)
         .report(
             name,
             Version.CURRENT,
@@ -321,14 +330,15 @@ final class EngineAnswers implements CommandTexts.Subject {
             faultsOfFile(),
             parts.notifier.longRuns(),
             Stream.of(
-                    parts.ipvs.warnings(),
-                    parts.http.faults(),
-                    view.warnings(),
-                    parts.orders.warnings(),
-                    parts.events.warnings(),
-                    parts.healthFile.warnings(),
-                    parts.discovery.warnings(),
-                    parts.overrides.faults(),
+                    parts.ipvs.problems(),
+                    parts.http.problems(),
+                    parts.orders.problems(),
+                    parts.events.problems(),
+                    parts.healthFile.problems(),
+                    parts.discovery.problems(),
+                    parts.overrides.problems(),
+                    edited.problems(),
+                    parts.events.flapping(instances()),
                     lostState())
                 .flatMap(List::stream)
                 .toList(),
@@ -337,28 +347,29 @@ final class EngineAnswers implements CommandTexts.Subject {
             parts.discovery.reports(),
             view.site(),
             edited.paths(),
-            parts.kubernetes.reports(),
-            parts.events.flapping(instances()));
+            parts.kubernetes.reports());
   }
 
   private List<String> instances() {
     return running.get().vrrpInstances().stream().map(VrrpInstance::name).toList();
   }
 
-  private List<String> lostState() {
+  private List<Problem> lostState() {
     return Stream.of(options.runtimeDir().directory(), options.runtimeDir().state())
-        .flatMap(folder -> LostState.warnings(folder).stream())
-        .distinct()
+        .flatMap(folder ->
+            ProblemCode.STATE_DAMAGED.ofEach(Kind.FILE, LostState.warnings(folder)).stream())
         .toList();
   }
 
   /** Parts of the file in force that do not run, and keys that expire soon. */
   List<String> fileFaults() {
-    return core.ask(CoreThread.ANSWER_MILLIS, this::faultsOfFile);
+    return core.ask(CoreThread.ANSWER_MILLIS, this::faultsOfFile).stream()
+        .map(Problem::sentence)
+        .toList();
   }
 
-  private List<String> faultsOfFile() {
-    var faults = new ArrayList<>(parts.choice.faults());
+  private List<Problem> faultsOfFile() {
+    var faults = new ArrayList<>(parts.choice.problems());
     running.keys().validity(running.get(), Instant.now()).ifPresent(faults::add);
     LoadResult loaded = running.loaded();
     if (loaded != null) {

@@ -166,9 +166,8 @@ final class RunningConfiguration {
     AddedBlocks blocks = AddedBlocks.parse(wanted);
     ChangeSharing.Command command = parts.sharing.begin(wanted);
     ServiceChangesAnswer answer =
-        command
-            .await(parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)))
-            .reworded(parts.director.sentences()::in);
+        command.await(
+            parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)));
     return answer.dryRun() || answer.refused() != null
         ? answer
         : answer.with(parts.overrides.await());
@@ -212,7 +211,7 @@ final class RunningConfiguration {
     if (forget) {
       parts.director.run(new Input.FileComplete());
     }
-    return parts.director.sentences().inAll(lines);
+    return lines;
   }
 
   /** A source of servers has news. */

@@ -35,7 +35,6 @@ import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.Director;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Options.PlanePolicy;
@@ -106,11 +105,9 @@ final class Subsystems {
    */
   Subsystems(RunOptions options, DaemonApi api, Orders signals) {
     RuntimeDir runtime = options.runtimeDir();
-    events = new EventMemory(runtime.events(), this::sentences);
+    events = new EventMemory(runtime.events());
     notifier = new Notifier(scripts, runtime.standingScripts(), timers, this::append, new States());
-    journal =
-        new Journal(
-            List.of(new LogReader(this::sentences), events, notifier::accept, this::tellMonitors));
+    journal = new Journal(List.of(new LogReader(), events, notifier::accept, this::tellMonitors));
     director =
         new DirectorLoop(
             new Director(directorOptions(options), ThreadLocalRandom.current().nextLong()),
@@ -247,10 +244,6 @@ final class Subsystems {
 
   private void prepare(Plane opened) {
     ipvs.tellTimeouts(opened);
-  }
-
-  private SentenceNames sentences() {
-    return director.sentences();
   }
 
   private void tellMonitors(JournalEvent event) {

@@ -25,7 +25,7 @@ public final class DamagedFiles {
     byte[] whole = Files.readAllBytes(file);
     Object right = reader.call();
     assertThat(right).isNotEqualTo(nothing);
-    assertThat(LostState.warnings(Objects.requireNonNull(file.getParent()))).isEmpty();
+    assertThat(LostState.warnings(Objects.requireNonNull(file.getParent())).values()).isEmpty();
     for (int at = 0; at < whole.length; at++) {
       expect(file, Arrays.copyOf(whole, at), reader, right, nothing);
       byte[] changed = whole.clone();
@@ -44,7 +44,7 @@ public final class DamagedFiles {
     String text = new String(bytes, StandardCharsets.UTF_8);
     if (!read.equals(right)) {
       assertThat(read).as(text).isEqualTo(nothing);
-      assertThat(LostState.warnings(Objects.requireNonNull(file.getParent())))
+      assertThat(LostState.warnings(Objects.requireNonNull(file.getParent())).values())
           .as(text)
           .singleElement()
           .asString()

@@ -122,7 +122,7 @@ class AnnounceTest {
     awaitWarning(lab, a, VIP + " is withdrawn: no quorum in " + VIP + ":80/tcp");
     a.awaitHook("eth0", "tcx");
     assertThat(a.verb("why", "vip", VIP).out())
-        .contains(VIP + " is withdrawn for", "> quorum", "remedy: systemctl start bird");
+        .contains(VIP + " is withdrawn for", "> quorum", "remedy: systemctl enable --now bird");
 
     LabProcess _ = bird.start(fabric.birdOf(host, 11));
     fabric.awaitNextHops(VIP6, 11);
@@ -175,7 +175,7 @@ class AnnounceTest {
     assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
 
     frr.kill();
-    awaitWarning(lab, a, "remedy: systemctl start frr");
+    awaitWarning(lab, a, "remedy: systemctl enable --now frr");
     fabric.awaitNextHops(VIP);
     LabProcess _ = frr.start("bgpd");
     fabric.awaitNextHops(VIP, 11);

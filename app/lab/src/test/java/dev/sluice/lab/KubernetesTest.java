@@ -4,6 +4,8 @@ import static dev.sluice.lab.KubernetesCluster.CLIENT;
 import static dev.sluice.lab.KubernetesCluster.SERVICES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -326,8 +328,11 @@ class KubernetesTest {
     assertThat(cluster.addresses("c-younger")).singleElement().isNotEqualTo("192.0.2.200");
     assertThat(cluster.addresses("a-older")).containsExactly("192.0.2.200");
 
+    var problems = new LiveProblems(first);
+    Problem pending = problems.awaitRaised(ProblemCode.KUBERNETES_SERVICE, "b-waiting");
     api.delete(SERVICES + "/a-older");
     assertThat(cluster.awaitAddress("b-waiting")).isEqualTo("192.0.2.200");
+    problems.awaitEnded(pending);
   }
 
   @Test
@@ -440,7 +445,10 @@ class KubernetesTest {
         cluster
             .shell(cluster.control(), "rm -r etcd; etcdctl snapshot restore backup --data-dir etcd")
             .orThrow();
+    var problems = new LiveProblems(second);
+    Problem apart = problems.awaitRaised(ProblemCode.KUBERNETES_UNREACHABLE, "last known Services");
     cluster.startApiServer();
+    problems.awaitEnded(apart);
     lab.await("the Service that the backup lacks to go", () -> !second.holds(newer));
     cluster.service("restored", "web", "", "");
     String restored = cluster.awaitAddress("restored");

@@ -2,6 +2,8 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -53,6 +55,11 @@ class PlaneChoiceTest {
     assertThat(later.out() + later.err())
         .contains("ipvs forwards until the next start", "connections through this director end");
     assertThat(NamedServer.answers(client, VIP, 2)).isEqualTo(Map.of("web", 2));
+    var problems = new LiveProblems(director);
+    Problem pending = problems.awaitRaised(ProblemCode.PLANE_CHANGE_PENDING, "then xdp");
+    director.configure(SERVICE);
+    director.reload();
+    problems.awaitEnded(pending);
   }
 
   /** This kernel has BPF, and no compiler for it: it refuses the plane's programs. */

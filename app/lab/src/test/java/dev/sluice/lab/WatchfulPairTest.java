@@ -70,7 +70,7 @@ class WatchfulPairTest {
 
     a.process().signal("KILL");
     b.awaitMaster("web", VIP);
-    b.awaitOutput("status", "a is down: there is no backup");
+    b.awaitOutput("status", "a does not answer on the sync port: there is no known backup");
     b.awaitOutput("metrics", "sluice_vrrp_backups{instance=\"web\"} 0");
     assertThat(b.verb("diff", "--peer").status()).isEqualTo(1);
   }

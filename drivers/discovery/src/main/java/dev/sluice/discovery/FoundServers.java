@@ -6,6 +6,7 @@ import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.ServerHealth.Status;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  * named twice the first applies. Pure.
  *
  * @param lists the list of each source that it was made of
- * @param warnings what needs a human, a sentence each
+ * @param warnings the first fault of each source, by its label
  */
 public record FoundServers(
-    VirtualServer service, Map<Origin, List<FoundServer>> lists, List<String> warnings) {
+    VirtualServer service, Map<Origin, List<FoundServer>> lists, Map<String, Diagnosis> warnings) {
   /** The XDP plane refuses a service with more, and would drop the one that runs. */
   static final int MOST_SERVERS = 16_384;
 
   /** A service that runs without a source. */
   public static FoundServers none(VirtualServer service) {
-    return new FoundServers(service, Map.of(), List.of());
+    return new FoundServers(service, Map.of(), Map.of());
   }
 
   /**
@@ -47,7 +48,7 @@ public record FoundServers(
       @Nullable FoundServers before,
       Function<Origin, List<FoundServer>> found,
       ServerHealth health) {
-    List<String> warnings = new ArrayList<>();
+    Map<String, Diagnosis> warnings = new LinkedHashMap<>();
     int room =
         MOST_SERVERS - health.addedServers() - (written.pool().sorryServer() == null ? 0 : 1);
     Map<Origin, List<FoundServer>> lists =
@@ -59,11 +60,15 @@ public record FoundServers(
       List<FoundServer> list = lists.getOrDefault(source.origin(), List.of());
       String twice = listedTwice(source, list);
       if (twice != null) {
-        warnings.add("real_server " + source + ": " + twice + "; remedy: list it once");
+        warnings.putIfAbsent(
+            source.origin().label(),
+            new Diagnosis("real_server " + source + ": " + twice, "list it once"));
       }
       String port = ignoredPort(source, list);
       if (port != null) {
-        warnings.add("real_server " + source + ": " + port + "; remedy: " + portRemedy(source));
+        warnings.putIfAbsent(
+            source.origin().label(),
+            new Diagnosis("real_server " + source + ": " + port, portRemedy(source)));
       }
       byPriority(source, list, running, health).forEach(r -> all.putIfAbsent(endpoint(r), r));
     }
@@ -83,7 +88,7 @@ public record FoundServers(
       Map<Origin, List<FoundServer>> last,
       Function<Origin, List<FoundServer>> found,
       int room,
-      List<String> warnings) {
+      Map<String, Diagnosis> warnings) {
     Map<Origin, List<FoundServer>> newest = new LinkedHashMap<>();
     written.sources().forEach(source -> newest.put(source.origin(), found.apply(source.origin())));
     int total = count(written, newest);
@@ -106,16 +111,18 @@ public record FoundServers(
     newest.forEach((origin, list) -> {
       List<FoundServer> used = kept.getOrDefault(origin, List.of());
       if (!used.equals(list)) {
-        warnings.add(
-            "real_server %s: with its %d servers %s would have %d, and has room for %d; %s; remedy: %s"
-                .formatted(
-                    origin.label(),
-                    list.size(),
-                    written.key(),
-                    total,
-                    room,
-                    used.isEmpty() ? "none of them is used" : "its last list stays",
-                    "shorten the lists, or split the service"));
+        warnings.put(
+            origin.label(),
+            new Diagnosis(
+                "real_server %s: with its %d servers %s would have %d, and has room for %d; %s"
+                    .formatted(
+                        origin.label(),
+                        list.size(),
+                        written.key(),
+                        total,
+                        room,
+                        used.isEmpty() ? "none of them is used" : "its last list stays"),
+                "shorten the lists, or split the service"));
       }
     });
     return kept;

@@ -2,6 +2,7 @@ package dev.sluice.discovery;
 
 import dev.sluice.config.model.service.ServerSource.Kind;
 import dev.sluice.config.model.service.ServerSource.Origin;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ErrorText;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -48,8 +49,8 @@ public final class Source implements AutoCloseable {
   public record State(
       List<FoundServer> servers,
       @Nullable Instant answeredAt,
-      @Nullable String fault,
-      @Nullable String warning) {
+      @Nullable Diagnosis fault,
+      @Nullable Diagnosis warning) {
     public State {
       servers = List.copyOf(servers);
     }
@@ -167,8 +168,8 @@ public final class Source implements AutoCloseable {
   private synchronized void answered(Listing.Accepted list) {
     State before = state;
     List<FoundServer> servers = list.servers();
-    String warning =
-        list.ignored() == null ? null : list.ignored() + "; remedy: " + Listing.NAME_SERVERS;
+    Diagnosis warning =
+        list.ignored() == null ? null : new Diagnosis(list.ignored(), Listing.NAME_SERVERS);
     state = new State(servers, Instant.now(), null, warning);
     if (!closed && before.fault != null) {
       events.accept(new DiscoveryEvent.Recovered(origin.label()));
@@ -185,10 +186,10 @@ public final class Source implements AutoCloseable {
         count == 0
             ? "it has never listed a server"
             : count == 1 ? "its last server stays" : "its last " + count + " servers stay";
-    String fault = why.getMessage() + "; " + kept + "; remedy: " + why.remedy();
+    var fault = new Diagnosis(why.getMessage() + "; " + kept, why.remedy());
     state = new State(before.servers, before.answeredAt, fault, null);
     if (!closed && before.fault == null) {
-      events.accept(new DiscoveryEvent.Failed(origin.label(), fault));
+      events.accept(new DiscoveryEvent.Failed(origin.label(), fault.sentence()));
     }
   }
 

@@ -9,7 +9,9 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.discovery.ServerHealth.Status;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import java.net.InetSocketAddress;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -103,7 +105,8 @@ class FoundServersTest {
     List<FoundServer> twice = list("192.0.2.22 weight 5", "192.0.2.22 80 weight 0");
     assertThat(
             FoundServers.of(service("NAT", SOURCE), null, _ -> twice, ServerHealth.UNKNOWN)
-                .warnings())
+                .warnings()
+                .values())
         .singleElement()
         .asString()
         .contains("192.0.2.22:80 is listed twice, with weight 5 and weight 0");
@@ -164,16 +167,21 @@ class FoundServersTest {
     FoundServers first = ofTwo(null, many(10, 2), many(11, 9000));
     FoundServers second = ofTwo(first, many(10, 9000), many(11, 9000));
     assertThat(second.service()).isSameAs(first.service());
-    assertThat(second.warnings()).singleElement().asString().contains("dns a", "18001", "16384");
+    assertThat(second.warnings().values())
+        .singleElement()
+        .asString()
+        .contains("dns a", "18001", "16384");
 
     FoundServers third = ofTwo(second, many(10, 9000), many(11, 7383));
     assertThat(third.service().realServers().size()).isEqualTo(16_384);
-    assertThat(third.warnings()).isEmpty();
+    assertThat(third.warnings().values()).isEmpty();
 
     assertThat(ofTwo(null, many(10, 9000), many(11, 9000)).service().realServers().size())
         .as("at a start")
         .isEqualTo(9001);
-    assertThat(ofTwo(null, many(10, 9000), many(10, 9000)).warnings()).as("the same").isEmpty();
+    assertThat(ofTwo(null, many(10, 9000), many(10, 9000)).warnings().values())
+        .as("the same")
+        .isEmpty();
   }
 
   @Test
@@ -189,8 +197,9 @@ class FoundServersTest {
     assertThat(warnings("DR", "real_server srv web.test 80 {\n}", "192.0.2.21 8080")).isEmpty();
   }
 
-  private static List<String> warnings(String kind, String source, String... lines) {
+  private static Collection<Diagnosis> warnings(String kind, String source, String... lines) {
     return FoundServers.of(service(kind, source), null, _ -> list(lines), ServerHealth.UNKNOWN)
-        .warnings();
+        .warnings()
+        .values();
   }
 }

@@ -87,7 +87,7 @@ class SourceTest {
           .as("without a last line break, and nothing is removed")
           .isEqualTo("changed");
       assertThat(lines(source)).containsExactly("192.0.2.23", "192.0.2.24");
-      assertThat(source.state().warning()).contains("127.0.0.1 is a loopback address");
+      assertThat(source.state().warning()).asString().contains("127.0.0.1 is a loopback address");
       write(file, "192.0.2.23\n192.0.2.2");
       assertThat(next()).contains("line 2, '192.0.2.2', has no line break");
     }

@@ -1,11 +1,15 @@
 package dev.sluice.http;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.http.access.Exposure;
 import dev.sluice.http.answer.Desk;
 import dev.sluice.http.server.OpenListener;
 import dev.sluice.http.server.ServerTls;
+import dev.sluice.linux.Diagnosis;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the wanted addresses open, and says which ones are not. A thread of its own does that: an
@@ -32,7 +37,7 @@ public final class HttpApi implements AutoCloseable {
 
   private final Map<CertificateSource, ServerTls> certificates = new HashMap<>();
   private volatile List<Listener> wanted = List.of();
-  private volatile List<String> faults = List.of();
+  private volatile List<Problem> problems = List.of();
   private volatile boolean ended;
 
   /**
@@ -52,9 +57,9 @@ public final class HttpApi implements AutoCloseable {
     news.release();
   }
 
-  /** What is not as it should be, each in a sentence. */
-  public List<String> faults() {
-    return faults;
+  /** What is not as it should be. */
+  public List<Problem> problems() {
+    return problems;
   }
 
   private void keep() {
@@ -76,19 +81,17 @@ public final class HttpApi implements AutoCloseable {
       open.entrySet().removeIf(entry -> !now.contains(entry.getKey()) && closed(entry.getKey()));
       certificates.values().forEach(ServerTls::refresh);
       certificates.keySet().retainAll(sources(now));
-      var found = new LinkedHashMap<String, Boolean>();
+      var found = new LinkedHashMap<String, Diagnosis>();
       for (Listener listener : now) {
-        String fault = open.containsKey(listener) ? "" : opened(listener);
-        if (!fault.isEmpty()) {
-          found.put("api: " + listener + " is not open: " + fault, true);
+        Diagnosis fault = open.containsKey(listener) ? null : opened(listener);
+        ServerTls tls = certificates.get(listener.certificate());
+        if (fault != null) {
+          found.put(listener.toString(), fault.prefixed("api: " + listener + " is not open: "));
+        } else if (tls != null && !tls.fault().isEmpty()) {
+          found.put(listener.toString(), Diagnosis.of("api: " + tls.fault()));
         }
       }
-      for (ServerTls tls : certificates.values()) {
-        if (!tls.fault().isEmpty()) {
-          found.put("api: " + tls.fault(), true);
-        }
-      }
-      tell(List.copyOf(found.keySet()));
+      tell(ProblemCode.API_FAILED.ofEach(Subject.Kind.ADDRESS, found));
       desk.hurry();
     } catch (RuntimeException e) {
       LOG.log(System.Logger.Level.ERROR, "the HTTP addresses were not looked after", e);
@@ -115,11 +118,12 @@ public final class HttpApi implements AutoCloseable {
     return true;
   }
 
-  /** Opens an address; the reason why not, or empty. */
-  private String opened(Listener listener) {
+  /** Opens an address; the reason why not, or null. */
+  private @Nullable Diagnosis opened(Listener listener) {
     if (Exposure.of(listener) == null) {
-      return "other machines reach it, so it needs TLS; remedy: write 'certificate FILE' and 'key"
-          + " FILE' into the block api, or 'plain' for health and metrics only";
+      return new Diagnosis(
+          "other machines reach it, so it needs TLS",
+          "write 'certificate FILE' and 'key FILE' into the block api, or 'plain' for health and metrics only");
     }
     try {
       CertificateSource source =
@@ -127,9 +131,9 @@ public final class HttpApi implements AutoCloseable {
       open.put(
           listener, OpenListener.open(listener, source == null ? null : tls(source), desk::answer));
       LOG.log(System.Logger.Level.INFO, "serving HTTP at {0}", listener);
-      return "";
+      return null;
     } catch (IOException e) {
-      return reason(e) + "; it is retried every second";
+      return Diagnosis.of(reason(e) + "; it is retried every second");
     }
   }
 
@@ -150,12 +154,12 @@ public final class HttpApi implements AutoCloseable {
     return known;
   }
 
-  private void tell(List<String> now) {
-    List<String> before = faults;
-    faults = now;
-    for (String fault : now) {
+  private void tell(List<Problem> now) {
+    List<Problem> before = problems;
+    problems = now;
+    for (Problem fault : now) {
       if (!before.contains(fault)) {
-        LOG.log(System.Logger.Level.WARNING, fault);
+        LOG.log(System.Logger.Level.WARNING, fault.sentence());
       }
     }
   }

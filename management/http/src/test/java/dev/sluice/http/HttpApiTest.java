@@ -8,6 +8,8 @@ import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.token.Token;
 import java.io.IOException;
@@ -204,14 +206,17 @@ class HttpApiTest {
     int port = Site.reservePort();
     try (var site = new Site()) {
       HttpApi api = site.api;
+      ProblemLifecycle taken;
       try (var _ = new ServerSocket(port, 1, Site.LOOPBACK)) {
         api.apply(List.of(new Listener(Site.LOOPBACK, port, List.of(), null, false)));
-        await(() -> !api.faults().isEmpty());
-        assertThat(api.faults().getFirst())
+        await(() -> !api.problems().isEmpty());
+        taken = ProblemLifecycle.raised(ProblemCode.API_FAILED, api::problems);
+        assertThat(taken.problem().summary())
             .startsWith("api: 127.0.0.1:" + port + " is not open: ")
             .contains("ss -ltnp");
       }
-      await(() -> api.faults().isEmpty());
+      await(() -> api.problems().isEmpty());
+      taken.assertEnded();
       Site.awaitOpen(port);
       api.apply(List.of());
       await(() -> closed(port));

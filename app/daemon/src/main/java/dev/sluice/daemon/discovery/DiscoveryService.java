@@ -1,5 +1,8 @@
 package dev.sluice.daemon.discovery;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.ServerSource;
@@ -12,6 +15,7 @@ import dev.sluice.discovery.FoundServer;
 import dev.sluice.discovery.FoundServers;
 import dev.sluice.discovery.ServerHealth;
 import dev.sluice.discovery.Source;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.StateFile;
 import java.net.InetAddress;
@@ -22,9 +26,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -216,7 +220,7 @@ public final class DiscoveryService {
   public void tick() {
     store.tick();
     reviewPriorities();
-    List<String> now = listWarnings();
+    List<String> now = ignored().stream().map(Problem::sentence).distinct().toList();
     now.stream()
         .filter(warning -> !logged.contains(warning))
         .forEach(warning -> LOG.log(System.Logger.Level.WARNING, "{0}", warning));
@@ -229,21 +233,36 @@ public final class DiscoveryService {
     return service != null && !resolve(service, running).service().equals(running.service());
   }
 
-  /** What needs a human, besides the faults of {@link #reports}. */
-  public List<String> warnings() {
-    return Stream.concat(listWarnings().stream(), store.warnings().stream()).toList();
+  /** The problems of the sources, and of the file that stores their lists. */
+  public List<Problem> problems() {
+    return Stream.of(
+            problems(ProblemCode.SOURCE_FAILED, Source.State::fault),
+            ignored(),
+            ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, store.warnings()))
+        .flatMap(List::stream)
+        .toList();
   }
 
-  private List<String> listWarnings() {
-    Set<String> all = new LinkedHashSet<>();
+  private List<Problem> ignored() {
+    List<Problem> all = new ArrayList<>();
+    planned
+        .values()
+        .forEach(
+            s -> all.addAll(ProblemCode.SOURCE_IGNORED.ofEach(Subject.Kind.SOURCE, s.warnings())));
+    all.addAll(problems(ProblemCode.SOURCE_IGNORED, Source.State::warning));
+    return all;
+  }
+
+  private List<Problem> problems(
+      ProblemCode code, Function<Source.State, @Nullable Diagnosis> part) {
+    Map<String, Diagnosis> found = new LinkedHashMap<>();
     sources.forEach((origin, source) -> {
-      String warning = source.state().warning();
-      if (warning != null) {
-        all.add("real_server " + origin.label() + ": " + warning);
+      Diagnosis one = part.apply(source.state());
+      if (one != null) {
+        found.put(origin.label(), one.prefixed("real_server " + origin.label() + ": "));
       }
     });
-    planned.values().forEach(service -> all.addAll(service.warnings()));
-    return List.copyOf(all);
+    return code.ofEach(Subject.Kind.SOURCE, found);
   }
 
   /** How the sources stand. */
@@ -258,7 +277,7 @@ public final class DiscoveryService {
               origin.label(),
               now.count(),
               at == null ? null : at.truncatedTo(ChronoUnit.MILLIS).toString(),
-              now.fault()));
+              Objects.toString(now.fault(), null)));
     });
     return List.copyOf(reports.values());
   }

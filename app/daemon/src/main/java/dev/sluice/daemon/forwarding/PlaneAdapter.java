@@ -7,7 +7,9 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.ResetHold;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ErrorText;
+import dev.sluice.lvs.ForwardingPlane;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
@@ -103,6 +105,7 @@ public final class PlaneAdapter {
       throw e;
     }
     next.listen(this::heard);
+    next.label(new Labels());
     next.claim(director.view()::has);
     synchronized (this) {
       plane = next;
@@ -111,7 +114,20 @@ public final class PlaneAdapter {
     director.run(new Input.PlaneOpened(next.behindFirewall()));
   }
 
-  private void failed(String why) {
+  /** The present names, for the plane's own messages. */
+  private final class Labels implements ForwardingPlane.Labels {
+    @Override
+    public String of(VirtualServer.Key service) {
+      return director.view().names().label(service);
+    }
+
+    @Override
+    public String of(VirtualServer.Key service, RealKey server) {
+      return director.view().names().label(service, server);
+    }
+  }
+
+  private void failed(Diagnosis why) {
     director.run(new Input.PlaneFailed(why, isLeftBehind()));
   }
 
@@ -138,7 +154,7 @@ public final class PlaneAdapter {
       return new Input.TableApplied(
           unsupported, opened().apply(out.isEmpty() ? next : next.without(out)), "");
     } catch (PlaneException e) {
-      return new Input.TableApplied(unsupported, null, String.valueOf(e.getMessage()));
+      return new Input.TableApplied(unsupported, null, e.diagnosis());
     } catch (RuntimeException e) {
       return new Input.TableApplied(unsupported, null, ErrorText.of(e, LOG));
     }
@@ -146,9 +162,9 @@ public final class PlaneAdapter {
 
   /** The servers among these that no packet can reach. */
   public Input.Unusable unusable(Map<VirtualServer.Key, List<ServiceTable.Real>> servers) {
-    Map<VirtualServer.Key, Map<RealKey, String>> found = new HashMap<>();
+    Map<VirtualServer.Key, Map<RealKey, Diagnosis>> found = new HashMap<>();
     servers.forEach((service, reals) -> {
-      Map<RealKey, String> its = opened().unusable(service, reals);
+      Map<RealKey, Diagnosis> its = opened().unusable(service, reals);
       if (!its.isEmpty()) {
         found.put(service, its);
       }

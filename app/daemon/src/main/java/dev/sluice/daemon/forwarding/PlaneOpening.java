@@ -1,9 +1,11 @@
 package dev.sluice.daemon.forwarding;
 
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ErrorText;
 import dev.sluice.linux.NativeHeap;
 import dev.sluice.linux.SyscallInterrupter;
 import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,7 +29,7 @@ final class PlaneOpening {
 
   private final Executor core;
   private final Consumer<Plane> opened;
-  private final Consumer<String> failed;
+  private final Consumer<Diagnosis> failed;
   private volatile CompletableFuture<Void> over = CompletableFuture.completedFuture(null);
   private volatile @Nullable Thread thread;
   private volatile @Nullable SyscallInterrupter breaker;
@@ -38,7 +40,7 @@ final class PlaneOpening {
    * @param opened gets the plane, on the core thread
    * @param failed gets the reason why there is none, on the core thread
    */
-  public PlaneOpening(Executor core, Consumer<Plane> opened, Consumer<String> failed) {
+  public PlaneOpening(Executor core, Consumer<Plane> opened, Consumer<Diagnosis> failed) {
     this.core = core;
     this.opened = opened;
     this.failed = failed;
@@ -74,7 +76,7 @@ final class PlaneOpening {
     } catch (CancellationException e) {
       return () -> {};
     } catch (RuntimeException | LinkageError e) {
-      String why = ErrorText.of(e, LOG);
+      Diagnosis why = diagnosis(e);
       return () -> failed.accept(why);
     }
   }
@@ -84,9 +86,15 @@ final class PlaneOpening {
     try {
       opened.accept(plane);
     } catch (RuntimeException e) {
-      failed.accept(ErrorText.of(e, LOG));
+      failed.accept(diagnosis(e));
       throw e;
     }
+  }
+
+  private static Diagnosis diagnosis(Throwable failure) {
+    return failure instanceof PlaneException known
+        ? known.diagnosis()
+        : Diagnosis.of(ErrorText.of(failure, LOG));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.http;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.token.Tokens;
 import dev.sluice.config.model.Configuration;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code api} and {@code run --api}: answers by HTTP. A daemon without either loads nothing for it.
  *
- * <p>{@link #apply} and {@link #close} come from one thread at a time, {@link #faults} from any.
+ * <p>{@link #apply} and {@link #close} come from one thread at a time, {@link #problems} from any.
  */
 public final class HttpService implements AutoCloseable {
   private final DaemonApi daemon;
@@ -90,10 +91,10 @@ public final class HttpService implements AutoCloseable {
     return names;
   }
 
-  /** Addresses that are not open, and certificates that need somebody, each in a sentence. */
-  public List<String> faults() {
+  /** Addresses that are not open, and certificates that need somebody. */
+  public List<Problem> problems() {
     HttpApi http = running;
-    return http == null ? List.of() : http.faults();
+    return http == null ? List.of() : http.problems();
   }
 
   @Override

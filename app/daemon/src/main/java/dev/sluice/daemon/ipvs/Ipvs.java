@@ -8,6 +8,7 @@ import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.api.ipvs.IpvsService;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.ipvs.table.KernelRules;
 import dev.sluice.daemon.loop.DirectorLoop;
@@ -348,8 +349,8 @@ public final class Ipvs implements IpvsSource {
   }
 
   /** The faults of the sync daemons. On the core thread. */
-  public List<String> warnings() {
-    return Stream.concat(daemons.warnings().stream(), store.warnings().stream()).toList();
+  public List<Problem> problems() {
+    return Stream.concat(daemons.problems().stream(), store.problems().stream()).toList();
   }
 
   /** The connections, without services, made while they are read; as {@link #table}. */

@@ -1,5 +1,9 @@
 package dev.sluice.daemon.ipvs;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.plane.ipvs.KernelChange;
@@ -25,7 +29,7 @@ final class KernelSync {
   /** Null: the kernel's threads are not ours. */
   private @Nullable List<KernelSyncDaemon> wanted;
 
-  private String fault = "";
+  private @Nullable Diagnosis fault;
 
   /** Makes these roles run, and no other. */
   void run(Set<Role> roles, SyncSettings settings) {
@@ -46,7 +50,7 @@ final class KernelSync {
     if (wanted != null) {
       wanted = null;
       settle(List.of());
-      fault = "";
+      fault = null;
     }
   }
 
@@ -67,7 +71,7 @@ final class KernelSync {
   /** Tries again after a refusal; once a second. */
   void tick() {
     List<KernelSyncDaemon> now = wanted;
-    if (now != null && !fault.isEmpty()) {
+    if (now != null && fault != null) {
       settle(now);
     }
   }
@@ -89,11 +93,11 @@ final class KernelSync {
               d.syncId());
         }
       }
-      fault = "";
+      fault = null;
     } catch (SyscallException e) {
-      String now = "lvs_sync_daemon: cannot " + e.getMessage() + remedy(e);
+      var now = new Diagnosis("lvs_sync_daemon: cannot " + e.getMessage(), remedy(e));
       if (!now.equals(fault)) {
-        LOG.log(System.Logger.Level.WARNING, now);
+        LOG.log(System.Logger.Level.WARNING, now.sentence());
       }
       fault = now;
     }
@@ -101,14 +105,16 @@ final class KernelSync {
 
   private static String remedy(SyscallException refusal) {
     return switch (refusal.errno()) {
-      case Errno.ENODEV -> "; remedy: name an interface that exists";
-      case Errno.EINVAL -> "; remedy: no server of another IP version than its service";
+      case Errno.ENODEV -> "name an interface that exists";
+      case Errno.EINVAL -> "no server of another IP version than its service";
       default -> "";
     };
   }
 
   /** Why a role does not run, with the remedy; empty: all do. */
-  List<String> warnings() {
-    return fault.isEmpty() ? List.of() : List.of(fault);
+  List<Problem> problems() {
+    return fault == null
+        ? List.of()
+        : List.of(ProblemCode.IPVS_SYNC_FAILED.of(Subject.DIRECTOR, fault));
   }
 }

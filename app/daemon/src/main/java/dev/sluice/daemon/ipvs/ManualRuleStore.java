@@ -4,6 +4,9 @@ import dev.sluice.api.Api;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsRules;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.director.manual.ManualRuleTable;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.linux.state.StateFile;
@@ -76,9 +79,9 @@ public final class ManualRuleStore {
     return rules;
   }
 
-  /** For the status: a sentence while the disk refuses the file. */
-  List<String> warnings() {
-    return kept.warnings();
+  /** For the status: a problem while the disk refuses the file. */
+  List<Problem> problems() {
+    return ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, kept.warnings());
   }
 
   /**

@@ -4,6 +4,9 @@ import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsDaemon.Role;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.director.DirectorView;
@@ -23,7 +26,6 @@ import dev.sluice.vrrp.VrrpEvent;
 import java.net.Inet6Address;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -297,17 +299,20 @@ public final class SyncDaemons {
   }
 
   /** Present and possible faults, with the remedies. */
-  List<String> warnings() {
-    var warnings = new LinkedHashSet<>(kernel.warnings());
+  List<Problem> problems() {
+    var problems = new ArrayList<>(kernel.problems());
     for (IpvsSyncDaemon.Running r : daemons.running()) {
       if (!r.fault().isEmpty()) {
-        warnings.add("lvs_sync_daemon: the " + r.kind().word() + " waits: " + r.fault());
+        problems.add(
+            ProblemCode.IPVS_SYNC_FAILED.of(
+                Subject.of(Subject.Kind.INTERFACE, r.settings().device()),
+                "lvs_sync_daemon: the " + r.kind().word() + " waits: " + r.fault()));
       }
       if (r.kind() == Kind.BACKUP) {
-        warnings.addAll(peers.warnings(r.settings()));
+        problems.addAll(peers.problems(r.settings()));
       }
     }
-    return List.copyOf(warnings);
+    return problems;
   }
 
   /**

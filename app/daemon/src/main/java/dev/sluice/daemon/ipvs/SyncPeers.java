@@ -1,5 +1,8 @@
 package dev.sluice.daemon.ipvs;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -103,17 +106,21 @@ final class SyncPeers implements BiPredicate<SyncSettings, InetAddress> {
     return false;
   }
 
-  /** Warnings about a backup with these settings. */
-  List<String> warnings(SyncSettings settings) {
-    var warnings = new ArrayList<String>();
+  /** The problems of a backup with these settings. */
+  List<Problem> problems(SyncSettings settings) {
+    var problems = new ArrayList<Problem>();
+    Subject device = Subject.of(Subject.Kind.INTERFACE, settings.device());
     Set<InetAddress> known = peers.get(Place.of(settings));
     if (known == null) {
-      warnings.add(
-          "lvs_sync_daemon: connections are accepted from any machine on "
-              + settings.device()
-              + ", because no vrrp_instance there identifies the other director: allow UDP port "
-              + settings.port()
-              + " only from that director in the firewall");
+      problems.add(
+          ProblemCode.IPVS_SYNC_OPEN.of(
+              device,
+              "lvs_sync_daemon: connections are accepted from any machine on "
+                  + settings.device()
+                  + ", because no vrrp_instance there identifies the other director",
+              "allow UDP port "
+                  + settings.port()
+                  + " only from that director, in the firewall's saved rules"));
     }
     Stranger stranger = last;
     // A router may send connections a moment before its first advert.
@@ -122,14 +129,15 @@ final class SyncPeers implements BiPredicate<SyncSettings, InetAddress> {
         && !known.contains(stranger.address())
         && stranger.device().equals(settings.device())
         && System.nanoTime() - stranger.atNanos() < REMEMBERED_NANOS) {
-      warnings.add(
-          "lvs_sync_daemon: connections that "
-              + Addresses.text(stranger.address())
-              + " sends on "
-              + settings.device()
-              + " are rejected, because VRRP knows no such router there; if it is the other"
-              + " director, its VRRP has to send from that address, too");
+      problems.add(
+          ProblemCode.IPVS_SYNC_REJECTED.of(
+              device,
+              "lvs_sync_daemon: connections that "
+                  + Addresses.text(stranger.address())
+                  + " sends on "
+                  + settings.device()
+                  + " are rejected, because VRRP knows no such router there"));
     }
-    return warnings;
+    return problems;
   }
 }

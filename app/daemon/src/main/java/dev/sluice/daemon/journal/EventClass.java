@@ -11,6 +11,8 @@ enum EventClass {
   ROUTES,
   /** Checks, real servers and quorums. */
   SERVICES,
+  /** A problem begins, changes its severity or ends. */
+  PROBLEMS,
   OTHER;
 
   /** The most events of one class that the daemon answers with. */
@@ -21,6 +23,7 @@ enum EventClass {
       case "vrrp_state_changed", "vrrp_resumed", "vrrp_instance_stopped" ->
           "MASTER".equals(event.before()) || "MASTER".equals(event.after()) ? FAILOVERS : OTHER;
       case "announce_changed" -> ROUTES;
+      case "problem_began", "problem_changed", "problem_ended" -> PROBLEMS;
       case Event.PLANE_CHANGED -> SERVICES;
       default -> event.service() == null ? OTHER : SERVICES;
     };

@@ -2,8 +2,8 @@ package dev.sluice.daemon.journal;
 
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
+import dev.sluice.api.problem.Problem;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.report.history.Failovers;
 import dev.sluice.report.log.EventRecord;
@@ -53,7 +53,6 @@ public final class EventMemory implements Journal.Reader {
   /** Skipped after the last stored number: a power cut may have lost events that readers have. */
   private static final long UNSAVED_IDS = 1_000_000;
 
-  private final Supplier<SentenceNames> names;
   private final Clock clock;
   private final int capacity;
   private final Map<EventClass, Kept> classes = new EnumMap<>(EventClass.class);
@@ -78,17 +77,11 @@ public final class EventMemory implements Journal.Reader {
   }
 
   /** Goes on behind the events that earlier daemons have stored in this folder. */
-  public EventMemory(Path folder, Supplier<SentenceNames> names) {
-    this(folder, names, StateFile::thread, Clock.systemUTC(), EventClass.CAPACITY);
+  public EventMemory(Path folder) {
+    this(folder, StateFile::thread, Clock.systemUTC(), EventClass.CAPACITY);
   }
 
-  EventMemory(
-      Path folder,
-      Supplier<SentenceNames> names,
-      Supplier<Executor> disk,
-      Clock clock,
-      int capacity) {
-    this.names = names;
+  EventMemory(Path folder, Supplier<Executor> disk, Clock clock, int capacity) {
     this.clock = clock;
     this.capacity = capacity;
     List<CompletableFuture<Long>> stored = new ArrayList<>();
@@ -110,7 +103,7 @@ public final class EventMemory implements Journal.Reader {
 
   @Override
   public void read(JournalEvent event) {
-    for (LogText.Sentence sentence : LogText.of(event, names.get())) {
+    for (LogText.Sentence sentence : LogText.of(event)) {
       // What the log leaves out may come with every packet.
       if (sentence.level().compareTo(System.Logger.Level.INFO) >= 0) {
         add(event, sentence);
@@ -225,17 +218,17 @@ public final class EventMemory implements Journal.Reader {
   }
 
   /** Says whether the disk refuses events. */
-  public List<String> warnings() {
+  public List<Problem> problems() {
     return classes.values().stream()
-        .map(kept -> kept.writer.warning())
+        .map(kept -> kept.writer.problem())
         .filter(Objects::nonNull)
         .limit(1)
         .toList();
   }
 
   /** Says, without waiting, which of these instances flap. */
-  public List<String> flapping(List<String> instances) {
-    return failovers(Duration.ZERO).warnings(instances, System.nanoTime());
+  public List<Problem> flapping(List<String> instances) {
+    return failovers(Duration.ZERO).problems(instances, System.nanoTime());
   }
 
   /** Tries again what the disk has refused; once a second. */

@@ -1,10 +1,14 @@
 package dev.sluice.daemon.journal;
 
 import dev.sluice.api.event.Event;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -109,20 +113,23 @@ final class EventWriter {
   private void refused(String reason) {
     if (!reason.equals(refusal)) {
       refusal = reason;
-      LOG.log(System.Logger.Level.WARNING, "{0}", warning());
+      Optional.ofNullable(problem())
+          .ifPresent(p -> LOG.log(System.Logger.Level.WARNING, "{0}", p.summary()));
     }
   }
 
   /** For the status; null: the disk takes the events. */
-  @Nullable String warning() {
+  @Nullable Problem problem() {
     String why = refusal;
     return why == null
         ? null
-        : "new events would not survive a restart: cannot write "
-            + file.path()
-            + ": "
-            + why
-            + "; it is retried every second";
+        : ProblemCode.STATE_NOT_STORED.of(
+            Subject.of(Subject.Kind.FILE, String.valueOf(file.path().getParent())),
+            "new events would not survive a restart: cannot write "
+                + file.path()
+                + ": "
+                + why
+                + "; it is retried every second");
   }
 
   /** Writes what is waiting without a rest; completes when that is done or has failed. */

@@ -1,30 +1,31 @@
 package dev.sluice.daemon.journal;
 
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.report.log.LogText;
-import java.util.function.Supplier;
 
 /** Writes the journal to the process's log. */
 public final class LogReader implements Journal.Reader {
   private static final System.Logger LOG = System.getLogger("dev.sluice");
 
-  private final Supplier<SentenceNames> names;
-
-  /** Logs with the present names of services and servers. */
-  public LogReader(Supplier<SentenceNames> names) {
-    this.names = names;
-  }
+  /** Writes nothing until it reads an event. */
+  public LogReader() {}
 
   @Override
   public void read(JournalEvent event) {
-    for (LogText.Sentence sentence : LogText.of(event, names.get())) {
+    for (LogText.Sentence sentence : LogText.of(event)) {
       LOG.log(isRoutine(event) ? System.Logger.Level.DEBUG : sentence.level(), sentence.text());
     }
   }
 
-  /** Whether it only repeats that a server has changed, which has a line of its own. */
+  /** Whether it only repeats a change that has a line of its own. */
   static boolean isRoutine(JournalEvent event) {
-    return event instanceof JournalEvent.PlaneChanged e && e.added() == 0 && e.removed() == 0;
+    return switch (event) {
+      case JournalEvent.PlaneChanged e -> e.added() == 0 && e.removed() == 0;
+      case JournalEvent.ProblemBegan _,
+          JournalEvent.ProblemChanged _,
+          JournalEvent.ProblemEnded _ ->
+          true;
+      default -> false;
+    };
   }
 }

@@ -2,8 +2,6 @@ package dev.sluice.daemon.loop;
 
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.plan.SentenceNames;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -40,7 +38,6 @@ public final class DirectorLoop {
   private @Nullable ScheduledFuture<?> timer;
   private long timerAt = Moment.NEVER;
   private long settledAt;
-  private volatile ServicePlan plan;
 
   /**
    * Creates the loop.
@@ -50,7 +47,6 @@ public final class DirectorLoop {
   public DirectorLoop(
       Director director, ScheduledExecutorService core, Function<Effect, @Nullable Input> effects) {
     this.director = director;
-    this.plan = director.view().plan();
     this.core = core;
     this.effects = effects;
     this.turns = new Coalescer(this::soon, this::turn);
@@ -116,11 +112,6 @@ public final class DirectorLoop {
     return director.view();
   }
 
-  /** Adds the present names of services and servers to sentences; for any thread. */
-  public SentenceNames sentences() {
-    return new SentenceNames(plan);
-  }
-
   private void turn() {
     try {
       Moment now = now();
@@ -171,7 +162,6 @@ public final class DirectorLoop {
       director.on(input.get(), now);
     }
     List<Effect> round = director.reconcile(now());
-    plan = director.view().plan();
     return round;
   }
 

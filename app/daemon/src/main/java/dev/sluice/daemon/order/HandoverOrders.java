@@ -5,6 +5,9 @@ import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.director.event.JournalEvent;
@@ -136,8 +139,11 @@ public final class HandoverOrders {
     sites.file().tick();
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
-    return Stream.concat(sites.file().warnings().stream(), drained.warnings().stream()).toList();
+  /** The orders that are not stored. */
+  public List<Problem> problems() {
+    return Stream.of(sites.file(), drained)
+        .flatMap(file ->
+            ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, file.warnings()).stream())
+        .toList();
   }
 }

@@ -1,5 +1,8 @@
 package dev.sluice.daemon.order;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.director.site.AddressHealth;
 import dev.sluice.linux.state.StateFile;
@@ -60,14 +63,16 @@ public final class HealthFile {
     }
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
+  /** A problem while the file cannot be written. */
+  public List<Problem> problems() {
     return file == null || file.refusal() == null
         ? List.of()
         : List.of(
-            "cannot write health_file "
-                + file.path()
-                + ", so name servers do not follow this site: "
-                + file.refusal());
+            ProblemCode.HEALTH_FILE_NOT_WRITTEN.of(
+                Subject.of(Subject.Kind.FILE, file.path().toString()),
+                "cannot write health_file "
+                    + file.path()
+                    + ", so name servers do not follow this site: "
+                    + file.refusal()));
   }
 }

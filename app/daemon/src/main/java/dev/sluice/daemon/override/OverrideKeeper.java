@@ -7,12 +7,14 @@ import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.override.ServiceOverrides;
 import dev.sluice.api.override.StoredChange;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideEditor;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.override.ServerAddresses;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
@@ -164,9 +166,10 @@ public final class OverrideKeeper {
         .filter(o -> !overrides.concerns(o, file.pools()))
         .forEach(o ->
             lines.add(
-                OverrideText.name(o) + " is not in the file, so its override would be dropped"));
+                OverrideText.name(o, file.pools())
+                    + " is not in the file, so its override would be dropped"));
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
-    return new SentenceNames(file).inAll(lines);
+    return lines;
   }
 
   /**
@@ -182,7 +185,9 @@ public final class OverrideKeeper {
       if (!whole || overrides.concerns(o, file.pools())) {
         kept.add(o);
       } else {
-        lines.add(OverrideText.name(o) + " is no longer in the file, so its override was dropped");
+        lines.add(
+            OverrideText.name(o, file.pools())
+                + " is no longer in the file, so its override was dropped");
       }
     }
     if (!lines.isEmpty()) {
@@ -190,7 +195,7 @@ public final class OverrideKeeper {
       save();
     }
     lines.addAll(OverrideText.overridden(overrides, file.pools()));
-    return new SentenceNames(file).inAll(lines);
+    return lines;
   }
 
   /**
@@ -230,7 +235,7 @@ public final class OverrideKeeper {
     Map<VirtualServer.Key, VirtualServer> running = overrides.over(touched, now);
     Map<VirtualServer.Key, VirtualServer> wished = next.over(touched, now);
     var changes = new ArrayList<>(OverrideText.differences(running, wished));
-    changes.addAll(OverrideText.deadlines(overrides, next));
+    changes.addAll(OverrideText.deadlines(overrides, next, file.pools()));
     String note = ServerAddresses.warnings(running, wished);
     if (wanted.dryRun()) {
       return new ServiceChangesAnswer(generation, true, null, false, changes, note);
@@ -281,14 +286,16 @@ public final class OverrideKeeper {
   }
 
   /** What a human must mend, or the next daemon does not have the changes; empty: nothing. */
-  public List<String> faults() {
+  public List<Problem> problems() {
     String refusal = store.refusal();
     return refusal == null
         ? List.of()
         : List.of(
-            "runtime overrides would be lost when the daemon restarts: cannot write "
-                + store.path()
-                + ": "
-                + refusal);
+            ProblemCode.STATE_NOT_STORED.of(
+                Subject.of(Subject.Kind.FILE, store.path().toString()),
+                "runtime overrides would be lost when the daemon restarts: cannot write "
+                    + store.path()
+                    + ": "
+                    + refusal));
   }
 }

@@ -1,6 +1,9 @@
 package dev.sluice.daemon.plane;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.PlaneWish;
@@ -158,15 +161,17 @@ public final class PlaneChoice implements PlaneFactory {
   }
 
   /** That the next start would take the other kind, and what that costs. */
-  public List<String> faults() {
+  public List<Problem> problems() {
     PlaneDecision running = settled;
     Configuration by = configuration;
     if (running == null || fresh(by).kind() == running.kind()) {
       return List.of();
     }
     return List.of(
-        "lvs_plane: %s forwards until the next start of the daemon, then %s: %s"
-            .formatted(running.kind().word(), fresh(by).kind().word(), cost(by)));
+        ProblemCode.PLANE_CHANGE_PENDING.of(
+            Subject.of(Subject.Kind.SETTING, "lvs_plane"),
+            "lvs_plane: %s forwards until the next start of the daemon, then %s: %s"
+                .formatted(running.kind().word(), fresh(by).kind().word(), cost(by))));
   }
 
   private static String cost(Configuration of) {

@@ -1,5 +1,8 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.ConfigFile;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,6 +60,16 @@ public final class EditedFiles {
     Set<Path> known =
         before != null && before.of.equals(files) ? Set.copyOf(before.edited) : Set.of();
     last = new Look(files, edited, edited.stream().filter(known::contains).toList());
+  }
+
+  /** A problem for each edited file; from any thread. */
+  public List<Problem> problems() {
+    return paths().stream()
+        .map(path ->
+            ProblemCode.CONFIG_EDITED.of(
+                Subject.of(Subject.Kind.FILE, path),
+                path + " was edited and not reloaded, so a restart would change what runs"))
+        .toList();
   }
 
   /** The edited files; from any thread. */

@@ -1,43 +1,53 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.hooks.script.ScriptFaults;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Lists the parts of the file in force that the daemon does not run, in sentences. */
+/** Lists the parts of the file in force that the daemon does not run. */
 public final class FileFaults {
   private static final int MOST = 10;
 
   private FileFaults() {}
 
   /**
-   * The sentences: errors first, then lines that IPVS ignores, then scripts.
+   * The problems: errors first, then lines that IPVS ignores, then scripts.
    *
    * @param file the file's name, for the command that shows everything
    */
-  public static List<String> of(LoadResult loaded, String file) {
+  public static List<Problem> of(LoadResult loaded, String file) {
     List<Diagnostic> errors =
         Stream.concat(
                 loaded.losses().stream().filter(d -> !ReloadRule.breaksStructure(d)),
                 loaded.diagnostics().stream()
                     .filter(d -> d.code().equals(LoadResult.IGNORED_BY_IPVS)))
             .toList();
-    List<String> faults = new ArrayList<>();
-    errors.stream().limit(MOST).map(FileFaults::sentence).forEach(faults::add);
+    List<Problem> faults = new ArrayList<>();
+    errors.stream().limit(MOST).map(d -> problem(d, file)).forEach(faults::add);
     if (errors.size() > MOST) {
-      faults.add((errors.size() - MOST) + " more errors: 'sluice check " + file + "' shows all");
+      faults.add(
+          ProblemCode.CONFIG_IGNORED.of(
+              Subject.of(Subject.Kind.FILE, file),
+              (errors.size() - MOST) + " more errors",
+              "'sluice check " + file + "' shows all"));
     }
-    faults.addAll(ScriptFaults.of(loaded));
+    faults.addAll(ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.FILE, ScriptFaults.of(loaded)));
     return List.copyOf(faults);
   }
 
-  private static String sentence(Diagnostic d) {
-    return (d.position() == null ? "" : d.position() + ": ")
-        + d.message()
-        + (d.consequence().isEmpty() ? "" : "; " + d.consequence())
-        + (d.remedy().isEmpty() ? "" : "; remedy: " + d.remedy());
+  private static Problem problem(Diagnostic d, String file) {
+    return ProblemCode.CONFIG_IGNORED.of(
+        Subject.of(Subject.Kind.FILE, Objects.toString(d.position(), file)),
+        (d.position() == null ? "" : d.position() + ": ")
+            + d.message()
+            + (d.consequence().isEmpty() ? "" : "; " + d.consequence()),
+        d.remedy());
   }
 }

@@ -1,5 +1,8 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.global.ConnectionSync;
@@ -89,15 +92,15 @@ public record KeyFiles(Map<String, String> digests, @Nullable X509Certificate ce
   }
 
   /** A warning if the certificate has expired or will soon; empty: none. */
-  public Optional<String> validity(Configuration running, Instant now) {
+  public Optional<Problem> validity(Configuration running, Instant now) {
     ClientCertificate ssl = running.lvs().clientCertificate();
     String file = ssl == null ? null : ssl.certificate();
     return file == null || certificate == null
         ? Optional.empty()
         : Identity.validity(file, certificate, now)
             .map(fact ->
-                fact
-                    + "; without a valid one, servers that ask for one count as down: renew it,"
-                    + " then reload");
+                ProblemCode.CERTIFICATE_EXPIRING.of(
+                    Subject.of(Subject.Kind.FILE, file),
+                    fact + "; without a valid one, servers that ask for one count as down"));
   }
 }

@@ -10,8 +10,10 @@ import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.Reloader.Running;
 import dev.sluice.daemon.reload.Reloader.Target;
+import dev.sluice.linux.Diagnosis;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Says what another configuration would change, and whether it may run. Changes nothing. */
@@ -47,7 +49,7 @@ final class ReloadPreview {
         running.generation(),
         changes,
         target.overridden(loaded),
-        refusal(loaded, running, false, null, candidate != null));
+        Objects.toString(refusal(loaded, running, false, null, candidate != null), null));
   }
 
   /**
@@ -66,7 +68,7 @@ final class ReloadPreview {
     ConfigFile other =
         candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
     LoadResult next = target.judged(HomeNamespace.load(options, other));
-    String refusal = refusal(next, running, force, rival, candidate != null);
+    Diagnosis refusal = refusal(next, running, force, rival, candidate != null);
     return refusal == null
         ? possible(name, next, running)
         : new ReloadResult.Refused(name, running.generation(), refusal).answer();
@@ -96,7 +98,7 @@ final class ReloadPreview {
   }
 
   /** Why a file may not replace the running one; null: it may. */
-  @Nullable String refusal(
+  @Nullable Diagnosis refusal(
       LoadResult next, Running running, boolean force, @Nullable String rival, boolean offered) {
     String refusal = ReloadRule.refusal(next);
     if (refusal == null) {
@@ -105,14 +107,17 @@ final class ReloadPreview {
     if (refusal == null) {
       refusal = home.refusal(next.configuration());
     }
-    return refusal == null && !force
-        ? ReloadRule.loss(
+    if (refusal != null) {
+      return Diagnosis.of(refusal);
+    }
+    return force
+        ? null
+        : ReloadRule.loss(
             running.loaded(),
             next,
             options.vrrp(),
             options.checkers(),
-            offered ? "apply" : "reload")
-        : refusal;
+            offered ? "apply" : "reload");
   }
 
   /** The number of diagnostics of this severity or a higher one. */

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.linux.Diagnosis;
 import java.util.List;
 
 /** The result of a reload, or of a trial. The log has it, and the command prints it. */
@@ -33,7 +34,7 @@ public sealed interface ReloadResult {
    * @param generation number of the running configuration
    * @param reason why, with the place in the file and the remedy
    */
-  record Refused(String file, long generation, String reason) implements ReloadResult {}
+  record Refused(String file, long generation, Diagnosis reason) implements ReloadResult {}
 
   /**
    * The file is valid, but the system refused a part of it.
@@ -75,7 +76,8 @@ public sealed interface ReloadResult {
           new ReloadAnswer(
               "in_force", r.file, r.generation, r.complaints, r.errors, r.changes, null, r.faults);
       case Refused r ->
-          new ReloadAnswer("refused", r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
+          new ReloadAnswer(
+              "refused", r.file, r.generation, 0, 0, List.of(), r.reason.sentence(), List.of());
       case Halfway r ->
           new ReloadAnswer("halfway", r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
     };

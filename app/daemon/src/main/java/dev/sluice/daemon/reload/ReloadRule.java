@@ -6,6 +6,7 @@ import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.pem.SslProblem;
+import dev.sluice.linux.Diagnosis;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -114,14 +115,14 @@ public final class ReloadRule {
    * @param verb whose {@code --force} permits it: {@code reload}, {@code apply}
    * @return null: nothing is lost, or only parts that were removed on purpose
    */
-  static @Nullable String loss(
+  static @Nullable Diagnosis loss(
       LoadResult running, LoadResult next, boolean vrrp, boolean checkers, String verb) {
     List<Diagnostic> news = news(running, next);
     Diagnostic unserved = first(news, d -> d.code().equals(LoadResult.UNSERVED_BY_IPVS));
     if (unserved != null && checkers) {
-      return ("%s%s: nobody would be served; remedy: %s; if that is intended, 'sluice %s"
-              + " --force'")
-          .formatted(place(unserved), unserved.message(), unserved.remedy(), verb);
+      return new Diagnosis(
+          place(unserved) + unserved.message() + ": nobody would be served",
+          unserved.remedy() + "; if that is intended, 'sluice " + verb + " --force'");
     }
     if (next.configuration().global().files().reload().allowEmpty()) {
       return null;
@@ -132,15 +133,14 @@ public final class ReloadRule {
     String cause = error == null ? "" : place(error) + error.message() + ", and ";
     Work before = Work.of(running.configuration(), vrrp, checkers);
     if (!before.none() && Work.of(next.configuration(), vrrp, checkers).none()) {
-      return cause
-          + "everything that is running would be removed ("
-          + before.words()
-          + ")"
-          + remedy(error, verb);
+      return new Diagnosis(
+          cause + "everything that is running would be removed (" + before.words() + ")",
+          remedy(error, verb));
     }
     Diagnostic ssl = first(news, d -> d.code().equals(SslProblem.UNREADABLE));
     if (ssl != null && checkers && running.configuration().lvs().clientCertificate() != null) {
-      return place(ssl) + ssl.message() + ", and " + ssl.consequence() + remedy(ssl, verb);
+      return new Diagnosis(
+          place(ssl) + ssl.message() + ", and " + ssl.consequence(), remedy(ssl, verb));
     }
     if (error != null || script != null) {
       List<String> lost =
@@ -152,7 +152,7 @@ public final class ReloadRule {
       }
       Diagnostic why = error == null ? script : error;
       if (why != null && !lost.isEmpty()) {
-        return place(why) + why.message() + ", and " + gone(lost) + remedy(why, verb);
+        return new Diagnosis(place(why) + why.message() + ", and " + gone(lost), remedy(why, verb));
       }
     }
     return null;
@@ -187,8 +187,7 @@ public final class ReloadRule {
 
   private static String remedy(@Nullable Diagnostic of, String verb) {
     String mend = of == null ? "" : of.remedy();
-    return "; remedy: "
-        + mend
+    return mend
         + (mend.isEmpty() ? "if" : mend.endsWith("?") ? " If" : "; if")
         + " that is intended, 'sluice "
         + verb

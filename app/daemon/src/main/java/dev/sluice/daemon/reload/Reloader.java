@@ -3,12 +3,16 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.PlaneException;
 import java.nio.file.Path;
@@ -20,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +48,8 @@ public final class Reloader {
   private final PastFiles past;
   private final ReloadPreview preview;
 
-  /** Why the newest file is not in force, in a sentence; null: it is. */
-  private volatile @Nullable String refusal;
+  /** Why the newest file is not in force; null: it is. */
+  private volatile @Nullable Diagnosis refusal;
 
   private volatile @Nullable Trial trial;
 
@@ -110,22 +115,28 @@ public final class Reloader {
     this.preview = new ReloadPreview(options, home, target);
   }
 
-  /** Why the configuration file is not, or not wholly, in force, in a sentence; null: it is. */
-  public @Nullable String refusal() {
+  /** Why the configuration file is not, or not wholly, in force; empty: it is. */
+  public List<Problem> problems() {
     Trial now = trial;
-    return now == null
-        ? refusal
-        : now.name
-            + " is on trial until "
-            + now.until
-            + ", then the previous configuration returns; 'sluice apply "
-            + now.name
-            + "' keeps it, 'sluice rollback' ends the trial now";
+    List<Problem> all = new ArrayList<>();
+    if (now != null) {
+      all.add(
+          ProblemCode.CONFIG_ON_TRIAL.of(
+              Subject.of(Subject.Kind.FILE, now.name),
+              now.name
+                  + " is on trial until "
+                  + now.until
+                  + ", then the previous configuration returns",
+              "'sluice apply " + now.name + "' keeps it, 'sluice rollback' ends the trial now"));
+    }
+    Subject file = Subject.of(Subject.Kind.FILE, String.valueOf(options.configFile()));
+    Stream.ofNullable(refusal).forEach(why -> all.add(ProblemCode.CONFIG_REFUSED.of(file, why)));
+    return all;
   }
 
   /** The first file runs with faults. */
   public void startedWith(String fault) {
-    refusal = fault;
+    refusal = Diagnosis.of(fault);
   }
 
   /** Housekeeping. */
@@ -167,13 +178,15 @@ public final class Reloader {
       }
       case ReloadResult.Refused r ->
           refusal =
-              file
-                  + " was refused at "
-                  + now()
-                  + ", the previous configuration stays active: "
-                  + r.reason();
+              r.reason()
+                  .prefixed(
+                      file
+                          + " was refused at "
+                          + now()
+                          + ", the previous configuration stays active: ");
       case ReloadResult.Halfway r -> {
-        refusal = file + " could only be applied in part at " + now() + ": " + r.reason();
+        refusal =
+            Diagnosis.of(file + " could only be applied in part at " + now() + ": " + r.reason());
         trial = null;
       }
       case ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
@@ -211,7 +224,7 @@ public final class Reloader {
       trial = new Trial(name, before, now(), half.generation());
       ReloadResult back = rollback(half.generation(), "it could only be applied in part");
       if (back instanceof ReloadResult.InForce again) {
-        return new ReloadResult.Refused(name, again.generation(), half.reason());
+        return new ReloadResult.Refused(name, again.generation(), Diagnosis.of(half.reason()));
       }
     }
     return result;
@@ -241,18 +254,20 @@ public final class Reloader {
     trial = null;
     if (!(result instanceof ReloadResult.InForce)) {
       refusal =
-          "after the trial of "
-              + ended.name
-              + " the previous configuration could not be fully restored: "
-              + result.answer().reason();
+          Diagnosis.of(
+              "after the trial of "
+                  + ended.name
+                  + " the previous configuration could not be fully restored: "
+                  + result.answer().reason());
     } else if (ended.name.equals(file)) {
       refusal =
-          file
-              + " was on trial until "
-              + now()
-              + ", "
-              + why
-              + ": the previous configuration is active again";
+          Diagnosis.of(
+              file
+                  + " was on trial until "
+                  + now()
+                  + ", "
+                  + why
+                  + ": the previous configuration is active again");
     }
     return result;
   }
@@ -293,7 +308,7 @@ public final class Reloader {
     }
     switch (result) {
       case ReloadResult.Refused r ->
-          journal.accept(new JournalEvent.ConfigurationRejected(name, r.reason()));
+          journal.accept(new JournalEvent.ConfigurationRejected(name, r.reason().sentence()));
       case ReloadResult.Halfway r ->
           journal.accept(new JournalEvent.ConfigurationHalfway(name, r.reason()));
       case ReloadResult.InForce _, ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
@@ -309,7 +324,7 @@ public final class Reloader {
   private ReloadResult failed(String name, long before, String reason) {
     long now = target.generation();
     return now == before
-        ? new ReloadResult.Refused(name, now, reason)
+        ? new ReloadResult.Refused(name, now, Diagnosis.of(reason))
         : new ReloadResult.Halfway(name, now, reason);
   }
 
@@ -325,7 +340,7 @@ public final class Reloader {
             List.of(),
             read.text());
     ConfigurationLog.write(loaded, running.loaded, name);
-    String refusal = preview.refusal(loaded, running, force, rival, onTrial);
+    Diagnosis refusal = preview.refusal(loaded, running, force, rival, onTrial);
     return refusal == null
         ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial)
         : new ReloadResult.Refused(name, running.generation, refusal);

@@ -11,6 +11,7 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.hooks.script.LongRunningScript;
 import dev.sluice.hooks.script.ScriptRunner;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.report.source.VrrpSource;
 import dev.sluice.vrrp.VrrpDesired;
@@ -176,13 +177,13 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
   }
 
   @Override
-  public @Nullable String memoryFault() {
+  public Map<Path, Diagnosis> memoryFault() {
     VrrpDriver of = driver;
-    return of == null ? null : of.memoryFault();
+    return of == null ? Map.of() : of.memoryFault();
   }
 
   @Override
-  public Map<String, String> scriptsNotRun() {
+  public Map<String, Diagnosis> scriptsNotRun() {
     return trackers.scripts().notRun();
   }
 

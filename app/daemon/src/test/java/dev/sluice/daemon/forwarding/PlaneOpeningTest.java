@@ -18,7 +18,9 @@ class PlaneOpeningTest {
   void anAttemptRightAfterAFailureIsMade() throws Exception {
     var failure = new CompletableFuture<String>();
     var loaded = new CompletableFuture<Boolean>();
-    var opening = new PlaneOpening(AT_ONCE, _ -> loaded.complete(true), failure::complete);
+    var opening =
+        new PlaneOpening(
+            AT_ONCE, _ -> loaded.complete(true), why -> failure.complete(why.sentence()));
     var _ = failure.thenRun(() -> opening.begin(() -> new CountingPlane(0, 0)));
 
     opening.begin(() -> {
@@ -37,7 +39,7 @@ class PlaneOpeningTest {
             _ -> {
               throw new IllegalStateException("timeouts refused");
             },
-            failure::complete);
+            why -> failure.complete(why.sentence()));
 
     opening.begin(() -> new CountingPlane(0, 0));
 

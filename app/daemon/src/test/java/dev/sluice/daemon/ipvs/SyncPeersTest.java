@@ -2,6 +2,9 @@ package dev.sluice.daemon.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.testing.EveryInterface;
@@ -46,12 +49,14 @@ class SyncPeersTest {
     assertThat(peers.test(by("eth0"), OTHER)).isFalse();
     peers.heard(new VrrpEvent.MasterSeen("web", OTHER, 100));
     assertThat(peers.test(by("eth0"), OTHER)).isTrue();
-    assertThat(peers.warnings(by("eth0"))).as("it spoke too early").isEmpty();
+    assertThat(peers.problems(by("eth0"))).as("it spoke too early").isEmpty();
     assertThat(peers.test(by("eth0"), STRANGER)).isFalse();
-    assertThat(peers.warnings(by("eth0")))
-        .singleElement()
-        .asString()
+    var rejected =
+        ProblemLifecycle.raised(ProblemCode.IPVS_SYNC_REJECTED, () -> peers.problems(by("eth0")));
+    assertThat(rejected.problem().summary())
         .startsWith("lvs_sync_daemon: connections that 10.0.0.66 sends on eth0 are rejected");
+    peers.heard(new VrrpEvent.MasterSeen("web", STRANGER, 100));
+    rejected.assertEnded();
     peers.apply(instance("renamed", "eth0", "priority 90"));
     assertThat(peers.test(by("eth0"), OTHER)).as("after a reload").isTrue();
   }
@@ -68,11 +73,16 @@ class SyncPeersTest {
     peers.apply(instance("web", "eth0", ""));
     for (SyncSettings elsewhere : new SyncSettings[] {by("eth1"), by("eth0", "ff02::81")}) {
       assertThat(peers.test(elsewhere, STRANGER)).isTrue();
-      assertThat(peers.warnings(elsewhere))
+      assertThat(peers.problems(elsewhere))
+          .map(Problem::summary)
           .singleElement()
           .asString()
           .startsWith("lvs_sync_daemon: connections are accepted from any machine on ");
     }
+    var open =
+        ProblemLifecycle.raised(ProblemCode.IPVS_SYNC_OPEN, () -> peers.problems(by("eth1")));
+    peers.apply(instance("web", "eth1", ""));
+    open.assertEnded();
   }
 
   @Test

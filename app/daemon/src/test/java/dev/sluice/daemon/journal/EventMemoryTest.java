@@ -6,10 +6,8 @@ import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
 import dev.sluice.bfd.BfdEvent;
-import dev.sluice.config.model.Configuration;
 import dev.sluice.director.event.FloatingEvent;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -53,7 +51,6 @@ class EventMemoryTest {
   private EventMemory memory(Instant start, int capacity) {
     return new EventMemory(
         folders.resolve("events" + daemons++),
-        () -> SentenceNames.of(Configuration.empty()),
         () -> Runnable::run,
         Clock.fixed(start, ZoneOffset.UTC),
         capacity);

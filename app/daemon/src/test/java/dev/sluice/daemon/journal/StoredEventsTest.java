@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
-import dev.sluice.config.model.Configuration;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.linux.state.Checksum;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.vrrp.VrrpEvent;
@@ -47,7 +47,6 @@ class StoredEventsTest {
   private EventMemory daemon(Instant start, Executor disk) {
     return new EventMemory(
         state.resolve("events"),
-        () -> SentenceNames.of(Configuration.empty()),
         () -> disk,
         Clock.fixed(start, ZoneOffset.UTC),
         EventClass.CAPACITY);
@@ -156,16 +155,14 @@ class StoredEventsTest {
     daemon.tick();
 
     assertThat(all(daemon)).hasSize(1);
-    assertThat(daemon.warnings())
-        .singleElement()
-        .asString()
-        .contains("cannot write " + failovers());
+    var refused = ProblemLifecycle.raised(ProblemCode.STATE_NOT_STORED, daemon::problems);
+    assertThat(refused.problem().summary()).contains("cannot write " + failovers());
     assertThat(elsewhere).hasContent("stays");
 
     Files.delete(failovers());
     daemon.tick();
 
-    assertThat(daemon.warnings()).isEmpty();
+    refused.assertEnded();
     assertThat(all(daemon(MORNING))).extracting(Event::cause).containsExactly(SILENT);
   }
 
@@ -177,7 +174,7 @@ class StoredEventsTest {
     daemon.read(takeover("meanwhile"));
 
     assertThat(daemon.earlier(Duration.ZERO)).isEmpty();
-    assertThat(daemon.warnings()).isEmpty();
+    assertThat(daemon.problems()).isEmpty();
     assertThat(daemon.flapping(List.of("web"))).isEmpty();
     daemon.close();
 

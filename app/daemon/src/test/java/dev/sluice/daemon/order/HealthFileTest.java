@@ -2,6 +2,8 @@ package dev.sluice.daemon.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.status.SiteReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,8 +27,10 @@ class HealthFileTest {
   void aMistypedPathCostsNoOtherFile(@TempDir Path folder) throws IOException {
     Path path = Files.writeString(folder.resolve("servers"), "192.0.2.21\n");
     HealthFile file = publishedAt(path);
-    assertThat(file.warnings()).singleElement().asString().contains("something else is there");
+    var refused = ProblemLifecycle.raised(ProblemCode.HEALTH_FILE_NOT_WRITTEN, file::problems);
+    assertThat(refused.problem().summary()).contains("something else is there");
     file.moveTo(null);
+    refused.assertEnded();
     assertThat(path).hasContent("192.0.2.21");
   }
 

@@ -21,7 +21,10 @@ class SiteOrderFileTest {
     orders.store(SiteOrders.NONE.with("north", true, 1));
     assertThat(orders.file().awaitOrExplain(PATIENCE_MILLIS))
         .contains("lost with the next start", path.toString());
-    assertThat(orders.file().warnings()).singleElement().asString().contains(path.toString());
+    assertThat(orders.file().warnings().values())
+        .singleElement()
+        .asString()
+        .contains(path.toString());
 
     Files.delete(inTheWay);
     orders.file().tick();

@@ -86,17 +86,17 @@ class OverrideKeeperTest {
   @Test
   void aDiskThatRefusesThemIsTold() throws IOException {
     var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
-    assertThat(keeper.faults()).isEmpty();
+    assertThat(keeper.problems()).isEmpty();
     Path inTheWay = Files.createDirectories(folder.resolve("overrides.json/in the way"));
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
     assertThat(keeper.await()).contains("lost with the next start", "overrides.json");
-    assertThat(keeper.faults()).singleElement().asString().contains("lost", "overrides.json");
+    assertThat(keeper.problems()).singleElement().asString().contains("lost", "overrides.json");
 
     Files.delete(inTheWay);
     Files.delete(inTheWay.getParent());
     keeper.tick();
     assertThat(keeper.await()).isNull();
-    assertThat(keeper.faults()).isEmpty();
+    assertThat(keeper.problems()).isEmpty();
   }
 
   /** Who may change services may neither run programs nor read files by that. */
@@ -187,7 +187,7 @@ class OverrideKeeperTest {
     var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
     while (keeper.await() != null) {
-      assertThat(keeper.faults()).isEmpty();
+      assertThat(keeper.problems()).isEmpty();
     }
     DamagedFiles.areNeverMisread(
         folder.resolve("overrides.json"),

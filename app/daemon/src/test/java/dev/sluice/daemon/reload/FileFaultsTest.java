@@ -2,6 +2,7 @@ package dev.sluice.daemon.reload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.testing.EveryInterface;
@@ -20,7 +21,10 @@ class FileFaultsTest {
   @TempDir Path folder;
 
   private static List<String> of(String text) {
-    return FileFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()), "x.conf");
+    return FileFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()), "x.conf")
+        .stream()
+        .map(Problem::sentence)
+        .toList();
   }
 
   private static final String SERVICE =
@@ -56,7 +60,7 @@ class FileFaultsTest {
     assertThat(of("typo\n".repeat(30)))
         .hasSize(11)
         .last()
-        .isEqualTo("20 more errors: 'sluice check x.conf' shows all");
+        .isEqualTo("20 more errors; remedy: 'sluice check x.conf' shows all");
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,7 +70,7 @@ class ReloadRuleTest {
 
   private @Nullable String loss(String running, String next) throws IOException {
     LoadResult before = read(running);
-    return ReloadRule.loss(before, read(next), true, true, "reload");
+    return Objects.toString(ReloadRule.loss(before, read(next), true, true, "reload"), null);
   }
 
   @Test
@@ -92,7 +93,9 @@ class ReloadRuleTest {
   void aPartThatDoesNotRunIsNotLeft() throws IOException {
     LoadResult before = read(INSTANCE + SERVICE);
     LoadResult next = read(SERVICE);
-    assertThat(ReloadRule.loss(before, next, true, false, "reload")).contains("(1 VRRP instance)");
+    assertThat(ReloadRule.loss(before, next, true, false, "reload"))
+        .asString()
+        .contains("(1 VRRP instance)");
     assertThat(ReloadRule.loss(before, next, true, true, "reload")).isNull();
   }
 
@@ -104,6 +107,7 @@ class ReloadRuleTest {
     LoadResult before = read(text);
     Files.delete(part);
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload"))
+        .asString()
         .contains("test.conf:1:", "parts/*.conf", "vrrp_instance VI_1 would be gone");
     // It had found nothing before, so it is not the reason why the instance disappears.
     assertThat(loss(text + INSTANCE, text)).isNull();
@@ -120,6 +124,7 @@ class ReloadRuleTest {
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload")).isNull();
     Files.delete(part);
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload"))
+        .asString()
         .contains("test.conf:5:", "vips.conf")
         .contains("virtual_ipaddress 10.0.0.1 of vrrp_instance VI_1 and 1 more would be gone")
         .contains("--force");
@@ -260,6 +265,7 @@ class ReloadRuleTest {
     LoadResult good =
         new LoadResult(faulty.configuration(), List.of(), faulty.verdict(), faulty.positions());
     assertThat(ReloadRule.loss(good, faulty, true, true, "reload"))
+        .asString()
         .contains("x:2:", "there is no file " + pem, "count as down");
     assertThat(ReloadRule.loss(faulty, faulty, true, true, "reload")).isNull();
   }
@@ -292,6 +298,7 @@ class ReloadRuleTest {
     LoadResult before = read(text);
     Files.writeString(services, "");
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload"))
+        .asString()
         .contains("services.inc is empty", "virtual_server 10.0.0.1:80/udp would be gone");
     Files.writeString(services, "# none at the moment\n");
     assertThat(ReloadRule.loss(before, read(text), true, true, "reload")).isNull();
@@ -304,6 +311,7 @@ class ReloadRuleTest {
     LoadResult next = ConfigLoader.parse("test.conf", denying, ConfigEnvironment.ofThisMachine());
     assertThat(ReloadRule.loss(plain, next, true, true, "reload")).isNull();
     assertThat(ReloadRule.loss(plain.forIpvs(), next.forIpvs(), true, true, "reload"))
+        .asString()
         .contains("test.conf:1", "allow or deny", "'sluice reload --force'");
     assertThat(ReloadRule.loss(next.forIpvs(), next.forIpvs(), true, true, "reload")).isNull();
   }

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.PlaneException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -140,14 +143,15 @@ class ReloaderTest {
     assertThat(apply(2)).isInstanceOf(ReloadResult.InForce.class);
     assertThat(engine.weight()).isEqualTo(2);
     assertThat(engine.forgets).as("overrides of what the trial lacks").isFalse();
-    assertThat(reloader.refusal()).startsWith("/root/new.conf is on trial until 2");
+    var trial = ProblemLifecycle.raised(ProblemCode.CONFIG_ON_TRIAL, reloader::problems);
+    assertThat(trial.problem().summary()).startsWith("/root/new.conf is on trial until 2");
     // The file has changed meanwhile, and nobody has asked for that.
     Path _ = Files.writeString(file, service(7));
 
     assertThat(reloader.rollback(2L, "and was not confirmed"))
         .isInstanceOf(ReloadResult.InForce.class);
     assertThat(engine.weight()).isEqualTo(1);
-    assertThat(reloader.refusal()).isNull();
+    trial.assertEnded();
     assertThat(reloader.rollback(null, "")).isEqualTo(new ReloadResult.NoTrial(3));
   }
 
@@ -166,10 +170,14 @@ class ReloaderTest {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, "virtual_server 10.0.0.1 80 {\n");
     assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
-    assertThat(reloader.refusal()).contains("on trial");
+    assertThat(reloader.problems().getFirst().summary()).contains("on trial");
     ReloadResult _ = reloader.rollback(2L, "time is up");
     assertThat(engine.weight()).isEqualTo(1);
-    assertThat(reloader.refusal()).contains("was refused at");
+    var refused = ProblemLifecycle.raised(ProblemCode.CONFIG_REFUSED, reloader::problems);
+    assertThat(refused.problem().summary()).contains("was refused at");
+    Path _ = Files.writeString(file, service(1));
+    ReloadResult _ = reloader.reload(false, null);
+    refused.assertEnded();
   }
 
   @Test
@@ -186,9 +194,9 @@ class ReloaderTest {
   @Test
   void whatTheMachineRefusesIsTakenBackAtOnce() {
     assertThat(apply(13))
-        .isEqualTo(new ReloadResult.Refused("/root/new.conf", 3, "no room for it"));
+        .isEqualTo(new ReloadResult.Refused("/root/new.conf", 3, Diagnosis.of("no room for it")));
     assertThat(engine.weight()).isEqualTo(1);
-    assertThat(reloader.refusal()).isNull();
+    assertThat(reloader.problems()).isEmpty();
   }
 
   @Test
@@ -196,7 +204,8 @@ class ReloaderTest {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(13));
     assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Halfway.class);
-    assertThat(reloader.refusal()).startsWith(file + " could only be applied in part");
+    assertThat(reloader.problems().getFirst().summary())
+        .startsWith(file + " could only be applied in part");
     assertThat(reloader.rollback(2L, "time is up")).isInstanceOf(ReloadResult.NoTrial.class);
   }
 
@@ -255,7 +264,7 @@ class ReloaderTest {
     assertThat(reloader.apply(candidate(""), MINUTE, false, null))
         .isInstanceOfSatisfying(
             ReloadResult.Refused.class,
-            r -> assertThat(r.reason()).contains("'sluice apply --force'"));
+            r -> assertThat(r.reason().sentence()).contains("'sluice apply --force'"));
     assertThat(reloader.difference(candidate("")).refused()).contains("'sluice apply --force'");
     Path _ = Files.writeString(file, "");
     assertThat(reloader.difference(null).refused()).contains("'sluice reload --force'");
@@ -267,7 +276,8 @@ class ReloaderTest {
             reloader.apply(
                 candidate(service(2) + "virtual_server 10.0.0.3 80 {\n"), MINUTE, false, null))
         .isInstanceOfSatisfying(
-            ReloadResult.Refused.class, r -> assertThat(r.reason()).startsWith("/root/new.conf:"));
+            ReloadResult.Refused.class,
+            r -> assertThat(r.reason().sentence()).startsWith("/root/new.conf:"));
     assertThat(engine.running.generation()).isEqualTo(1);
     assertThat(journal).hasSize(1);
   }

@@ -50,7 +50,7 @@ class StoredStateTest {
           return Optional.ofNullable(tokens.find(shown));
         },
         Optional.empty());
-    assertThat(LostState.warnings(folder)).isEmpty();
+    assertThat(LostState.warnings(folder).values()).isEmpty();
   }
 
   @Test
@@ -61,9 +61,12 @@ class StoredStateTest {
     for (int length = 0; length < time.length(); length++) {
       Path _ = Files.writeString(runtime.drained(), time.substring(0, length));
       assertThat(file.load(Instant::parse)).isEmpty();
-      assertThat(LostState.warnings(folder)).singleElement().asString().contains("orders are lost");
+      assertThat(LostState.warnings(folder).values())
+          .singleElement()
+          .asString()
+          .contains("orders are lost");
       Files.delete(folder.resolve("drained.damaged"));
-      assertThat(LostState.warnings(folder)).isEmpty();
+      assertThat(LostState.warnings(folder).values()).isEmpty();
     }
   }
 
@@ -94,7 +97,7 @@ class StoredStateTest {
     add("two");
     assertThat(texts.current()).hasContent("two");
     assertThat(texts.previous()).as("a restart with the same file").hasContent("one");
-    assertThat(LostState.warnings(folder)).hasSize(1);
+    assertThat(LostState.warnings(folder).values()).hasSize(1);
 
     Path _ = Files.writeString(texts.current(), "t");
     add("three");
@@ -127,11 +130,17 @@ class StoredStateTest {
     Path obstacle = Files.createDirectory(aside); // renaming fails, as on a read-only disk
     var file = StateFile.persistent(path, "lists", "rw-------", Checksum.FIRST_LINE, Runnable::run);
     assertThat(file.load(text -> text)).isEmpty();
-    assertThat(LostState.warnings(folder)).singleElement().asString().endsWith("delete " + path);
+    assertThat(LostState.warnings(folder).values())
+        .singleElement()
+        .asString()
+        .endsWith("delete " + path);
 
     Files.delete(obstacle);
     file.keep("whole\n");
-    assertThat(LostState.warnings(folder)).singleElement().asString().endsWith("delete " + aside);
+    assertThat(LostState.warnings(folder).values())
+        .singleElement()
+        .asString()
+        .endsWith("delete " + aside);
     assertThat(aside).hasContent("cut of");
     assertThat(file.load(text -> text)).contains("whole\n");
   }
@@ -147,6 +156,6 @@ class StoredStateTest {
     }
     add("four");
     assertThat(texts.previous()).hasContent("t");
-    assertThat(LostState.warnings(folder)).isEmpty();
+    assertThat(LostState.warnings(folder).values()).isEmpty();
   }
 }

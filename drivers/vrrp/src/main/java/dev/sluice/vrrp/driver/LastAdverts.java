@@ -401,6 +401,11 @@ final class LastAdverts implements AutoCloseable {
     }
   }
 
+  /** The file itself. */
+  Path path() {
+    return file;
+  }
+
   /** Why a successor would know nothing, in a sentence; null: it would. From any thread. */
   @Nullable String fault() {
     return fault;

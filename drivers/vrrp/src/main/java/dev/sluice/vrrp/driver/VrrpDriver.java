@@ -1,6 +1,7 @@
 package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.vrrp.VrrpDesired;
@@ -245,10 +246,11 @@ public final class VrrpDriver implements AutoCloseable {
     }
   }
 
-  /** Why the next daemon could not go on where this one is killed; null: it could. */
-  public @Nullable String memoryFault() {
+  /** Why the next daemon could not go on where this one is killed; empty: it could. */
+  public Map<Path, Diagnosis> memoryFault() {
     LastAdverts memory = engine.lastAdverts;
-    return memory == null ? null : memory.fault();
+    String fault = memory == null ? null : memory.fault();
+    return memory == null || fault == null ? Map.of() : Map.of(memory.path(), Diagnosis.of(fault));
   }
 
   /**

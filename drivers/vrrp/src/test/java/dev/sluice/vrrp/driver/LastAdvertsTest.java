@@ -140,7 +140,7 @@ class LastAdvertsTest {
       try (LastAdverts next = LastAdverts.open(file)) {
         assertThat(next.last(0)).isNull();
       }
-      assertThat(LostState.warnings(folder)).singleElement().asString().contains("BACKUP");
+      assertThat(LostState.warnings(folder).values()).singleElement().asString().contains("BACKUP");
       Files.delete(folder.resolve("adverts.damaged"));
     }
   }

@@ -2,23 +2,26 @@ package dev.sluice.hooks.script;
 
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
+import dev.sluice.linux.Diagnosis;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
-/** Scripts that the daemon does not run although the configuration has them, in sentences. */
+/** Scripts that the daemon does not run although the configuration has them. */
 public final class ScriptFaults {
   private ScriptFaults() {}
 
   /**
    * The scripts that reading the configuration left out or found defective; each once, however many
-   * events name it.
+   * events name it. The key is its place in the file.
    */
-  public static List<String> of(LoadResult loaded) {
+  public static Map<String, Diagnosis> of(LoadResult loaded) {
     Set<String> known = new HashSet<>();
-    List<String> faults = new ArrayList<>();
+    Map<String, Diagnosis> faults = new LinkedHashMap<>();
     List<Diagnostic> all = new ArrayList<>(loaded.scriptsNotRun());
     // Track scripts and checks report a defect with each run; a notify script may not run for
     // months.
@@ -29,34 +32,22 @@ public final class ScriptFaults {
       String text = d.message() + "; " + d.consequence();
       if (known.add(text)) {
         String place = d.position() == null ? "" : d.position() + ": ";
-        faults.add(place + text + "; remedy: " + d.remedy() + ", then reload");
+        faults.put(
+            Objects.toString(d.position(), d.message()),
+            new Diagnosis(place + text, d.remedy() + ", then reload"));
       }
     }
-    return List.copyOf(faults);
+    return faults;
   }
 
-  /**
-   * The scripts whose last run could not begin.
-   *
-   * @param reasons by the name of the {@code vrrp_script}
-   */
-  public static List<String> of(Map<String, String> reasons) {
-    return reasons.entrySet().stream()
-        .map(e ->
-            "vrrp_script "
-                + e.getKey()
-                + " cannot be run: "
-                + e.getValue()
-                + "; it is tried again by itself")
-        .toList();
-  }
-
-  /** Why a run could not begin, and how to fix that. */
-  static String withRemedy(ScriptRunner.Outcome outcome) {
-    return outcome.evidence()
-        + "; remedy: "
-        + (outcome instanceof ScriptRunner.Outcome.Defective(var defect)
+  /** Why a run of a {@code vrrp_script} could not begin. */
+  static Diagnosis of(String name, ScriptRunner.Outcome outcome) {
+    String remedy =
+        outcome instanceof ScriptRunner.Outcome.Defective(var defect)
             ? defect.remedy()
-            : "fix its path, mode or user");
+            : "fix its path, mode or user";
+    return new Diagnosis(
+        "vrrp_script " + name + " cannot be run: " + outcome.evidence(),
+        remedy + "; it is tried again by itself");
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.hooks.script;
 
 import dev.sluice.config.model.track.VrrpScript;
+import dev.sluice.linux.Diagnosis;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +34,7 @@ public final class TrackScripts {
   private final Map<String, Repeated> running = new HashMap<>();
 
   /** Why the last run could not begin, by the script's name. */
-  private final Map<String, String> notRun = new ConcurrentSkipListMap<>();
+  private final Map<String, Diagnosis> notRun = new ConcurrentSkipListMap<>();
 
   /** When the present run began, by the script's name. */
   private final Map<String, Instant> since = new ConcurrentSkipListMap<>();
@@ -75,9 +76,9 @@ public final class TrackScripts {
   }
 
   /** Scripts whose last run could not begin, with reason and remedy; from any thread. */
-  public Map<String, String> notRun() {
+  public Map<String, Diagnosis> notRun() {
     // TreeMap's copy constructor relies on size(), and throws if an entry is removed meanwhile.
-    var copy = new TreeMap<String, String>();
+    var copy = new TreeMap<String, Diagnosis>();
     notRun.forEach(copy::put);
     return copy;
   }
@@ -178,7 +179,7 @@ public final class TrackScripts {
         if (outcome.ran()) {
           notRun.remove(script.name());
         } else {
-          notRun.put(script.name(), ScriptFaults.withRemedy(outcome));
+          notRun.put(script.name(), ScriptFaults.of(script.name(), outcome));
         }
       }
       results.result(script.name(), outcome.success(), outcome.evidence());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.director.testing.EveryInterface;
+import dev.sluice.linux.Diagnosis;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,11 @@ class ScriptFaultsTest {
   @TempDir Path folder;
 
   private static List<String> of(String text) {
-    return ScriptFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()));
+    return ScriptFaults.of(ConfigLoader.parse("x.conf", text, new EveryInterface()))
+        .values()
+        .stream()
+        .map(Diagnosis::sentence)
+        .toList();
   }
 
   @Test

@@ -141,7 +141,7 @@ class ScriptsTest {
     var track = new TrackScripts(runner, timers, (_, _, _) -> {});
     track.apply(List.of(tracked(chk, Duration.ofMillis(50), Duration.ofSeconds(20), 0)));
     Eventually.until("a run that could not begin", () -> !track.notRun().isEmpty());
-    assertThat(ScriptFaults.of(track.notRun()))
+    assertThat(track.notRun().values())
         .singleElement()
         .asString()
         .startsWith("vrrp_script chk cannot be run: ")
@@ -234,7 +234,10 @@ class ScriptsTest {
     var track = new TrackScripts(runner, timers, (_, _, _) -> {});
     track.apply(List.of(tracked(chk, Duration.ofMillis(50), Duration.ofSeconds(20), 0)));
     Eventually.until("a run that could not begin", () -> !track.notRun().isEmpty());
-    assertThat(ScriptFaults.of(track.notRun()).getFirst()).contains(cause + "; remedy: sed -i");
+    assertThat(track.notRun().values())
+        .singleElement()
+        .asString()
+        .contains(cause + "; remedy: sed -i");
     track.apply(List.of());
   }
 }

@@ -1,6 +1,9 @@
 package dev.sluice.report.history;
 
 import dev.sluice.api.event.Event;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.vrrp.PlannedMove;
 import dev.sluice.vrrp.VrrpEvent;
 import java.time.Duration;
@@ -90,23 +93,27 @@ public final class Failovers {
     return all == null ? null : all.getLast().at();
   }
 
-  /** A sentence for each of these instances that is flapping. */
-  public synchronized List<String> warnings(List<String> instances, long nanos) {
-    List<String> warnings = new ArrayList<>();
+  /** A problem for each of these instances that is flapping. */
+  public synchronized List<Problem> problems(List<String> instances, long nanos) {
+    List<Problem> problems = new ArrayList<>();
     for (String instance : instances) {
       List<Failover> recent = recent(instance, nanos);
       if (recent.size() >= FLAPPING) {
-        warnings.add(
-            "%s is flapping: %s%d failovers in the last %d min (the last one: %s); remedy: 'sluice why instance %s' lists the causes; preempt_delay or nopreempt keeps the address in place"
-                .formatted(
-                    instance,
-                    recent.size() == MOST ? "at least " : "",
-                    recent.size(),
-                    WINDOW.toMinutes(),
-                    recent.getLast().cause(),
-                    instance));
+        problems.add(
+            ProblemCode.INSTANCE_FLAPPING.of(
+                Subject.of(Subject.Kind.INSTANCE, instance),
+                "%s is flapping: %s%d failovers in the last %d min (the last one: %s)"
+                    .formatted(
+                        instance,
+                        recent.size() == MOST ? "at least " : "",
+                        recent.size(),
+                        WINDOW.toMinutes(),
+                        recent.getLast().cause()),
+                "'sluice why instance "
+                    + instance
+                    + "' lists the causes; preempt_delay or nopreempt keeps the address in place"));
       }
     }
-    return warnings;
+    return problems;
   }
 }

@@ -3,6 +3,9 @@ package dev.sluice.report.log;
 import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.event.Event;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.Severity;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.FloatingEvent;
@@ -50,6 +53,11 @@ public final class EventRecord {
 
   public static Event of(long id, Instant at, JournalEvent event, LogText.Sentence sentence) {
     About about = about(event);
+    Problem problem = problem(event);
+    Subject service =
+        problem != null && problem.subject().kind() == Subject.Kind.SERVICE
+            ? problem.subject()
+            : null;
     return new Event(
         id,
         at.truncatedTo(ChronoUnit.MILLIS).toString(),
@@ -57,12 +65,22 @@ public final class EventRecord {
         sentence.level().name().toLowerCase(Locale.ROOT),
         sentence.text(),
         about.subject == null || about.subject.isEmpty() ? null : about.subject,
-        text(about.service),
+        service == null ? text(about.service) : service.id(),
         text(about.before),
         text(about.after),
         about.cause,
-        event.names().service(),
-        event.names().real());
+        service == null ? event.names().service() : service.name(),
+        event.names().real(),
+        problem == null ? null : problem.code());
+  }
+
+  private static @Nullable Problem problem(JournalEvent event) {
+    return switch (event) {
+      case JournalEvent.ProblemBegan e -> e.problem();
+      case JournalEvent.ProblemChanged e -> e.problem();
+      case JournalEvent.ProblemEnded e -> e.problem();
+      default -> null;
+    };
   }
 
   private static @Nullable String text(@Nullable Object value) {
@@ -115,6 +133,12 @@ public final class EventRecord {
               null,
               null,
               null);
+      case JournalEvent.ProblemBegan(Problem p) ->
+          About.change(p.subject().id(), null, p.severity().word(), p.summary());
+      case JournalEvent.ProblemChanged(Severity from, Problem p) ->
+          About.change(p.subject().id(), from.word(), p.severity().word(), p.summary());
+      case JournalEvent.ProblemEnded(Problem p) ->
+          new About(p.subject().id(), null, p.severity().word(), null, null);
       case JournalEvent.SignSeen e -> About.of(e.sign().subject(), e.sign().fact());
       case JournalEvent.SignGone e -> About.of(e.sign().subject());
       case JournalEvent.Flood e -> new About(null, e.service(), null, null, null);

@@ -1,10 +1,10 @@
 package dev.sluice.report.log;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.bfd.BfdEvent;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.event.ServerNames;
-import dev.sluice.director.plan.SentenceNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
@@ -24,24 +24,6 @@ public final class LogText {
 
   /** A line of the log. */
   public record Sentence(Level level, String text) {}
-
-  /** The sentences, with names also where the event has a text and no names of its own. */
-  public static List<Sentence> of(JournalEvent event, SentenceNames names) {
-    return switch (event) {
-      case JournalEvent.SignSeen e -> of(new JournalEvent.SignSeen(names.in(e.sign())));
-      case JournalEvent.SignGone _,
-          JournalEvent.ServicesChanged _,
-          JournalEvent.ChangeLost _,
-          JournalEvent.Sync _,
-          JournalEvent.Announce _,
-          JournalEvent.PlaneFailed _,
-          JournalEvent.PlaneRepaired _,
-          JournalEvent.LocalPortsScarce _,
-          JournalEvent.ConfigurationHalfway _ ->
-          of(event).stream().map(one -> new Sentence(one.level(), names.in(one.text()))).toList();
-      default -> of(event);
-    };
-  }
 
   public static List<Sentence> of(JournalEvent event) {
     return switch (event) {
@@ -165,10 +147,31 @@ public final class LogText {
                   + e.evidence());
       case JournalEvent.Pool(PoolEvent pool, var names) -> pool(pool, names);
       case JournalEvent.Passive e -> passive(e);
+      case JournalEvent.ProblemBegan(Problem p) -> problem(p, " began (");
+      case JournalEvent.ProblemChanged(var _, Problem p) -> problem(p, " changed (now ");
+      case JournalEvent.ProblemEnded(Problem p) ->
+          say(
+              Level.INFO,
+              "problem "
+                  + p.code()
+                  + " ended"
+                  + (p.subject().id().isEmpty()
+                      ? ""
+                      : ": " + ObjectNames.label(p.subject().name(), p.subject().id())));
       case JournalEvent.SignSeen e -> say(Level.WARNING, e.sign().sentence());
       case JournalEvent.SignGone e ->
           say(Level.INFO, e.sign().subject() + ": resolved: " + e.sign().kind().replace('_', ' '));
     };
+  }
+
+  private static List<Sentence> problem(Problem p, String verb) {
+    Level level =
+        switch (p.severity()) {
+          case CRITICAL -> Level.ERROR;
+          case WARNING -> Level.WARNING;
+          case NOTICE -> Level.INFO;
+        };
+    return say(level, "problem " + p.code() + verb + p.severity().word() + "): " + p.summary());
   }
 
   private static List<Sentence> passive(JournalEvent.Passive event) {

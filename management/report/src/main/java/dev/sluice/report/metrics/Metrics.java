@@ -1,5 +1,8 @@
 package dev.sluice.report.metrics;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.api.status.AnnounceReport;
 import dev.sluice.api.status.KubernetesReport;
 import dev.sluice.api.status.SiteReport;
@@ -19,6 +22,7 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The text of {@code sluice metrics}. Names begin with {@code sluice_}, units are in them; counters
@@ -91,8 +95,27 @@ public final class Metrics {
     gauge("start_time_seconds", "Start time of the daemon, in seconds since the epoch.")
         .add(Instant.parse(r.startedAt()).toEpochMilli() / 1e3);
     gauge("config_generation", "Configurations accepted since the start.").add(r.generation());
-    gauge("warnings", "Number of warnings; 'sluice status' lists them.")
-        .add(r.warnings().size() + r.flapping().size());
+    gauge("warnings", "Number of problems of any severity; 'sluice status' lists them.")
+        .add(r.problems().size());
+    problems(r.problems());
+  }
+
+  /** Every series exists from the start, so that an alert sees it rise from 0. */
+  private void problems(List<Problem> all) throws IOException {
+    Map<String, List<Problem>> byCode = all.stream().collect(Collectors.groupingBy(Problem::code));
+    var family = gauge("problems", "Current problems; 'sluice help CODE' explains a code.");
+    for (ProblemCode code : ProblemCode.values()) {
+      List<Problem> found = byCode.getOrDefault(code.word(), List.of());
+      for (Severity severity : Severity.values()) {
+        long count = found.stream().filter(p -> p.severity() == severity).count();
+        boolean possible =
+            severity == code.severity()
+                || (severity == Severity.WARNING && code.severity() == Severity.CRITICAL);
+        if (possible || count > 0) {
+          family.add(count, "code", code.word(), "severity", severity.word());
+        }
+      }
+    }
   }
 
   private void vrrp(List<StatusReport.Vrrp> instances) throws IOException {

@@ -5,6 +5,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.watch.Obstacles;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.DirectorView;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -62,7 +63,8 @@ public record ServiceFacts(
   /**
    * The servers of a service that no packet can reach from here, with the reason and the remedy.
    */
-  public Map<RealKey, String> unusable(VirtualServer.Key service, List<ServiceTable.Real> reals) {
+  public Map<RealKey, Diagnosis> unusable(
+      VirtualServer.Key service, List<ServiceTable.Real> reals) {
     Plane of = plane();
     return of == null ? Map.of() : of.unusable(service, reals);
   }

@@ -1,10 +1,11 @@
 package dev.sluice.report.source;
 
 import dev.sluice.hooks.script.LongRunningScript;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.vrrp.VrrpSnapshot;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /** VRRP as reports and monitors reach it; from any thread. */
 public interface VrrpSource {
@@ -14,11 +15,11 @@ public interface VrrpSource {
   /** The reason for an instance's present state, in words; empty: it never changed. */
   String cause(String instance);
 
-  /** Why a successor would start as BACKUP after a kill; null: it would go on. */
-  @Nullable String memoryFault();
+  /** Why a successor would start as BACKUP after a kill; empty: it would go on. */
+  Map<Path, Diagnosis> memoryFault();
 
   /** Scripts whose last run could not begin, with the reason. */
-  Map<String, String> scriptsNotRun();
+  Map<String, Diagnosis> scriptsNotRun();
 
   /** Tracked scripts whose present run has not ended for a while. */
   List<LongRunningScript> longRuns();

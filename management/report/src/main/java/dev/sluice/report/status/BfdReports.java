@@ -1,5 +1,8 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdCounter;
 import dev.sluice.bfd.BfdSnapshot;
@@ -72,19 +75,26 @@ final class BfdReports {
     return named;
   }
 
-  static List<String> warnings(BfdSnapshot snapshot) {
-    List<String> warnings = new ArrayList<>();
+  static List<Problem> problems(BfdSnapshot snapshot) {
+    List<Problem> problems = new ArrayList<>();
     snapshot
         .heldPorts()
         .forEach((port, holder) ->
-            warnings.add(
-                BfdLogText.held(port, holder)
-                    + ": no BFD session runs here; VRRP and checks continue without BFD"));
+            problems.add(
+                ProblemCode.BFD_NOT_RUNNING.of(
+                    Subject.DIRECTOR,
+                    BfdLogText.held(port, holder)
+                        + ": no BFD session runs here; VRRP and checks continue without BFD",
+                    "turn BFD off in that program, or remove it from this configuration")));
     for (BfdSnapshot.Session s : snapshot.sessions()) {
       if (!s.waitsFor().isEmpty() && snapshot.heldPorts().isEmpty()) {
-        warnings.add("BFD session " + s.party().name() + " cannot run: " + s.waitsFor());
+        problems.add(
+            ProblemCode.BFD_NOT_RUNNING.of(
+                Subject.of(Subject.Kind.SESSION, s.party().name()),
+                "BFD session " + s.party().name() + " cannot run: " + s.waitsFor(),
+                "correct its addresses and interface, or bring the interface up"));
       }
     }
-    return warnings;
+    return problems;
   }
 }

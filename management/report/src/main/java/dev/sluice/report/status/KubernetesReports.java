@@ -1,5 +1,8 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.KubernetesReport;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
@@ -9,10 +12,13 @@ import dev.sluice.discovery.kubernetes.Allocation;
 import dev.sluice.discovery.kubernetes.ClusterPlan;
 import dev.sluice.discovery.kubernetes.ClusterSource;
 import dev.sluice.discovery.kubernetes.Explanations;
+import dev.sluice.linux.Diagnosis;
 import java.net.InetAddress;
+import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -31,10 +37,7 @@ public record KubernetesReports(
     ClusterSource.State state,
     boolean allocates,
     @Nullable String writeFault,
-    List<String> storeFaults) {
-
-  /** A full pool may leave thousands pending. */
-  private static final int MOST_WARNINGS = 20;
+    Map<Path, Diagnosis> storeFaults) {
 
   /** The part of the status. */
   public KubernetesReport report() {
@@ -57,37 +60,39 @@ public record KubernetesReports(
             .toList());
   }
 
-  /** What needs a human, in sentences. */
-  public List<String> warnings() {
-    List<String> all = new ArrayList<>(connection());
+  /** The problems with the cluster, and one for each Service that has any. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>(connection());
     if (writeFault != null && state.connected()) {
-      all.add("kubernetes: cannot record addresses or Events: " + writeFault);
-    }
-    all.addAll(storeFaults);
-    List<String> problems =
-        plan.allocations().stream()
-            .flatMap(a ->
-                a.problems().stream()
-                    .map(p -> "kubernetes: Service " + a.service().id() + ": " + p.text()))
-            .toList();
-    problems.stream().limit(MOST_WARNINGS).forEach(all::add);
-    if (problems.size() > MOST_WARNINGS) {
       all.add(
-          "kubernetes: %d more problems of Services; 'kubectl get events -A --field-selector source=sluice' lists them"
-              .formatted(problems.size() - MOST_WARNINGS));
+          ProblemCode.KUBERNETES_WRITE_FAILED.of(
+              Subject.DIRECTOR, "kubernetes: cannot record addresses or Events: " + writeFault));
+    }
+    all.addAll(ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, storeFaults));
+    for (Allocation a : plan.allocations()) {
+      if (!a.problems().isEmpty()) {
+        String id = a.service().id();
+        String facts = a.problems().stream().map(p -> p.text()).collect(Collectors.joining("; "));
+        all.add(
+            ProblemCode.KUBERNETES_SERVICE.of(
+                Subject.of(Subject.Kind.KUBERNETES_SERVICE, id),
+                "kubernetes: Service " + id + ": " + facts));
+      }
     }
     return all;
   }
 
-  private List<String> connection() {
+  private List<Problem> connection() {
     return state.fault() == null
         ? List.of()
         : List.of(
-            "kubernetes: "
-                + state.fault()
-                + (origin == Origin.NOWHERE
-                    ? "; no Service is known"
-                    : "; the last known Services are served"));
+            ProblemCode.KUBERNETES_UNREACHABLE.of(
+                Subject.DIRECTOR,
+                "kubernetes: "
+                    + state.fault()
+                    + (origin == Origin.NOWHERE
+                        ? "; no Service is known"
+                        : "; the last known Services are served")));
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.Problems;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
@@ -63,7 +65,8 @@ public record OverviewReports(
 
   private Overview overview(
       List<Overview.Service> services, @Nullable Long edition, @Nullable Long since) {
-    List<String> warnings = status.trouble().limit(MOST_WARNINGS + 1L).toList();
+    List<String> warnings =
+        status.problems().stream().limit(MOST_WARNINGS + 1L).map(Problem::sentence).toList();
     return new Overview(
         Instant.now().truncatedTo(ChronoUnit.MILLIS).toString(),
         HostName.ofKernel(),
@@ -81,7 +84,8 @@ public record OverviewReports(
         edition,
         since,
         status.site(),
-        sharesChanges);
+        sharesChanges,
+        Problems.fold(status.problems()).stream().limit(MOST_WARNINGS).toList());
   }
 
   private List<Overview.Director> directors() {

@@ -6,6 +6,7 @@ import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.director.catalog.BfdChecks;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -76,10 +77,15 @@ final class ServiceReports {
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {
-    String unusable = r.unusable();
+    Diagnosis unusable = r.unusable();
     if (unusable != null) {
       return new StatusReport.Check(
-          (BfdChecks.isReason(unusable) ? "BFD_CHECK" : "plane"), false, unusable, 0, since(r));
+          (BfdChecks.isReason(unusable) ? "BFD_CHECK" : "plane"),
+          false,
+          unusable.fact(),
+          0,
+          since(r),
+          unusable.remedy().isEmpty() ? null : unusable.remedy());
     }
     String session = r.session();
     return r.checks().isEmpty() && session != null

@@ -5,6 +5,7 @@ import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -68,7 +69,7 @@ public record ServiceSnapshot(
       int configuredWeight,
       Plane.RealCounters counted,
       @Nullable Long sinceNanos,
-      @Nullable String unusable,
+      @Nullable Diagnosis unusable,
       @Nullable String session,
       List<CheckSnapshot> checks,
       boolean silent,

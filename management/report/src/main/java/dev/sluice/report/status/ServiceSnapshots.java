@@ -4,6 +4,7 @@ import dev.sluice.api.PagedList;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -352,9 +353,9 @@ public final class ServiceSnapshots {
     var reals = new ArrayList<ServiceSnapshot.Real>();
     boolean up = false;
     var own = new ServerCounters(counted);
-    Map<RealKey, String> unusable = services.unusable(s.key(), s.reals());
+    Map<RealKey, Diagnosis> unusable = services.unusable(s.key(), s.reals());
     for (ServiceTable.Real r : s.reals()) {
-      String why = unusable.get(r.key());
+      Diagnosis why = unusable.get(r.key());
       up |= r.weight() > 0 && why == null;
       reals.add(
           new ServiceSnapshot.Real(

@@ -1,39 +1,34 @@
 package dev.sluice.report.status;
 
-import dev.sluice.api.PagedList;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.IneffectiveRule;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
-import dev.sluice.diagnose.watch.TableWatch;
 import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.plan.SentenceNames;
-import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.cluster.Routers;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.hooks.script.LongRunningScript;
-import dev.sluice.hooks.script.ScriptFaults;
-import dev.sluice.linux.Addresses;
-import dev.sluice.lvs.Plane;
+import dev.sluice.report.history.ProblemHistory;
 import dev.sluice.report.source.BfdSource;
 import dev.sluice.report.source.CoreTurns;
 import dev.sluice.report.source.ServiceFacts;
 import dev.sluice.report.source.SyncSource;
 import dev.sluice.report.source.VrrpSource;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
-import dev.sluice.vrrp.VrrpState;
-import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +41,7 @@ public final class StatusReports {
   private final SyncSource sync;
   private final List<FirewallRule> firewall;
   private final CoreTurns core;
+  private final ProblemHistory history;
 
   /** Reports on these parts of the daemon. */
   public StatusReports(
@@ -55,7 +51,8 @@ public final class StatusReports {
       BfdSource bfd,
       SyncSource sync,
       List<FirewallRule> firewall,
-      CoreTurns core) {
+      CoreTurns core,
+      ProblemHistory history) {
     this.services = services;
     this.vrrp = vrrp;
     this.rivals = rivals;
@@ -63,19 +60,20 @@ public final class StatusReports {
     this.sync = sync;
     this.firewall = List.copyOf(firewall);
     this.core = core;
+    this.history = history;
   }
 
   /**
-   * The daemon at this moment; to be asked on the core thread. Its services and its warnings are
+   * The daemon at this moment; to be asked on the core thread. Its services and its problems are
    * made while they are read, which any other thread may.
    *
    * @param name of the services to report on; empty: none; null: all
    * @param planeNote what is to be said of the plane; null: nothing
    * @param planeReason why it is of its kind; null: there is none
-   * @param refusal of the newest configuration file, in a sentence; null: it is in force
-   * @param fileFaults what the file in force has and nobody runs, in sentences
+   * @param refusal of the newest configuration file; empty: it is in force
+   * @param fileFaults what the file in force has and nobody runs
    * @param notifying notify scripts that have not ended for a while
-   * @param otherFaults of the daemons that speak IPVS's protocol, and of HTTP
+   * @param others the problems of the daemon's other parts
    * @param overrides what holds over the configuration file
    * @param announced null: nothing is announced to routers
    * @param sources of real servers
@@ -91,137 +89,95 @@ public final class StatusReports {
       String startedAt,
       @Nullable String planeNote,
       @Nullable String planeReason,
-      @Nullable String refusal,
-      List<String> fileFaults,
+      List<Problem> refusal,
+      List<Problem> fileFaults,
       List<LongRunningScript> notifying,
-      List<String> otherFaults,
+      List<Problem> others,
       List<ServiceOverride> overrides,
       @Nullable AnnounceReports announced,
       List<SourceReport> sources,
       @Nullable SiteReport site,
       List<String> editedFiles,
-      @Nullable KubernetesReports kubernetes,
-      List<String> flapping) {
+      @Nullable KubernetesReports kubernetes) {
     VrrpSnapshot snapshot = vrrp.snapshot();
     BfdSnapshot sessions = bfd.snapshot();
     var readings = new ServiceSnapshots(services, core);
     var words = new ServiceReports(CalendarTime.now());
     List<ActiveSymptom> signs = services.watch().signs();
     List<Trouble> troubles = rivals.troubles(snapshot);
-    SentenceNames names = services.view().sentences();
-    List<String> faults = new ArrayList<>(announced == null ? List.of() : announced.warnings());
-    sources.stream()
-        .filter(source -> source.fault() != null)
-        .forEach(source -> faults.add("real_server " + source.source() + ": " + source.fault()));
-    faults.addAll(kubernetes == null ? List.of() : kubernetes.warnings());
-    faults.addAll(otherFaults);
-    if (!editedFiles.isEmpty()) {
-      faults.add(edited(editedFiles));
-    }
-    return new StatusReport(
-        version,
-        ProcessHandle.current().pid(),
-        generation,
-        configFile,
-        startedAt,
-        VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(sessions)),
-        VrrpReports.groups(snapshot),
-        VrrpReports.scripts(snapshot, vrrp.longRuns(), notifying),
-        name == null ? readings.all(words::service) : readings.named(name, words::service),
-        PlaneReports.of(
-            services.plane(),
-            planeNote,
-            planeReason,
-            planeFault() != null,
-            services.watch().localPorts().reports()),
-        BfdReports.of(sessions),
-        warnings(refusal, fileFaults, faults, snapshot, sessions, readings, words, signs, troubles),
-        VrrpReports.loop(snapshot),
-        SymptomReports.of(troubles, signs, readings, words, names),
-        BfdReports.counters(sessions.unmatched()),
-        PeerReports.of(sync.snapshot(), services.view()),
-        refusal,
-        fileFaults,
-        overrides,
-        announced == null ? null : announced.report(names),
-        sources,
-        site,
-        editedFiles,
-        services.view().floating(),
-        kubernetes == null ? null : kubernetes.report(),
-        flapping);
+    NameLookup names = services.view().names();
+    List<Problem> found =
+        Stream.of(
+                services.view().problems(),
+                services.watch().problems(services.plane()),
+                SymptomReports.problems(troubles, services.watch().droppedAdverts()),
+                VrrpProblems.of(snapshot, this::isInFaultEverywhere),
+                ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SCRIPT, vrrp.scriptsNotRun()),
+                ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, vrrp.memoryFault()),
+                BfdReports.problems(sessions),
+                PeerReports.problems(sync.snapshot(), sync.missing(), services.view()),
+                kubernetes == null ? List.<Problem>of() : kubernetes.problems(),
+                refusal,
+                fileFaults,
+                others)
+            .flatMap(List::stream)
+            .toList();
+    var report =
+        new StatusReport(
+            version,
+            ProcessHandle.current().pid(),
+            generation,
+            configFile,
+            startedAt,
+            VrrpReports.instances(vrrp, snapshot, bfd.withoutFailover(sessions)),
+            VrrpReports.groups(snapshot),
+            VrrpReports.scripts(snapshot, vrrp.longRuns(), notifying),
+            name == null ? readings.all(words::service) : readings.named(name, words::service),
+            PlaneReports.of(
+                services.plane(),
+                planeNote,
+                planeReason,
+                planeFault() != null,
+                services.watch().localPorts().reports()),
+            BfdReports.of(sessions),
+            List.of(),
+            VrrpReports.loop(snapshot),
+            SymptomReports.of(troubles, signs, readings, words, names),
+            BfdReports.counters(sessions.unmatched()),
+            PeerReports.of(sync.snapshot(), services.view()),
+            refusal.isEmpty() ? null : refusal.getFirst().sentence(),
+            fileFaults.stream().map(Problem::sentence).toList(),
+            overrides,
+            announced == null ? null : announced.report(),
+            sources,
+            site,
+            editedFiles,
+            services.view().floating(),
+            kubernetes == null ? null : kubernetes.report(),
+            List.of(),
+            List.of());
+    return report.with(new LazyList<>(() -> withServices(found, readings, words)));
   }
 
-  private static String edited(List<String> files) {
-    return files.getFirst()
-        + (files.size() == 1 ? " was" : " and " + (files.size() - 1) + " more were")
-        + " edited and not reloaded, so a restart would change what runs; remedy: 'sluice diff' shows the changes, 'sluice reload' applies them";
+  /** Reads the services a page at a time, and keeps only their problems. Not on the core thread. */
+  private List<Problem> withServices(
+      List<Problem> found, ServiceSnapshots readings, ServiceReports words) {
+    List<Problem> all = new ArrayList<>(found);
+    readings
+        .troubled(s -> ServerTrouble.of(s.key().toString(), words.service(s)))
+        .forEach(all::addAll);
+    if (!firewall.isEmpty()) {
+      all.addAll(FirewallProblems.of(firewall, readings.ports()));
+    }
+    return history.collect(all, Instant.now());
   }
 
-  private List<String> warnings(
-      @Nullable String refusal,
-      List<String> fileFaults,
-      List<String> otherFaults,
-      VrrpSnapshot states,
-      BfdSnapshot sessions,
-      ServiceSnapshots readings,
-      ServiceReports words,
-      List<ActiveSymptom> signs,
-      List<Trouble> troubles) {
-    var first = new ArrayList<String>();
-    String fault = planeFault();
-    if (fault != null) {
-      first.add("plane: " + fault);
-    }
-    states.instances().forEach(i -> first.addAll(warnings(i)));
-    states.missing().forEach(object -> first.add(object.sentence()));
-    first.addAll(services.watch().obstacles());
-    services
-        .view()
-        .missing()
-        .forEach(vip ->
-            first.add(
-                "virtual_server "
-                    + Addresses.text(vip)
-                    + ": no client can reach it, because neither a vrrp_instance nor an interface"
-                    + " has that address; remedy: correct it, or add it to virtual_ipaddress"));
-    if (refusal != null) {
-      first.add(refusal);
-    }
-    first.addAll(fileFaults);
-    troubles.forEach(trouble -> first.add(trouble.explanation().sentence()));
-    services.watch().droppedAdverts().stream()
-        .filter(advert -> troubles.stream().noneMatch(trouble -> trouble.tellsOf(advert)))
-        .forEach(advert -> first.add(advert.sentence()));
-    String forgetful = vrrp.memoryFault();
-    if (forgetful != null) {
-      first.add(forgetful);
-    }
-    first.addAll(ScriptFaults.of(vrrp.scriptsNotRun()));
-    first.addAll(BfdReports.warnings(sessions));
-    first.addAll(PeerReports.warnings(sync.snapshot(), sync.missing(), services.view()));
-    first.addAll(otherFaults);
-    Plane plane = services.plane();
-    String full = TableWatch.warning(plane == null ? null : plane.tableUse());
-    if (full != null) {
-      first.add("plane: " + full);
-    }
-    if (plane != null) {
-      plane.warnings().forEach(warning -> first.add("plane: " + warning));
-    }
-    services.watch().localPorts().warnings().forEach(scarce -> first.add("plane: " + scarce));
-    ServicePlan plan = services.view().plan();
-    return new PagedList<>(
-        List.<Supplier<List<String>>>of(
-            () -> new SentenceNames(plan).inAll(first),
-            () -> new PagedList<>(readings.troubled(words::service), ServerTrouble::of),
-            () -> sentences(signs, new SentenceNames(plan)),
-            () -> firewall.isEmpty() ? List.of() : rulesInVain(readings.ports())),
-        Supplier::get);
-  }
-
-  private static List<String> sentences(List<ActiveSymptom> signs, SentenceNames names) {
-    return signs.stream().map(sign -> names.in(sign.explanation()).sentence()).toList();
+  private boolean isInFaultEverywhere(String instance) {
+    SyncSnapshot now = sync.snapshot();
+    return now != null
+        && services.view().instances().stream()
+            .filter(i -> i.name().equals(instance))
+            .anyMatch(i -> VrrpProblems.isInFaultAtPeers(Routers.of(i), now.peers()));
   }
 
   /** Why the plane forwards less than it should; null: it does not. */
@@ -229,38 +185,6 @@ public final class StatusReports {
     return services.plane() == null && services.view().planeFault().isEmpty()
         ? null
         : services.view().planeNote();
-  }
-
-  private static List<String> warnings(VrrpSnapshot.Instance i) {
-    var warnings = new ArrayList<String>();
-    if (!i.faults().isEmpty()) {
-      warnings.add(i.name() + " is " + i.state() + ": " + String.join("; ", i.faults()));
-    }
-    Stream.concat(i.addresses().stream(), i.excluded().stream())
-        .filter(a -> i.state() == VrrpState.MASTER && !a.present() && !a.failure().isEmpty())
-        .map(a ->
-            i.name() + " is MASTER without " + Addresses.text(a.address()) + ": " + a.failure())
-        .forEach(warnings::add);
-    return warnings;
-  }
-
-  /** A line for each virtual address that rules name, with the first of them. */
-  private List<String> rulesInVain(Map<InetAddress, Set<Integer>> addresses) {
-    var lines = new ArrayList<String>();
-    addresses.forEach((address, ports) -> {
-      List<IneffectiveRule> vain =
-          firewall.stream().flatMap(r -> IneffectiveRule.of(r, address, ports).stream()).toList();
-      if (!vain.isEmpty()) {
-        int others = vain.size() - 1;
-        lines.add(
-            "firewall: "
-                + vain.getFirst().fact()
-                + (others == 0 ? "" : " (and " + others + " more, see sluice doctor)")
-                + "; remedy: "
-                + vain.getFirst().remedy());
-      }
-    });
-    return lines;
   }
 
   static String word(Enum<?> value) {

@@ -183,7 +183,7 @@ public final class WhichAnswers {
 
   /** What is wrong with the service; empty: nothing that is known. */
   private String trouble() {
-    return state == null ? "" : String.join("; ", ServerTrouble.of(state));
+    return state == null ? "" : ServerTrouble.summary(state);
   }
 
   /** Why no server gets the packet. */

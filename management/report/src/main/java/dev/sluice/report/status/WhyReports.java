@@ -11,7 +11,7 @@ import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.director.announce.AnnounceReports;
-import dev.sluice.director.plan.SentenceNames;
+import dev.sluice.director.plan.NameLookup;
 import dev.sluice.report.source.BfdSource;
 import dev.sluice.report.source.CoreTurns;
 import dev.sluice.report.source.ServiceFacts;
@@ -52,13 +52,13 @@ public final class WhyReports {
     VrrpSnapshot snapshot = vrrp.snapshot();
     var words = new ServiceReports(CalendarTime.now());
     var readings = new ServiceSnapshots(services, core);
-    SentenceNames names = services.view().sentences();
+    NameLookup names = services.view().names();
     List<Symptom> signs =
         SymptomReports.of(
             rivals.troubles(snapshot), services.watch().signs(), readings, words, names);
     if (announced != null && kind.equals("vip")) {
       WhyAnnounced why =
-          announced.why(ObjectName.of(name.replaceFirst("/.*", "")).address(), signs, names);
+          announced.why(ObjectName.of(name.replaceFirst("/.*", "")).address(), signs);
       if (why != null) {
         return () -> why;
       }

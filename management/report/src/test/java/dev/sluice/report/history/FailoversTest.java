@@ -3,6 +3,8 @@ package dev.sluice.report.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.event.Event;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.report.log.EventRecord;
 import dev.sluice.report.log.LogText;
@@ -11,6 +13,7 @@ import dev.sluice.vrrp.VrrpState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** When an instance is flapping. */
@@ -32,7 +35,7 @@ class FailoversTest {
   @Test
   void fiveInAQuarterOfAnHourAreTroubleWhateverTheClockSays() {
     for (int minute = 0; minute < 5; minute++) {
-      assertThat(failovers.warnings(INSTANCES, minute * MINUTE)).isEmpty();
+      assertThat(failovers.problems(INSTANCES, minute * MINUTE)).isEmpty();
       Instant jumping = NOW.plusSeconds(minute % 2 == 0 ? 86_400 : -86_400);
       add(
           jumping,
@@ -43,12 +46,15 @@ class FailoversTest {
           minute * MINUTE);
     }
 
-    assertThat(failovers.warnings(INSTANCES, 14 * MINUTE))
-        .singleElement()
-        .asString()
+    var now = new AtomicLong(14 * MINUTE);
+    var flapping =
+        ProblemLifecycle.raised(
+            ProblemCode.INSTANCE_FLAPPING, () -> failovers.problems(INSTANCES, now.get()));
+    assertThat(flapping.problem().summary())
         .startsWith(
             "web is flapping: 5 failovers in the last 15 min (the last one: interface eth0 is down)");
-    assertThat(failovers.warnings(INSTANCES, 15 * MINUTE)).isEmpty();
+    now.set(15 * MINUTE);
+    flapping.assertEnded();
   }
 
   @Test
@@ -81,7 +87,7 @@ class FailoversTest {
       }
     }
 
-    assertThat(failovers.warnings(INSTANCES, 4 * MINUTE))
+    assertThat(failovers.problems(INSTANCES, 4 * MINUTE))
         .singleElement()
         .asString()
         .contains(": 5 failovers");

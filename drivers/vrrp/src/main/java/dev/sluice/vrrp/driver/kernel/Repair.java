@@ -31,8 +31,7 @@ public final class Repair {
 
   private static final int LEAST = 100;
 
-  private static final String NOT_RESTORED =
-      "it was removed, and has no_track; remedy: 'sluice reload' restores it";
+  private static final String NOT_RESTORED = "it was removed, and has no_track";
 
   /** Carries the repairs out. */
   interface Hand {

@@ -1,13 +1,15 @@
-package dev.sluice.daemon.sync;
+package dev.sluice.daemon;
 
-import dev.sluice.api.Remedy;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.Problems;
 import dev.sluice.daemon.loop.BusyException;
+import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Input;
+import dev.sluice.report.history.ProblemHistory;
 import dev.sluice.report.source.SyncSource;
 import dev.sluice.report.source.Version;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -15,8 +17,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Collects this daemon's warnings now and then, for the director to tell its peers. */
-public final class TroubleSharing {
+/** Collects this daemon's problems now and then, for the events and for the peers. */
+final class ProblemMonitor {
   private static final long LEAST_PAUSE_NANOS = 1_500_000_000L;
   private static final long MOST_PAUSE_NANOS = 20_000_000_000L;
 
@@ -24,32 +26,47 @@ public final class TroubleSharing {
   private static final int SHARE = 200;
 
   private final SyncSource sync;
-  private final Supplier<List<String>> warnings;
+  private final Supplier<List<Problem>> problems;
+  private final ProblemHistory history;
+  private final Consumer<JournalEvent> journal;
   private final Consumer<Input> director;
   private final Executor thread;
   private final AtomicBoolean collecting = new AtomicBoolean();
   private volatile long lastNanos;
-  private volatile long dueAt = System.nanoTime();
+  private volatile long dueAt = System.nanoTime() + LEAST_PAUSE_NANOS;
+  private volatile boolean stopped;
 
   /**
    * Connects the parts.
    *
-   * @param warnings those of {@code status}; they ask the core thread
+   * @param problems those of {@code status}; they ask the core thread
    * @param thread any but the core thread
    */
-  public TroubleSharing(
-      SyncSource sync, Supplier<List<String>> warnings, Consumer<Input> director, Executor thread) {
+  ProblemMonitor(
+      SyncSource sync,
+      Supplier<List<Problem>> problems,
+      ProblemHistory history,
+      Consumer<JournalEvent> journal,
+      Consumer<Input> director,
+      Executor thread) {
     this.sync = sync;
-    this.warnings = warnings;
+    this.problems = problems;
+    this.history = history;
+    this.journal = journal;
     this.director = director;
     this.thread = thread;
   }
 
   /** Once a second. */
-  public void tick() {
-    if (System.nanoTime() - dueAt >= 0 && hasListener() && collecting.compareAndSet(false, true)) {
+  void tick() {
+    if (System.nanoTime() - dueAt >= 0 && collecting.compareAndSet(false, true)) {
       thread.execute(this::collect);
     }
+  }
+
+  /** Before the daemon removes its services: that fixes none of their problems. */
+  void stop() {
+    stopped = true;
   }
 
   private boolean hasListener() {
@@ -62,14 +79,18 @@ public final class TroubleSharing {
     long began = System.nanoTime();
     long pause = LEAST_PAUSE_NANOS;
     try {
-      List<String> first = new ArrayList<>();
-      int count = 0;
-      for (String warning : warnings.get()) {
-        if (count++ < PeerReport.MOST_WARNINGS) {
-          first.add(Remedy.cut(warning));
-        }
+      List<Problem> all = List.copyOf(problems.get());
+      if (stopped) {
+        return;
       }
-      director.accept(new Input.Warnings(Version.CURRENT, first, count));
+      history.advance(all).forEach(journal);
+      if (hasListener()) {
+        director.accept(
+            new Input.OwnProblems(
+                Version.CURRENT,
+                Problems.fold(all).stream().limit(PeerReport.MOST_WARNINGS).toList(),
+                all.size()));
+      }
       long took = System.nanoTime() - began;
       // A single slow collection only means that the machine was busy.
       pause = Math.clamp(Math.min(took, lastNanos) * SHARE, pause, MOST_PAUSE_NANOS);

@@ -1,0 +1,62 @@
+package dev.sluice.lab;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.problem.Severity;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.problem.Subject.Kind;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The problems of a running director, as a program reads them from its status. */
+record LiveProblems(Director director) {
+  /** Waits for an answer: a daemon that gives none must not look healthy. */
+  List<Problem> all() {
+    List<Problem> all = new ArrayList<>();
+    director
+        .host()
+        .lab()
+        .await(
+            "the problems of " + director,
+            () -> {
+              Json problems = director.ask("status").get("problems");
+              problems.items().forEach(one -> all.add(problem(one)));
+              return problems.present();
+            });
+    return all;
+  }
+
+  private static Problem problem(Json json) {
+    Json subject = json.get("subject");
+    return new Problem(
+        json.get("code").text(),
+        Severity.of(json.get("severity").text()),
+        Subject.of(Kind.of(subject.get("kind").text()), subject.get("id").text()),
+        json.get("since").text(),
+        json.get("summary").text(),
+        json.get("remedy").text());
+  }
+
+  /** Waits for a problem with this code and these words in its summary. */
+  Problem awaitRaised(ProblemCode code, String words) {
+    List<Problem> found = new ArrayList<>();
+    Await.until(
+        code.word() + " with '" + words + "'",
+        Lab.PATIENCE,
+        () ->
+            found.addAll(
+                all().stream().filter(p -> p.is(code) && p.summary().contains(words)).toList()),
+        () -> all().toString());
+    return ProblemLifecycle.raised(code, () -> found).problem();
+  }
+
+  /** Waits until a problem is no longer listed. */
+  void awaitEnded(Problem problem) {
+    Await.until(
+        "the end of " + problem.key(),
+        Lab.PATIENCE,
+        () -> all().stream().noneMatch(p -> p.key().equals(problem.key())),
+        () -> all().toString());
+  }
+}

@@ -1,0 +1,91 @@
+package dev.sluice.report.history;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.director.event.JournalEvent;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Remembers since when each problem exists, and tells when one begins and ends. Thread-safe. */
+public final class ProblemHistory {
+  /** Codes that are stages of one fault, from mild to bad. */
+  private static final List<List<ProblemCode>> STAGES =
+      List.of(
+          List.of(
+              ProblemCode.SERVERS_DOWN,
+              ProblemCode.SERVICE_FAILS_OPEN,
+              ProblemCode.SERVICE_BELOW_QUORUM,
+              ProblemCode.SERVICE_DOWN),
+          List.of(ProblemCode.BACKUP_UNFIT, ProblemCode.PEER_NOT_IN_SYNC, ProblemCode.PEER_DOWN));
+
+  private final Map<Problem.Key, Instant> since = new HashMap<>();
+
+  /** The problems that any reader has found since the last {@link #advance}. */
+  private Set<Problem.Key> recent = new HashSet<>();
+
+  private Map<Problem.Key, Problem> open = Map.of();
+
+  /** The problems without duplicates, worst first, each with the time when it was first found. */
+  public synchronized List<Problem> collect(List<Problem> found, Instant now) {
+    List<Problem> all = new ArrayList<>();
+    for (Problem problem : Problems.distinct(found)) {
+      String own = problem.since();
+      recent.add(problem.key());
+      all.add(
+          problem.begunAt(
+              since.computeIfAbsent(problem.key(), _ -> own == null ? now : Instant.parse(own))));
+    }
+    return all;
+  }
+
+  /**
+   * The events since the last call. Only one reader calls this: readings overlap, and a slow one
+   * must not end what a newer one has begun.
+   *
+   * @param problems a result of {@link #collect}
+   */
+  public synchronized List<JournalEvent> advance(List<Problem> problems) {
+    List<JournalEvent> events = new ArrayList<>();
+    Map<Problem.Key, Problem> next = new LinkedHashMap<>();
+    for (Problem problem : problems) {
+      next.put(problem.key(), problem);
+      Problem before = open.get(problem.key());
+      if (before == null) {
+        events.add(new JournalEvent.ProblemBegan(problem));
+      } else if (before.severity() != problem.severity()) {
+        events.add(new JournalEvent.ProblemChanged(before.severity(), problem));
+      }
+    }
+    Set<Problem.Key> listed = Set.copyOf(next.keySet());
+    for (Problem problem : open.values().stream().filter(p -> !listed.contains(p.key())).toList()) {
+      if (hasGrownWorse(problem, listed)) {
+        next.put(problem.key(), problem);
+        recent.add(problem.key());
+      } else {
+        events.add(new JournalEvent.ProblemEnded(problem));
+        since.remove(problem.key());
+      }
+    }
+    since.keySet().retainAll(recent);
+    recent = new HashSet<>();
+    open = next;
+    return events;
+  }
+
+  /** A worse stage replaces a problem in the list, but its cause is still there. */
+  private static boolean hasGrownWorse(Problem problem, Set<Problem.Key> listed) {
+    Subject subject = problem.subject();
+    return STAGES.stream()
+        .flatMap(stages -> stages.stream().dropWhile(code -> !problem.is(code)))
+        .anyMatch(
+            code -> listed.contains(new Problem.Key(code.word(), subject.kind(), subject.id())));
+  }
+}

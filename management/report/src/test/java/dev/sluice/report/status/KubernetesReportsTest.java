@@ -1,0 +1,52 @@
+package dev.sluice.report.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.director.port.Input.Kubernetes.Origin;
+import dev.sluice.discovery.kubernetes.Cluster;
+import dev.sluice.discovery.kubernetes.ClusterPlan;
+import dev.sluice.discovery.kubernetes.ClusterSource;
+import dev.sluice.discovery.kubernetes.Scope;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class KubernetesReportsTest {
+  private @Nullable String writeFault = "services/status is forbidden";
+
+  @Test
+  void aRefusedWriteIsAProblemUntilOneSucceeds() {
+    var settings =
+        new Kubernetes(
+            Path.of("kubeconfig"),
+            "web",
+            List.of(),
+            "ours",
+            false,
+            Kubernetes.Method.DIRECT,
+            "wrr",
+            List.of(),
+            List.of(),
+            Duration.ofSeconds(2),
+            10256);
+    var plan = new ClusterPlan(new Scope(settings, Set.of(), null), Cluster.EMPTY, null);
+    var connected = new ClusterSource.State("", true, Instant.EPOCH, null);
+    var refused =
+        ProblemLifecycle.raised(
+            ProblemCode.KUBERNETES_WRITE_FAILED,
+            () ->
+                new KubernetesReports(plan, Origin.NOWHERE, connected, true, writeFault, Map.of())
+                    .problems());
+    assertThat(refused.problem().summary()).endsWith("services/status is forbidden");
+    writeFault = null;
+    refused.assertEnded();
+  }
+}
