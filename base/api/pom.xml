@@ -51,6 +51,11 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <includes>
+                <include>**/ProblemLifecycle.class</include>
+              </includes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

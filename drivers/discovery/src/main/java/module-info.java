@@ -1,7 +1,7 @@
 /** Real servers from DNS and from files, and services from Kubernetes. */
 module dev.sluice.discovery {
   requires transitive dev.sluice.config;
-  requires dev.sluice.linux;
+  requires transitive dev.sluice.linux;
   requires org.dnsjava;
   requires static transitive org.jspecify;
 

@@ -13,18 +13,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Remembers since when each problem exists, and tells when one begins and ends. Thread-safe. */
 public final class ProblemHistory {
-  /** Codes that are stages of one fault, from mild to bad. */
-  private static final List<List<ProblemCode>> STAGES =
-      List.of(
-          List.of(
-              ProblemCode.SERVERS_DOWN,
-              ProblemCode.SERVICE_FAILS_OPEN,
-              ProblemCode.SERVICE_BELOW_QUORUM,
-              ProblemCode.SERVICE_DOWN),
-          List.of(ProblemCode.BACKUP_UNFIT, ProblemCode.PEER_NOT_IN_SYNC, ProblemCode.PEER_DOWN));
 
   private final Map<Problem.Key, Instant> since = new HashMap<>();
 
@@ -32,6 +25,9 @@ public final class ProblemHistory {
   private Set<Problem.Key> recent = new HashSet<>();
 
   private Map<Problem.Key, Problem> open = Map.of();
+
+  /** Knows no problem yet. */
+  public ProblemHistory() {}
 
   /** The problems without duplicates, worst first, each with the time when it was first found. */
   public synchronized List<Problem> collect(List<Problem> found, Instant now) {
@@ -64,9 +60,10 @@ public final class ProblemHistory {
         events.add(new JournalEvent.ProblemChanged(before.severity(), problem));
       }
     }
+    boolean routerSilent = problems.stream().anyMatch(p -> p.is(ProblemCode.ROUTER_UNREACHABLE));
     Set<Problem.Key> listed = Set.copyOf(next.keySet());
     for (Problem problem : open.values().stream().filter(p -> !listed.contains(p.key())).toList()) {
-      if (hasGrownWorse(problem, listed)) {
+      if (isHidden(problem, listed, routerSilent)) {
         next.put(problem.key(), problem);
         recent.add(problem.key());
       } else {
@@ -80,12 +77,28 @@ public final class ProblemHistory {
     return events;
   }
 
-  /** A worse stage replaces a problem in the list, but its cause is still there. */
-  private static boolean hasGrownWorse(Problem problem, Set<Problem.Key> listed) {
+  /** Whether a worse problem has replaced this one, whose cause may therefore still be there. */
+  private static boolean isHidden(Problem problem, Set<Problem.Key> listed, boolean routerSilent) {
     Subject subject = problem.subject();
-    return STAGES.stream()
-        .flatMap(stages -> stages.stream().dropWhile(code -> !problem.is(code)))
-        .anyMatch(
-            code -> listed.contains(new Problem.Key(code.word(), subject.kind(), subject.id())));
+    Predicate<ProblemCode> has =
+        code -> listed.contains(new Problem.Key(code.word(), subject.kind(), subject.id()));
+    return switch (ProblemCode.named(problem.code()).orElse(ProblemCode.UNCLASSIFIED)) {
+      case SERVERS_DOWN, SERVICE_FAILS_OPEN, SERVICE_BELOW_QUORUM ->
+          Stream.of(
+                  ProblemCode.SERVICE_DOWN,
+                  ProblemCode.SERVICE_BELOW_QUORUM,
+                  ProblemCode.SERVICE_FAILS_OPEN)
+              .takeWhile(code -> !problem.is(code))
+              .anyMatch(has);
+      case BACKUP_UNFIT,
+          PEER_SERVICES_DIFFER,
+          PEER_TABLES_DIFFER,
+          CHANGES_NOT_SHARED,
+          PEER_NOT_IN_SYNC ->
+          has.test(ProblemCode.PEER_DOWN) || has.test(ProblemCode.PEER_NOT_IN_SYNC);
+      case ROUTER_SESSION_DOWN, ROUTE_NOT_EXPORTED -> routerSilent;
+      case SOURCE_IGNORED -> has.test(ProblemCode.SOURCE_FAILED);
+      default -> false;
+    };
   }
 }
