@@ -70,7 +70,8 @@ class ProblemsTest {
 
     WebServer.start(pair.servers.getFirst(), 82, 0);
     problems.awaitEnded(down);
-    a.awaitOutput("events", "problem service_down ended: " + down.subject().id());
+    String event = "problem service_down ended: " + down.subject().id();
+    lab.await(event, () -> a.verb("events", "--no-wait").out().contains(event));
     lab.await("its end at the peer", () -> !isCriticalFirst(b, outage));
   }
 
@@ -154,9 +155,7 @@ class ProblemsTest {
                 typo
                 global_defs {
                   lvs_sync_daemon absent0
-                }
-                vrrp_script absent {
-                  script /sluice-test/absent
+                  startup_script /sluice-test/absent
                 }
                 bfd_instance far {
                   neighbor_ip 10.99.0.2
