@@ -3,7 +3,7 @@
 # compare them. Page on severity critical only: it means that clients fail now. A warning means
 # that redundancy is lost or that clients will fail later, and a notice means neither.
 #
-# An alert about one director is critical only while that director reports a critical problem.
+# An alert about one director is critical only while that director reports its cause as critical.
 # "unless ... == 0" keeps those alerts working for versions without sluice_problems.
 groups:
   - name: sluice
@@ -48,7 +48,8 @@ groups:
           sluice_service_up == 0 unless
           (sluice_service_standby and on (job, service)
             (sluice_service_up == 1 unless sluice_service_standby))
-          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
+          unless on (job, instance) max by (job, instance)
+            (sluice_problems{severity="critical", code=~"service_down|service_below_quorum"}) == 0
         for: 30s
         labels:
           severity: critical
@@ -64,7 +65,8 @@ groups:
           unless on (job, instance, service)
           (sluice_service_standby and on (job, service)
             (sluice_service_up == 1 unless sluice_service_standby))
-          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
+          unless on (job, instance) max by (job, instance)
+            (sluice_problems{severity="critical", code=~"clients_.*|server_loops|local_ports_exhausted|address_taken|split_brain|forwarding_off"}) == 0
         for: 1m
         labels:
           severity: critical
@@ -77,7 +79,8 @@ groups:
       - alert: SluiceNotForwarding
         expr: >-
           count by (job, instance) (sluice_service_not_forwarded{clients="here"}) > 0
-          unless on (job, instance) max by (job, instance) (sluice_problems{severity="critical"}) == 0
+          unless on (job, instance) max by (job, instance)
+            (sluice_problems{severity="critical", code=~"plane_failed|cannot_forward"}) == 0
         for: 30s
         labels:
           severity: critical

@@ -16,8 +16,6 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.Problem;
-import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.Subject.Kind;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
@@ -29,7 +27,6 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerWaits;
@@ -42,7 +39,6 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.linux.netlink.RouteNetlink;
-import dev.sluice.linux.state.LostState;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
@@ -71,7 +67,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -329,36 +324,13 @@ final class EngineAnswers implements CommandTexts.Subject {
             refusal.get(),
             faultsOfFile(),
             parts.notifier.longRuns(),
-            Stream.of(
-                    parts.ipvs.problems(),
-                    parts.http.problems(),
-                    parts.orders.problems(),
-                    parts.events.problems(),
-                    parts.healthFile.problems(),
-                    parts.discovery.problems(),
-                    parts.overrides.problems(),
-                    edited.problems(),
-                    parts.events.flapping(instances()),
-                    lostState())
-                .flatMap(List::stream)
-                .toList(),
+            new DaemonProblems(parts, options.runtimeDir(), edited).all(),
             parts.overrides.all(),
             view.announced(),
             parts.discovery.reports(),
             view.site(),
             edited.paths(),
             parts.kubernetes.reports());
-  }
-
-  private List<String> instances() {
-    return running.get().vrrpInstances().stream().map(VrrpInstance::name).toList();
-  }
-
-  private List<Problem> lostState() {
-    return Stream.of(options.runtimeDir().directory(), options.runtimeDir().state())
-        .flatMap(folder ->
-            ProblemCode.STATE_DAMAGED.ofEach(Kind.FILE, LostState.warnings(folder)).stream())
-        .toList();
   }
 
   /** Parts of the file in force that do not run, and keys that expire soon. */

@@ -22,8 +22,8 @@ final class ProblemMonitor {
   private static final long LEAST_PAUSE_NANOS = 1_500_000_000L;
   private static final long MOST_PAUSE_NANOS = 20_000_000_000L;
 
-  /** Within these limits, collecting takes this part of the time. */
-  private static final int SHARE = 200;
+  /** The work grows with the problems. Its duration is no measure: a busy machine stretches it. */
+  private static final long PAUSE_NANOS_PER_PROBLEM = 2_000_000;
 
   private final SyncSource sync;
   private final Supplier<List<Problem>> problems;
@@ -32,7 +32,7 @@ final class ProblemMonitor {
   private final Consumer<Input> director;
   private final Executor thread;
   private final AtomicBoolean collecting = new AtomicBoolean();
-  private volatile long lastNanos;
+
   private volatile long dueAt = System.nanoTime() + LEAST_PAUSE_NANOS;
   private volatile boolean stopped;
 
@@ -76,7 +76,6 @@ final class ProblemMonitor {
   }
 
   private void collect() {
-    long began = System.nanoTime();
     long pause = LEAST_PAUSE_NANOS;
     try {
       List<Problem> all = List.copyOf(problems.get());
@@ -91,10 +90,7 @@ final class ProblemMonitor {
                 Problems.fold(all).stream().limit(PeerReport.MOST_WARNINGS).toList(),
                 all.size()));
       }
-      long took = System.nanoTime() - began;
-      // A single slow collection only means that the machine was busy.
-      pause = Math.clamp(Math.min(took, lastNanos) * SHARE, pause, MOST_PAUSE_NANOS);
-      lastNanos = took;
+      pause = Math.clamp(all.size() * PAUSE_NANOS_PER_PROBLEM, pause, MOST_PAUSE_NANOS);
     } catch (BusyException | RejectedExecutionException _) {
       // The daemon reloads or stops; the peers keep what they have.
     } finally {

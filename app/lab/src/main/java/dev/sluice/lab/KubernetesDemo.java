@@ -180,10 +180,9 @@ public final class KubernetesDemo {
     long start = System.nanoTime();
     cluster.stopApiServer();
     output.watch("director2 to miss the API server", () -> !isConnected(backup));
-    backup.ask("status").get("warnings").items().stream()
-        .map(Json::text)
-        .filter(warning -> warning.startsWith("kubernetes"))
-        .forEach(warning -> output.note("director2: " + warning));
+    backup.ask("status").get("problems").items().stream()
+        .filter(problem -> problem.get("code").text().equals("kubernetes_unreachable"))
+        .forEach(problem -> output.note("director2: " + problem.get("summary").text()));
     return failures(probe, start, 0);
   }
 

@@ -185,7 +185,8 @@ class ProblemsTest {
                 problems.awaitRaised(ProblemCode.IPVS_SYNC_FAILED, "absent0"),
                 problems.awaitRaised(ProblemCode.BFD_NOT_RUNNING, "far"),
                 problems.awaitRaised(ProblemCode.FIREWALL_BYPASSED, VIP)));
-    Path token = Files.createDirectories(a.runtimeDirectory().resolve("tokens")).resolve("deploy");
+    Path token =
+        Files.createDirectories(a.runtimeDirectory().resolve("state/tokens")).resolve("deploy");
     Files.writeString(token, "cut");
     raised.add(problems.awaitRaised(ProblemCode.STATE_DAMAGED, "deploy"));
     a.configure(good);

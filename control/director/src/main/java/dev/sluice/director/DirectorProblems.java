@@ -19,9 +19,12 @@ import java.util.stream.Stream;
 record DirectorProblems(Parts parts) {
   List<Problem> all(List<InetAddress> missing) {
     AnnounceReports announced = parts.announcements().reports();
+    // Else a script of another instance's master may have added the address there.
+    boolean onlyMaster =
+        parts.instances().all().stream().allMatch(i -> i.state() == VrrpState.MASTER);
     return Stream.of(
             plane(),
-            missing.stream().map(DirectorProblems::unreachable).toList(),
+            missing.stream().map(vip -> unreachable(vip).criticalIf(onlyMaster)).toList(),
             announced == null ? List.<Problem>of() : announced.problems(),
             parts.floating().problems(),
             parts.instances().problems(),

@@ -136,6 +136,11 @@ public final class DirectorView {
     return pool == null ? Set.of() : groups().failedOpen(pool, service);
   }
 
+  /** A service's servers whose BFD session is down, with the reason. */
+  public Map<RealKey, Diagnosis> lostToBfd(VirtualServer service) {
+    return parts.services().lostToBfd(service);
+  }
+
   /** Whether {@code passive_check} keeps new clients of a service from this server. */
   public boolean silent(VirtualServer.Key service, RealKey server) {
     return parts.catalog().isSilent(service, server);

@@ -8,7 +8,6 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.hooks.script.ScriptFaults;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Lists the parts of the file in force that the daemon does not run. */
@@ -30,7 +29,7 @@ public final class FileFaults {
                     .filter(d -> d.code().equals(LoadResult.IGNORED_BY_IPVS)))
             .toList();
     List<Problem> faults = new ArrayList<>();
-    errors.stream().limit(MOST).map(d -> problem(d, file)).forEach(faults::add);
+    errors.stream().limit(MOST).map(FileFaults::problem).forEach(faults::add);
     if (errors.size() > MOST) {
       faults.add(
           ProblemCode.CONFIG_IGNORED.of(
@@ -38,13 +37,15 @@ public final class FileFaults {
               (errors.size() - MOST) + " more errors",
               "'sluice check " + file + "' shows all"));
     }
-    faults.addAll(ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.FILE, ScriptFaults.of(loaded)));
+    faults.addAll(ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SETTING, ScriptFaults.of(loaded)));
     return List.copyOf(faults);
   }
 
-  private static Problem problem(Diagnostic d, String file) {
+  private static Problem problem(Diagnostic d) {
     return ProblemCode.CONFIG_IGNORED.of(
-        Subject.of(Subject.Kind.FILE, Objects.toString(d.position(), file)),
+
+        // Not its position, which changes with every line that is inserted above.
+        Subject.of(Subject.Kind.SETTING, d.message()),
         (d.position() == null ? "" : d.position() + ": ")
             + d.message()
             + (d.consequence().isEmpty() ? "" : "; " + d.consequence()),

@@ -39,7 +39,7 @@ public enum ProblemCode {
       "start or undrain its servers, or lower the quorum and reload"),
   SPLIT_BRAIN(
       CRITICAL,
-      "Another machine is also master of an address of this director.",
+      "Another machine is also master of an address of this director. It ends some seconds after the last sign of that.",
       "let VRRP adverts pass in both directions, and give both directors the same instance settings"),
   ADDRESS_TAKEN(
       CRITICAL,
@@ -90,17 +90,17 @@ public enum ProblemCode {
       "Every site is drained, so name servers find none healthy.",
       "run 'sluice undrain site NAME' for one of them"),
   SERVICE_UNREACHABLE(
-      WARNING,
+      CRITICAL,
       "No VRRP instance, interface or match line brings packets to a service.",
       "correct the service's address, or add it to virtual_ipaddress"),
   INSTANCE_FAULT(
       CRITICAL,
-      "A VRRP instance is in FAULT, so this director cannot hold its addresses.",
+      "A VRRP instance is in FAULT, so this director cannot hold its addresses. It is critical only if connection_sync shows that no peer can either.",
       "fix the interface or the tracker that 'sluice why instance NAME' shows"),
   PEER_DOWN(
       WARNING,
-      "Neither sync nor VRRP shows a sign of life from a peer.",
-      "start the peer, or restore the network to it"),
+      "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same.",
+      "start the peer, or open the sync port in both firewalls"),
   BACKUP_UNFIT(
       WARNING,
       "A backup is drained, is in FAULT or cannot forward, so it would not take over safely.",

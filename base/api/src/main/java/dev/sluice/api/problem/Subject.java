@@ -30,9 +30,8 @@ public record Subject(Kind kind, String id, @Nullable String name) {
     /** A session of BFD, BGP or OSPF. */
     SESSION,
     SCRIPT,
-    /** A path, or a place in the configuration. */
     FILE,
-    /** A sysctl or a keyword. */
+    /** A sysctl, a keyword, or a faulty line of the configuration. */
     SETTING,
     /** A DNS name or a file that lists real servers. */
     SOURCE,

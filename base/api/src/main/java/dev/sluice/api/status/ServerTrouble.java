@@ -44,7 +44,7 @@ public final class ServerTrouble {
   }
 
   private static ProblemCode code(StatusReport.Service s) {
-    if (s.failOpenActive() && !lacksQuorum(s)) {
+    if (failsOpen(s)) {
       return ProblemCode.SERVICE_FAILS_OPEN;
     }
     return switch (s.condition()) {
@@ -52,6 +52,19 @@ public final class ServerTrouble {
       case BELOW_QUORUM -> ProblemCode.SERVICE_BELOW_QUORUM;
       case UP, DEGRADED, NEVER_REACHED, UNKNOWN -> ProblemCode.SERVERS_DOWN;
     };
+  }
+
+  /** If the servers are really dead, TCP's handshakes show it. Nothing does for other protocols. */
+  private static boolean failsOpen(StatusReport.Service s) {
+    return s.failOpenActive() && (!lacksQuorum(s) || s.protocol().equals("tcp"));
+  }
+
+  private static boolean awaitsFirstCheck(StatusReport.Real r) {
+    return r.condition() == ServerCondition.UNCHECKED
+        && r.weight() == 0
+        && r.configuredWeight() > 0
+        && r.check() != null
+        && !isDrained(r);
   }
 
   private static boolean lacksQuorum(StatusReport.Service s) {
@@ -65,7 +78,7 @@ public final class ServerTrouble {
     boolean served =
         !s.sorryServerActive()
             && s.reals().stream().anyMatch(r -> r.carriesTraffic() && r.weight() > 0);
-    return lacksQuorum(s) && !served && !s.isLeftToPeers();
+    return lacksQuorum(s) && !served && !failsOpen(s) && !s.isLeftToPeers();
   }
 
   private static String remedy(String id, StatusReport.Service s) {
@@ -77,6 +90,9 @@ public final class ServerTrouble {
     String typed = id.contains(" ") ? '"' + id + '"' : id;
     if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::isDrained)) {
       return "sluice undrain service " + typed;
+    }
+    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
+      return "wait for the checks; a shorter warmup starts them sooner";
     }
     return s.reals().stream().anyMatch(r -> r.condition() == ServerCondition.DOWN)
         ? "start or repair the servers; 'sluice why service " + typed + "' shows their checks"
@@ -99,6 +115,9 @@ public final class ServerTrouble {
       parts.add(counted(down, s.reals().size()));
     } else if (s.reals().isEmpty()) {
       parts.add("it has no server");
+    }
+    if (lacksQuorum(s) && s.reals().stream().anyMatch(ServerTrouble::awaitsFirstCheck)) {
+      parts.add("servers wait for their first check");
     }
     long drained = s.reals().stream().filter(ServerTrouble::isDrained).count();
     if (drained > 0 && lacksQuorum(s)) {

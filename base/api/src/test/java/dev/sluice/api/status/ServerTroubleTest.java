@@ -71,7 +71,7 @@ class ServerTroubleTest {
     List<ProblemLifecycle> stages = new ArrayList<>();
     problems = of("degraded", "master", false, real(1, "down"), real(2, "up"));
     stages.add(ProblemLifecycle.raised(ProblemCode.SERVERS_DOWN, () -> problems));
-    problems = of("degraded", "master", true, real(1, "down"), real(2, "up"));
+    problems = of("down", "master", true, real(1, "down"));
     stages.add(ProblemLifecycle.raised(ProblemCode.SERVICE_FAILS_OPEN, () -> problems));
     problems = of("below_quorum", "master", false, real(1, "down"), real(2, "up"));
     stages.add(ProblemLifecycle.raised(ProblemCode.SERVICE_BELOW_QUORUM, () -> problems));

@@ -34,6 +34,9 @@ public final class BfdChecks {
   /** A service's servers whose session is down, with the reason. */
   public Map<RealKey, Diagnosis> lost(VirtualServer service) {
     Map<RealKey, Diagnosis> lost = new HashMap<>();
+    if (down.isEmpty()) {
+      return lost;
+    }
     for (RealServer real : service.realServers()) {
       for (BfdCheck check : real.bfdChecks()) {
         String evidence = down.get(check.bfdInstance());
@@ -58,10 +61,5 @@ public final class BfdChecks {
       }
     }
     return calm;
-  }
-
-  /** Whether a server is unusable because of its session, and not because of the plane. */
-  public static boolean isReason(Diagnosis unusable) {
-    return unusable.fact().startsWith(SUBJECT);
   }
 }

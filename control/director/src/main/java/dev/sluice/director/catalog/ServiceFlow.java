@@ -14,10 +14,13 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -118,6 +121,11 @@ public final class ServiceFlow {
   /** Takes the state of a BFD session, for {@code BFD_CHECK}. */
   public void on(Input.BfdSession session) {
     unusable.on(session);
+  }
+
+  /** A service's servers whose BFD session is down, with the reason. */
+  public Map<RealKey, Diagnosis> lostToBfd(VirtualServer service) {
+    return unusable.lostToBfd(service);
   }
 
   /** Takes the servers that the plane cannot reach. */

@@ -49,6 +49,10 @@ final class UnusableServers {
     manualDue = true;
   }
 
+  Map<RealKey, Diagnosis> lostToBfd(VirtualServer service) {
+    return sessions.lost(service);
+  }
+
   void judgeAll() {
     allDue = true;
     manualDue = true;

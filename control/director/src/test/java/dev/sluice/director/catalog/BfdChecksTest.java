@@ -40,8 +40,7 @@ class BfdChecksTest {
     assertThat(checks.session("left", false, "silence")).isTrue();
     assertThat(checks.session("left", false, "silence")).isFalse();
     assertThat(checks.lost(SERVICE).values())
-        .containsExactly(Diagnosis.of("BFD session left is down: silence"))
-        .allMatch(BfdChecks::isReason);
+        .containsExactly(Diagnosis.of("BFD session left is down: silence"));
     assertThat(checks.session("left", true, "up")).isTrue();
     assertThat(checks.lost(SERVICE)).isEmpty();
   }

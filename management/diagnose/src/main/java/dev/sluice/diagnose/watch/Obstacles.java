@@ -93,8 +93,9 @@ public final class Obstacles {
     List<Problem> now = new ArrayList<>();
     needs.rules.forEach(service ->
         now.add(
-            ProblemCode.SERVICE_UNREACHABLE.of(
-                lookup.subject(service), unmarked(lookup.label(service)))));
+            ProblemCode.SERVICE_UNREACHABLE
+                .of(lookup.subject(service), unmarked(lookup.label(service)))
+                .criticalIf(getsClients.test(service))));
     if (!needs.ipv4.isEmpty() && !isOn.test(IPV4)) {
       now.add(unanswered(needs.ipv4, IPV4, lookup));
     }

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 
 /** Scripts that the daemon does not run although the configuration has them. */
@@ -17,7 +16,7 @@ public final class ScriptFaults {
 
   /**
    * The scripts that reading the configuration left out or found defective; each once, however many
-   * events name it. The key is its place in the file.
+   * events name it. The key is what is wrong, without the line's number.
    */
   public static Map<String, Diagnosis> of(LoadResult loaded) {
     Set<String> known = new HashSet<>();
@@ -32,9 +31,7 @@ public final class ScriptFaults {
       String text = d.message() + "; " + d.consequence();
       if (known.add(text)) {
         String place = d.position() == null ? "" : d.position() + ": ";
-        faults.put(
-            Objects.toString(d.position(), d.message()),
-            new Diagnosis(place + text, d.remedy() + ", then reload"));
+        faults.put(text, new Diagnosis(place + text, d.remedy() + ", then reload"));
       }
     }
     return faults;

@@ -20,9 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class PeerReports {
   private static final String PREFIX = "connection_sync: ";
 
-  /** The most missing servers that are named: one is enough to begin with. */
-  private static final int MOST = 5;
-
   private PeerReports() {}
 
   static List<StatusReport.Peer> of(@Nullable SyncSnapshot snapshot, DirectorView view) {
@@ -88,7 +85,7 @@ public final class PeerReports {
       }
     }
     NameLookup names = view.names();
-    missing.stream().limit(MOST).forEach(server -> all.add(unknown(server, names)));
+    missing.forEach(server -> all.add(unknown(server, names)));
     return all;
   }
 

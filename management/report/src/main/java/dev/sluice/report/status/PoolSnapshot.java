@@ -6,6 +6,7 @@ import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.BfdChecks;
 import dev.sluice.director.plan.Serving;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +43,12 @@ record PoolSnapshot(
    * The address where the service's packets reach a server, and whether new clients are kept from
    * it.
    */
-  record Place(RealKey key, boolean silent, boolean returning, @Nullable ServerDrain drain) {}
+  record Place(
+      RealKey key,
+      boolean silent,
+      boolean returning,
+      @Nullable ServerDrain drain,
+      @Nullable Diagnosis bfdDown) {}
 
   /** With the pool's checks, as they were written. */
   ServiceSnapshot of(List<CheckSnapshot> checks) {
@@ -63,7 +70,9 @@ record PoolSnapshot(
               own.of(place.key),
               real.sinceNanos(),
               real.unusable(),
-              sessions.isEmpty() ? null : sessions.get(real.key()),
+              sessions.isEmpty() || !Objects.equals(real.unusable(), place.bfdDown)
+                  ? null
+                  : sessions.get(real.key()),
               checked.of(real.key()),
               place.silent,
               real.reserve(),

@@ -4,7 +4,6 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckHistory;
 import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckSnapshot;
-import dev.sluice.director.catalog.BfdChecks;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
@@ -80,7 +79,7 @@ final class ServiceReports {
     Diagnosis unusable = r.unusable();
     if (unusable != null) {
       return new StatusReport.Check(
-          (BfdChecks.isReason(unusable) ? "BFD_CHECK" : "plane"),
+          r.session() != null ? "BFD_CHECK" : "plane",
           false,
           unusable.fact(),
           0,

@@ -59,7 +59,8 @@ public record ServiceSnapshot(
    * @param weight in effect now
    * @param sinceNanos of its state, on the scale of {@link System#nanoTime}; null: not known
    * @param unusable why no packet can reach it, whatever its checks say; null: they can
-   * @param session what its {@code BFD_CHECK} says as long as it passes; null: it has none
+   * @param session what its {@code BFD_CHECK} says as long as it passes; null: it has none, or the
+   *     plane cannot use the server
    * @param name null: it has none
    */
   public record Real(

@@ -323,6 +323,7 @@ public final class ServiceSnapshots {
       ServicePool pool, VirtualServer.Key service, Plane.@Nullable ServiceCounters counted) {
     List<RealKey> servers = pool.servers();
     var places = new ArrayList<PoolSnapshot.Place>(servers.size());
+    Map<RealKey, Diagnosis> bfdDown = services.view().lostToBfd(pool.config());
     boolean keepsClients = services.view().keepsClients(service);
     for (RealKey server : servers) {
       RealKey place = services.view().place(pool.key(), service, server);
@@ -331,7 +332,8 @@ public final class ServiceSnapshots {
               place,
               keepsClients && services.view().silent(service, place),
               keepsClients && services.view().returning(service, place),
-              services.view().drain(pool.key(), server)));
+              services.view().drain(pool.key(), server),
+              bfdDown.get(server)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;
     Plane plane = services.plane();

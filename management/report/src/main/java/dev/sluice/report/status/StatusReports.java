@@ -111,7 +111,7 @@ public final class StatusReports {
                 services.view().problems(),
                 services.watch().problems(services.plane()),
                 SymptomReports.problems(troubles, services.watch().droppedAdverts()),
-                VrrpProblems.of(snapshot, this::isInFaultEverywhere),
+                VrrpProblems.of(snapshot, this::isAbandoned),
                 ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SCRIPT, vrrp.scriptsNotRun()),
                 ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, vrrp.memoryFault()),
                 BfdReports.problems(sessions),
@@ -172,12 +172,12 @@ public final class StatusReports {
     return history.collect(all, Instant.now());
   }
 
-  private boolean isInFaultEverywhere(String instance) {
+  private boolean isAbandoned(VrrpSnapshot.Instance instance) {
     SyncSnapshot now = sync.snapshot();
     return now != null
         && services.view().instances().stream()
-            .filter(i -> i.name().equals(instance))
-            .anyMatch(i -> VrrpProblems.isInFaultAtPeers(Routers.of(i), now.peers()));
+            .filter(i -> i.name().equals(instance.name()))
+            .anyMatch(i -> VrrpProblems.isAbandoned(Routers.of(i), instance.since(), now.peers()));
   }
 
   /** Why the plane forwards less than it should; null: it does not. */

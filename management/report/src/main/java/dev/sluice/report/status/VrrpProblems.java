@@ -8,27 +8,33 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The problems of VRRP instances, and of what they track and hold. */
 final class VrrpProblems {
+  /** Sync notices a dead link within this time. */
+  private static final Duration SAME_CAUSE = Duration.ofSeconds(15);
+
   private VrrpProblems() {}
 
   /**
    * The problems in a snapshot.
    *
-   * @param abandoned whether no other director can hold the addresses of an instance, by its name
+   * @param abandoned whether no other director can hold the addresses of an instance
    */
-  static List<Problem> of(VrrpSnapshot states, Predicate<String> abandoned) {
+  static List<Problem> of(VrrpSnapshot states, Predicate<VrrpSnapshot.Instance> abandoned) {
     List<Problem> all = new ArrayList<>();
     for (VrrpSnapshot.Instance i : states.instances()) {
-      if (!i.faults().isEmpty()) {
-        all.add(fault(i).criticalIf(i.state() == VrrpState.FAULT && abandoned.test(i.name())));
+      if (i.state() == VrrpState.FAULT) {
+        all.add(fault(i).criticalIf(abandoned.test(i)));
       }
       Stream.concat(i.addresses().stream(), i.excluded().stream())
           .filter(a -> i.state() == VrrpState.MASTER && !a.present() && !a.failure().isEmpty())
@@ -50,23 +56,37 @@ final class VrrpProblems {
     return all;
   }
 
-  /** Whether the peers report FAULT for a router, too. One that is silent may be its master. */
-  static boolean isInFaultAtPeers(DirectorSummary.Router ours, List<SyncSnapshot.Peer> peers) {
-    Set<DirectorSummary.State> states = new HashSet<>();
+  /** Whether every peer of a router that is in FAULT here is in FAULT too, or gone. */
+  static boolean isAbandoned(
+      DirectorSummary.Router ours, Instant since, List<SyncSnapshot.Peer> peers) {
+    Set<Boolean> unable = new HashSet<>();
     for (SyncSnapshot.Peer peer : peers) {
       DirectorSummary summary = peer.summary();
       if (summary == null) {
-        return false;
+        unable.add(isGone(peer.absence(), since));
+      } else {
+        summary.routers().stream()
+            .filter(ours::isSame)
+            .forEach(r -> unable.add(r.state() == DirectorSummary.State.FAULT));
       }
-      summary.routers().stream().filter(ours::isSame).forEach(r -> states.add(r.state()));
     }
-    return states.equals(Set.of(DirectorSummary.State.FAULT));
+    return unable.equals(Set.of(true));
+  }
+
+  /** One that fell silent together with our fault is probably master behind our dead link. */
+  static boolean isGone(SyncSnapshot.@Nullable Absence absence, Instant fault) {
+    return absence != null
+        && !absence.refused()
+        && Duration.between(fault, absence.since()).abs().compareTo(SAME_CAUSE) > 0;
   }
 
   private static Problem fault(VrrpSnapshot.Instance i) {
     return ProblemCode.INSTANCE_FAULT.of(
         Subject.of(Subject.Kind.INSTANCE, i.name()),
-        i.name() + " is " + i.state() + ": " + String.join("; ", i.faults()),
+        i.name()
+            + " is "
+            + i.state()
+            + (i.faults().isEmpty() ? "" : ": " + String.join("; ", i.faults())),
         "fix the interface or the tracker; 'sluice why instance " + i.name() + "' has details");
   }
 }

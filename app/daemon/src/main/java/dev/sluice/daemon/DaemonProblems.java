@@ -1,0 +1,38 @@
+package dev.sluice.daemon;
+
+import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.daemon.reload.EditedFiles;
+import dev.sluice.linux.state.LostState;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Gathers the problems of the parts that only the daemon knows; on the core thread. */
+record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) {
+  List<Problem> all() {
+    List<String> instances =
+        parts.configuration.get().vrrpInstances().stream().map(VrrpInstance::name).toList();
+    return Stream.of(
+            parts.ipvs.problems(),
+            parts.http.problems(),
+            parts.orders.problems(),
+            parts.events.problems(),
+            parts.events.flapping(instances),
+            parts.healthFile.problems(),
+            parts.discovery.problems(),
+            parts.overrides.problems(),
+            edited.problems(),
+            damaged(runtime.directory()),
+            damaged(runtime.state()))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private static List<Problem> damaged(Path folder) {
+    return ProblemCode.STATE_DAMAGED.ofEach(Subject.Kind.FILE, LostState.warnings(folder));
+  }
+}
