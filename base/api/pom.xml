@@ -53,7 +53,7 @@
             </goals>
             <configuration>
               <includes>
-                <include>**/ProblemLifecycle.class</include>
+                <include>**/testing/*</include>
               </includes>
             </configuration>
           </execution>

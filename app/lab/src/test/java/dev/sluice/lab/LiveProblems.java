@@ -2,10 +2,10 @@ package dev.sluice.lab;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.problem.Subject.Kind;
+import dev.sluice.api.testing.ProblemLifecycle;
 import java.util.ArrayList;
 import java.util.List;
 

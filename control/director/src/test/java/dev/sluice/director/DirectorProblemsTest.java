@@ -1,6 +1,6 @@
 package dev.sluice.director;
 
-import static dev.sluice.api.problem.ProblemLifecycle.raised;
+import static dev.sluice.api.testing.ProblemLifecycle.raised;
 import static dev.sluice.director.testing.Blocks.ANNOUNCE_BLOCK;
 import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.SYNC;

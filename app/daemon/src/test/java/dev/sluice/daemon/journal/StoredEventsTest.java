@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;

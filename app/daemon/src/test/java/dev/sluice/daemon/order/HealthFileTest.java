@@ -3,8 +3,8 @@ package dev.sluice.daemon.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.testing.ProblemLifecycle;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

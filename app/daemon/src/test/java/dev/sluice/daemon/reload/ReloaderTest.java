@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;

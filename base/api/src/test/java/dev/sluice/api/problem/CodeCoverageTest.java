@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A new code needs a test that raises and ends it with {@link ProblemLifecycle}. */
+/** A new code needs a test that raises and ends it with {@code ProblemLifecycle}. */
 class CodeCoverageTest {
   private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
   private static final Pattern RAISED =

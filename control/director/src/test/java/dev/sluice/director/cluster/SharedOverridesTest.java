@@ -22,7 +22,7 @@ import dev.sluice.api.override.PeerResult.State;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;

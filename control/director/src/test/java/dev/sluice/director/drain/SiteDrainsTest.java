@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;

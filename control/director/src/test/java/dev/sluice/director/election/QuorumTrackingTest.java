@@ -5,7 +5,7 @@ import static dev.sluice.director.testing.Blocks.TWO;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.director.port.Effect;

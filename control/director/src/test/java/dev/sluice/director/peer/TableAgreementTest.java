@@ -3,7 +3,7 @@ package dev.sluice.director.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;

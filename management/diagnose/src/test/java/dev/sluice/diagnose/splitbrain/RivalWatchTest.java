@@ -3,7 +3,7 @@ package dev.sluice.diagnose.splitbrain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.testing.TestDirector;

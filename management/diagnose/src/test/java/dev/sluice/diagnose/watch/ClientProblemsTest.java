@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.watch;
 
-import static dev.sluice.api.problem.ProblemLifecycle.raised;
+import static dev.sluice.api.testing.ProblemLifecycle.raised;
 import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.VIP;
@@ -12,8 +12,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.problem.Severity;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;

@@ -3,7 +3,7 @@ package dev.sluice.diagnose.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;

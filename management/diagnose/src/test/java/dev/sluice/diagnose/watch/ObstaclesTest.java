@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
 import dev.sluice.api.problem.Severity;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;

@@ -3,7 +3,7 @@ package dev.sluice.report.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.ProblemLifecycle;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.Kubernetes;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
 import dev.sluice.discovery.kubernetes.Cluster;

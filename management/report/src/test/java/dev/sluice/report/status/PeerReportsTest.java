@@ -1,6 +1,6 @@
 package dev.sluice.report.status;
 
-import static dev.sluice.api.problem.ProblemLifecycle.raised;
+import static dev.sluice.api.testing.ProblemLifecycle.raised;
 import static dev.sluice.director.testing.Blocks.WEB;
 import static dev.sluice.director.testing.Blocks.instance;
 import static dev.sluice.director.testing.Blocks.service;

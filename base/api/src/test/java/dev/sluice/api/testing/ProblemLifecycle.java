@@ -1,7 +1,9 @@
-package dev.sluice.api.problem;
+package dev.sluice.api.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
 import java.util.List;
 import java.util.function.Supplier;
 
