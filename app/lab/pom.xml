@@ -91,8 +91,8 @@
         <dependency>
           <groupId>dev.sluice</groupId>
           <artifactId>sluice-api</artifactId>
-          <version>${project.version}</version>
           <type>test-jar</type>
+          <version>${project.version}</version>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -21,6 +21,7 @@ import com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.ObjectNames;
 import java.io.IOException;
@@ -377,6 +378,7 @@ class ArchitectureTest {
                         UnknownHostException.class,
                         NetworkInterface.class,
                         Addresses.class,
+                        Diagnosis.class,
                         ObjectNames.class,
                         MacAddress.class)));
     noClasses().should().dependOnClassesThat(machine).check(classesOf("director"));
