@@ -133,6 +133,7 @@ public final class Director {
       case Input.Watched wait -> parts.servers().on(wait, now);
       case Input.Unusable found -> parts.services().on(found, now);
       case Input.LocalAddresses local -> parts.addresses().on(local.addresses());
+      case Input.Obstacles found -> parts.plane().on(found);
       case Input.NetworkChanged _ -> parts.addresses().reread();
       case Input.Looping found -> parts.services().on(found);
       case Input.Checked checked -> parts.services().on(checked.result());

@@ -46,6 +46,7 @@ public final class PlaneState {
   private Map<InetAddress, Set<String>> devices = Map.of();
   private boolean hasVirtualServers;
   private @Nullable Diagnosis failure;
+  private Map<VirtualServer.Key, Diagnosis> obstacles = Map.of();
   private long version;
 
   /** Begins without a plane. */
@@ -132,6 +133,14 @@ public final class PlaneState {
       report(outward);
     }
     placement = status;
+  }
+
+  /** Takes what this machine's settings stand in the way of. */
+  public void on(Input.Obstacles found) {
+    if (!obstacles.equals(found.services())) {
+      obstacles = found.services();
+      version++;
+    }
   }
 
   /** Reports once that an interface which clients need has refused the plane, and its repair. */
