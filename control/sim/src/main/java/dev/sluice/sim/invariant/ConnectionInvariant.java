@@ -11,12 +11,14 @@ import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -219,7 +221,16 @@ final class ConnectionInvariant implements Watcher {
   }
 
   @Override
-  public void broken(Connection connection, Machine by, String how) {
+  public void lost(Loss loss) {
+    Connection connection = loss.connection();
+    Machine by = loss.at();
+    String how = "breaks";
+    if (by == null
+        || connection.isNew()
+        || !Set.of(Loss.Cause.RESET, Loss.Cause.OTHER_SERVER, Loss.Cause.NOT_FORWARDED)
+            .contains(loss.cause())) {
+      return;
+    }
     Custody last = Objects.requireNonNull(custodies.get(connection.number()));
     Exemption exemption = handicap(connection, by, last);
     String duty = exemption == null ? duty(connection, by, last) : null;

@@ -8,16 +8,19 @@ import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Loss.Cause;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens busy and idle connections all the time, and more of them whenever an address moves. A lost
- * packet is sent again as TCP does; a reset, or a packet at the wrong server, ends a connection.
+ * packet is sent again as TCP does; a reset, or a packet at the wrong server, ends a connection. A
+ * UDP client repeats its datagram as a new client does its SYN, and accepts any server.
  */
 public final class Clients implements Watcher {
   private static final int MOST_OPEN = 24;
@@ -111,7 +114,16 @@ public final class Clients implements Watcher {
     crowd();
     if (begins && fault.kind() == Fault.Kind.SERVER_DIES) {
       InetAddress dead = world.layout().servers().get(fault.detail());
-      open.removeIf(one -> one.server != null && one.server.address().equals(dead));
+      serverStopped(dead);
+    }
+  }
+
+  /** A server has lost its TCP connections. */
+  void serverStopped(InetAddress address) {
+    for (Connection one : List.copyOf(open)) {
+      if (!one.isUdp() && one.server != null && one.server.address().equals(address)) {
+        fail(one, Cause.SERVER_STOPPED, one.server);
+      }
     }
   }
 
@@ -164,7 +176,10 @@ public final class Clients implements Watcher {
     world.paths().use(connection);
     Machine via = connection.via;
     if (via == null || !world.network().gateway(connection.gateway(), via)) {
-      unanswered(connection);
+      unanswered(
+          connection,
+          via == null ? Cause.NO_DIRECTOR : Cause.DIRECTOR_UNREACHABLE,
+          connection.server);
       return;
     }
     Segment segment =
@@ -173,24 +188,29 @@ public final class Clients implements Watcher {
             : world.now() >= connection.closesAt ? Segment.FIN : Segment.DATA;
     connection.closing = segment == Segment.FIN;
     InetAddress address = connection.service().address();
+    boolean opens = connection.isNew() || connection.isUdp();
     switch (connection.send(via, segment)) {
-      case Verdict.Forwarded(var server)
-          when segment != Segment.SYN && !server.equals(connection.server) ->
-          end(connection, via, "chooses another server for");
+      case Verdict.Forwarded(var server) when !opens && !server.equals(connection.server) ->
+          fail(connection, Cause.OTHER_SERVER, connection.server);
       case Verdict.Forwarded(var server) when world.network().server(via, server.address()) ->
           reached(connection, via, server, segment);
       // The client tries again from another port, so no plane has two servers for one flow.
-      case Verdict.Forwarded _ when segment == Segment.SYN -> open.remove(connection);
-      case Verdict.Reset _ -> end(connection, via, "resets");
+      case Verdict.Forwarded(var server) when opens ->
+          fail(connection, Cause.SERVER_UNREACHABLE, server);
+      case Verdict.Forwarded(var server) ->
+          unanswered(connection, Cause.SERVER_UNREACHABLE, server);
+      case Verdict.Reset _ ->
+          fail(connection, opens ? Cause.NO_SERVER : Cause.RESET, connection.server);
       case Verdict.Passed _ when via.holds(address) || via.announced().containsKey(address) ->
-          end(connection, via, "does not forward, so its kernel resets");
-      case Verdict _ -> unanswered(connection);
+          fail(connection, Cause.NOT_FORWARDED, connection.server);
+      case Verdict.Passed _ -> unanswered(connection, Cause.NO_DIRECTOR, connection.server);
+      case Verdict.Dropped _ -> unanswered(connection, Cause.DROPPED, connection.server);
     }
   }
 
   private void reached(
       Connection connection, Machine via, ServiceTable.RealKey server, Segment segment) {
-    if (segment == Segment.SYN) {
+    if (!server.equals(connection.server)) {
       connection.server = server;
       connection.openedAt = world.now();
     } else {
@@ -206,19 +226,20 @@ public final class Clients implements Watcher {
     }
   }
 
-  private void unanswered(Connection connection) {
+  private void unanswered(
+      Connection connection, Cause cause, ServiceTable.@Nullable RealKey server) {
     connection.backoffNanos = Math.max(FIRST_RETRANSMISSION, 2 * connection.backoffNanos);
-    if (connection.backoffNanos > (connection.server == null ? Time.SECOND : LAST_RETRANSMISSION)) {
-      open.remove(connection);
+    boolean patient = !connection.isNew() && !connection.isUdp();
+    if (connection.backoffNanos > (patient ? LAST_RETRANSMISSION : Time.SECOND)) {
+      fail(connection, cause, server);
     } else {
+      world.watchers.lost(new Loss(connection, cause, connection.via, server, false));
       sendIn(connection, connection.backoffNanos);
     }
   }
 
-  private void end(Connection connection, Machine by, String how) {
+  private void fail(Connection connection, Cause cause, ServiceTable.@Nullable RealKey server) {
     open.remove(connection);
-    if (connection.server != null) {
-      world.watchers.broken(connection, by, how);
-    }
+    world.watchers.lost(new Loss(connection, cause, connection.via, server, true));
   }
 }

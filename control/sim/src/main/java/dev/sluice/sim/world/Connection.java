@@ -1,7 +1,7 @@
 package dev.sluice.sim.world;
 
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
@@ -12,7 +12,7 @@ import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** A client's TCP connection. Only {@link Clients} changes it. */
+/** A client's TCP connection or UDP flow. Only {@link Clients} changes it. */
 public final class Connection {
   private final int number;
   private final int gateway;
@@ -38,14 +38,25 @@ public final class Connection {
     this.number = number;
     this.gateway = gateway;
     this.service = service;
-    this.client = InetAddress.ofLiteral("203.0.113." + (1 + number % 250));
+    this.client =
+        InetAddress.ofLiteral(
+            (service.ipv6() ? "2001:db8:c::" : "203.0.113.") + (1 + number % 250));
   }
 
   public int number() {
     return number;
   }
 
-  int gateway() {
+  public boolean isUdp() {
+    return service.protocol() == Protocol.UDP;
+  }
+
+  /** Whether no server has answered it yet. */
+  public boolean isNew() {
+    return server == null;
+  }
+
+  public int gateway() {
     return gateway;
   }
 
@@ -109,6 +120,6 @@ public final class Connection {
 
   @Override
   public String toString() {
-    return "connection " + number + " to " + Addresses.text(service.address());
+    return "connection " + number + " to " + service;
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.sim.world;
 
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.Observer;
@@ -24,8 +25,14 @@ public interface Watcher extends Observer {
   /** A packet has reached the connection's server. */
   default void forwarded(Connection connection, Machine by) {}
 
-  /** A director has ended a connection; {@code how} is a sentence part. */
-  default void broken(Connection connection, Machine by, String how) {}
+  /** A packet was not served. */
+  default void lost(Loss loss) {}
+
+  /** A director has applied an operator's runtime change; {@code local}: with {@code --local}. */
+  default void changed(Machine machine, ServiceChange change, boolean local) {}
+
+  /** A {@code drain --wait} that began at {@code since} has succeeded. */
+  default void reportedDrained(Machine machine, int server, long since) {}
 
   /** An {@code undrain --wait} that began at {@code since} has succeeded. */
   default void reportedUp(Machine machine, int server, long since) {}

@@ -1,6 +1,7 @@
 package dev.sluice.sim.world;
 
 import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -114,9 +115,23 @@ final class Watchers implements Watcher {
   }
 
   @Override
-  public void broken(Connection connection, Machine by, String how) {
+  public void lost(Loss loss) {
     for (Watcher watcher : all) {
-      watcher.broken(connection, by, how);
+      watcher.lost(loss);
+    }
+  }
+
+  @Override
+  public void changed(Machine machine, ServiceChange change, boolean local) {
+    for (Watcher watcher : all) {
+      watcher.changed(machine, change, local);
+    }
+  }
+
+  @Override
+  public void reportedDrained(Machine machine, int server, long since) {
+    for (Watcher watcher : all) {
+      watcher.reportedDrained(machine, server, since);
     }
   }
 
