@@ -173,6 +173,7 @@ final class ChangeInvariant implements Watcher {
     if (!had.isEmpty() && had.lastEntry().getKey().equals(change)) {
       return false;
     }
+    findings.apply(Invariant.CHANGES);
     require(
         had.put(change, world.now()) == null,
         machine + " has brought back " + change + ", which it had replaced");

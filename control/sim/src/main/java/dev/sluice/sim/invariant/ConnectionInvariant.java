@@ -232,6 +232,7 @@ final class ConnectionInvariant implements Watcher {
       return;
     }
     Custody last = Objects.requireNonNull(custodies.get(connection.number()));
+    findings.apply(Invariant.CONNECTIONS);
     Exemption exemption = handicap(connection, by, last);
     String duty = exemption == null ? duty(connection, by, last) : null;
     if (duty != null) {

@@ -8,6 +8,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
@@ -33,6 +34,7 @@ final class DrainInvariant implements Watcher {
   static final long EMPTY_AFTER = 95 * Time.SECOND;
 
   private final World world;
+  private final Findings findings;
   private final Story story;
   private final Contact contact;
   private final CountableConnections connections;
@@ -45,8 +47,9 @@ final class DrainInvariant implements Watcher {
   /** The directors that found a server empty as masters, which they may have been in a split. */
   private final Set<Machine> emptyAsMaster = new HashSet<>();
 
-  DrainInvariant(World world) {
+  DrainInvariant(World world, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.story = world.story();
     this.contact = new Contact(story);
     this.connections = new CountableConnections(world);
@@ -72,8 +75,12 @@ final class DrainInvariant implements Watcher {
     noteOverrides(machine);
     if (drained(machine).stream().noneMatch(server -> isEmpty(machine, server))) {
       emptyAsMaster.remove(machine);
-    } else if (world.isMaster(machine, service.address())) {
-      emptyAsMaster.add(machine);
+    } else {
+      findings.apply(Invariant.DRAINS);
+      findings.reach(Landmark.SERVER_DRAINED);
+      if (world.isMaster(machine, service.address())) {
+        emptyAsMaster.add(machine);
+      }
     }
     for (Connection connection : connections.now()) {
       Machine via = connection.via();
@@ -126,6 +133,8 @@ final class DrainInvariant implements Watcher {
   public void reportedUp(Machine machine, int server, long since) {
     InetAddress address = story.layout().servers().get(server);
     String deed = machine + " says that " + Addresses.text(address) + " is up";
+    findings.apply(Invariant.DRAINS);
+    findings.reach(Landmark.SERVER_UP);
     // The answer to a check may have been under way.
     if (story.throughout(
         since - story.answerNanos() - Time.SECOND / 2,

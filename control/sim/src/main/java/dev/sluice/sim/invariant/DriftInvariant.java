@@ -82,6 +82,7 @@ final class DriftInvariant implements Watcher {
     if (effect
         instanceof Effect.Event(JournalEvent.Sync(SyncEvent.ServicesDiffer(var address, var _)))) {
       findings.reach(Findings.Landmark.DRIFT_REPORTED);
+      findings.apply(Invariant.DRIFT);
       Machine peer = at(address);
       long now = world.now();
       long lasted = 0;

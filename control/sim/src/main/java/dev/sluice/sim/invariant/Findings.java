@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -24,12 +25,16 @@ public final class Findings {
     HANDOVER_REFUSED,
     /** A call of a former master has taken effect after it had given way. */
     FLOATING_ADDRESS_TAKEN_LATE,
-    REPORTS_AUDITED,
-    STATE_RECOMPUTED
+    SERVER_DRAINED,
+    SERVER_UP,
+    SITE_EMPTY,
+    EVERY_SITE_DRAINED
   }
 
   private final Map<Landmark, Long> landmarks = new EnumMap<>(Landmark.class);
   private final Map<Exemption, Long> exemptions = new EnumMap<>(Exemption.class);
+
+  private final long[] applied = new long[Invariant.values().length];
 
   /** Nothing yet. */
   public Findings() {}
@@ -38,8 +43,18 @@ public final class Findings {
     landmarks.merge(landmark, 1L, Long::sum);
   }
 
+  /** An invariant has met a case in which it could have failed. */
+  void apply(Invariant invariant) {
+    applied[invariant.ordinal()]++;
+  }
+
   void exempt(Exemption exemption) {
     exemptions.merge(exemption, 1L, Long::sum);
+  }
+
+  /** How often it was applied. */
+  public long count(Invariant invariant) {
+    return applied[invariant.ordinal()];
   }
 
   /** How often it was reached. */
@@ -54,6 +69,7 @@ public final class Findings {
 
   /** Adds those of another run. */
   public void add(Findings other) {
+    Arrays.setAll(applied, i -> applied[i] + other.applied[i]);
     other.landmarks.forEach((landmark, count) -> landmarks.merge(landmark, count, Long::sum));
     other.exemptions.forEach((exemption, count) -> exemptions.merge(exemption, count, Long::sum));
   }

@@ -30,6 +30,7 @@ final class HandoverInvariant implements Watcher {
   private static final long COUNTED = 1_500 * Time.MILLI;
 
   private final World world;
+  private final Findings findings;
   private final Story story;
   private final Orders orders;
   private final long[] routeChanged;
@@ -42,8 +43,9 @@ final class HandoverInvariant implements Watcher {
 
   private record Offer(int director, InetAddress address) {}
 
-  HandoverInvariant(World world, Orders orders) {
+  HandoverInvariant(World world, Orders orders, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.story = world.story();
     this.orders = orders;
     this.left = new long[world.machines().size()];
@@ -92,6 +94,7 @@ final class HandoverInvariant implements Watcher {
         || story.any(known, world.now(), fault -> isOther(fault, successor))) {
       return;
     }
+    findings.apply(Invariant.HANDOVER);
     if (story.throughout(known, world.now(), fault -> fault.is(Kind.HOOKS_REFUSED, successor))) {
       throw violation(from, to, connection, "cannot forward");
     }

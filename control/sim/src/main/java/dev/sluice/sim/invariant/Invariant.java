@@ -16,7 +16,8 @@ public enum Invariant {
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
-  NO_CRASH("no director throws an exception, or spins");
+  NO_CRASH("no director throws an exception, or spins"),
+  JUDGE("the judge and its world throw no exception; this is no fault of a director");
 
   private final String promise;
 
@@ -26,6 +27,8 @@ public enum Invariant {
 
   /** The kind of promise and its words. */
   public String text() {
-    return (this == RECOVERY ? "liveness" : "safety") + ": " + promise;
+    return (this == JUDGE ? "simulator" : this == RECOVERY ? "liveness" : "safety")
+        + ": "
+        + promise;
   }
 }

@@ -39,22 +39,22 @@ public final class Judge {
     world.watch(recovery);
     var masters = new Masters(world);
     world.watch(masters);
-    var drains = new DrainInvariant(world);
+    var drains = new DrainInvariant(world, findings);
     world.watch(new ConnectionInvariant(world, orders, masters, drains, findings, exempted));
-    world.watch(new HandoverInvariant(world, orders));
+    world.watch(new HandoverInvariant(world, orders, findings));
     var quorums = new QuorumInvariant(world, findings);
     world.watch(quorums);
     this.shared = new ChangeInvariant(world, findings);
     world.watch(shared);
-    var kubernetes = new KubernetesInvariant(world);
+    var kubernetes = new KubernetesInvariant(world, findings);
     world.watch(kubernetes);
     world.watch(new ReadinessInvariant(world, orders, quorums, shared, kubernetes, findings));
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
-    world.watch(new SenderInvariant(world));
+    world.watch(new SenderInvariant(world, findings));
     world.watch(drains);
     if (SiteInvariant.judges(world.layout())) {
-      world.watch(new SiteInvariant(world));
+      world.watch(new SiteInvariant(world, findings));
     }
     world.watch(new ProviderInvariant(world, findings));
   }
@@ -65,6 +65,8 @@ public final class Judge {
    * @throws Violation at the first moment at which an invariant does not hold
    */
   public void play() {
+    findings.apply(Invariant.NO_CRASH);
+    findings.apply(Invariant.JUDGE);
     long lastFault = world.story().lastChange();
     while (true) {
       world.cluster().runUntil(world.now() + random.nextLong(2 * Time.SECOND));
@@ -88,6 +90,7 @@ public final class Judge {
         }
       }
     }
+    findings.apply(Invariant.RECOVERY);
     audit();
     world.clients().speakAll();
   }
@@ -102,7 +105,7 @@ public final class Judge {
     DirectorView view = machine.view();
     boolean handedOver = view != null && view.isHandingOver();
     List<Effect> changes = machine.recompute();
-    findings.reach(Findings.Landmark.STATE_RECOMPUTED);
+    findings.apply(Invariant.DERIVED_STATE);
     // A handover takes one step in each round, so one that was due now may have come with this one.
     boolean stepped = changes.stream().anyMatch(Effect.MoveInstances.class::isInstance);
     if (!changes.isEmpty() && !(stepped && handedOver)) {

@@ -24,11 +24,13 @@ final class KubernetesInvariant implements Watcher {
   private static final long SETTLING = 20 * Time.SECOND;
 
   private final World world;
+  private final Findings findings;
   private final Story story;
   private final @Nullable ApiServer api;
 
-  KubernetesInvariant(World world) {
+  KubernetesInvariant(World world, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.story = world.story();
     this.api = world.apiServer();
     if (api != null) {
@@ -39,6 +41,7 @@ final class KubernetesInvariant implements Watcher {
   @Override
   public void effect(Machine machine, Effect effect) {
     if (api != null && effect instanceof Effect.AllocateAddresses) {
+      findings.apply(Invariant.KUBERNETES);
       List<Machine> _ = requireOneAtMost(api);
     }
   }

@@ -23,6 +23,7 @@ final class ProviderInvariant implements Watcher {
   private static final long WINDOW_NANOS = 10 * Time.SECOND;
 
   private final World world;
+  private final Findings findings;
   private final Caller[] callers;
 
   /** One daemon. */
@@ -35,6 +36,7 @@ final class ProviderInvariant implements Watcher {
 
   ProviderInvariant(World world, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.callers = world.machines().stream().map(_ -> new Caller()).toArray(Caller[]::new);
     world
         .provider()
@@ -73,6 +75,7 @@ final class ProviderInvariant implements Watcher {
   @Override
   public void called(Machine machine, Effect.CallProvider call, Consumer<ProviderAnswer> answer) {
     Caller caller = callers[machine.index()];
+    findings.apply(Invariant.PROVIDER);
     caller.calls.add(world.now());
     caller.calls.removeIf(at -> at < world.now() - WINDOW_NANOS);
     demand(!caller.calling, machine, "begins a call while another one runs");

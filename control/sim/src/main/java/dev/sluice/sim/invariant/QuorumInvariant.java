@@ -51,6 +51,7 @@ final class QuorumInvariant implements Watcher {
       return;
     }
     findings.reach(Findings.Landmark.GAVE_WAY_FOR_QUORUM);
+    findings.apply(Invariant.QUORUM);
     gaveWay.put(machine.index(), world.now());
     if (!story.layout().has(Layout.Option.TRACK_QUORUM)
         || !lately(fault -> stalls(fault) || seesLess(fault, machine))) {
@@ -64,6 +65,7 @@ final class QuorumInvariant implements Watcher {
       return;
     }
     long now = world.now();
+    findings.apply(Invariant.QUORUM);
     Long left = gaveWay.get(machine.index());
     if (left != null && now - left < QuorumTracking.HOLD_NANOS - story.checksNanos()) {
       throw new Violation(

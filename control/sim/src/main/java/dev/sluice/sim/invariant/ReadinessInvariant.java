@@ -177,6 +177,7 @@ final class ReadinessInvariant implements Watcher {
   private void requireForwarding(Machine machine, InetAddress address, String deed) {
     long now = world.now();
     int director = machine.index();
+    findings.apply(Invariant.READINESS);
     boolean justNow =
         story.any(
             now,

@@ -19,6 +19,7 @@ import java.util.Map;
 /** Judges each connection that is sent: old knowledge must not reach the one who serves it now. */
 final class SenderInvariant implements Watcher {
   private final World world;
+  private final Findings findings;
 
   /** Whether each director has told its peers that it takes part in a handover. */
   private final boolean[] handsOver;
@@ -26,8 +27,9 @@ final class SenderInvariant implements Watcher {
   /** When each director lost each address. */
   private final List<Map<InetAddress, Long>> lost = new ArrayList<>();
 
-  SenderInvariant(World world) {
+  SenderInvariant(World world, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.handsOver = new boolean[world.machines().size()];
     world.machines().forEach(_ -> lost.add(new HashMap<>()));
   }
@@ -58,6 +60,7 @@ final class SenderInvariant implements Watcher {
     if (!world.layout().usesVrrp() || handsOver[director] || from.stopping()) {
       return;
     }
+    findings.apply(Invariant.SENDERS);
     if (from.holds(address) || world.isMaster(from, address)) {
       return;
     }

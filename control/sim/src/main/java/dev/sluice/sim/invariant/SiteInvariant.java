@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
@@ -33,6 +34,7 @@ final class SiteInvariant implements Watcher {
   private static final long QUIET = 2_900 * Time.MILLI;
 
   private final World world;
+  private final Findings findings;
   private final Story story;
   private final Layout layout;
   private final Contact contact;
@@ -42,8 +44,9 @@ final class SiteInvariant implements Watcher {
   /** By director, when it has forwarded packets. */
   private final Map<Integer, NavigableSet<Long>> packets = new HashMap<>();
 
-  SiteInvariant(World world) {
+  SiteInvariant(World world, Findings findings) {
     this.world = world;
+    this.findings = findings;
     this.story = world.story();
     this.layout = world.layout();
     this.contact = new Contact(story);
@@ -76,6 +79,10 @@ final class SiteInvariant implements Watcher {
       judgeBorrowing(machine, view, drained.contains(Layout.site(machine.index() + 1)));
     }
     if (!drained.isEmpty()) {
+      findings.apply(Invariant.SITES);
+      if (drained.size() == 2) {
+        findings.reach(Landmark.EVERY_SITE_DRAINED);
+      }
       boolean warns = view.problems().stream().anyMatch(p -> p.is(ProblemCode.ALL_SITES_DRAINED));
       require(
           warns == (drained.size() == 2),
@@ -85,6 +92,7 @@ final class SiteInvariant implements Watcher {
     List<Connection> open = layout.usesVrrp() ? connections.now() : List.of();
     for (String site : drained) {
       if (view.awaitedSite(site).done()) {
+        findings.reach(Landmark.SITE_EMPTY);
         requireEmpty(machine, site, open);
       }
     }

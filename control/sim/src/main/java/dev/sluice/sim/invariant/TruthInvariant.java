@@ -34,7 +34,7 @@ final class TruthInvariant {
     for (Machine machine : world.machines()) {
       DirectorView view = machine.view();
       if (view != null && hadTime(machine)) {
-        findings.reach(Findings.Landmark.REPORTS_AUDITED);
+        findings.apply(Invariant.TRUTH);
         story.layout().virtualAddresses().forEach(address -> audit(machine, view, address));
       }
     }

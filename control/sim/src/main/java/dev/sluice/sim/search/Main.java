@@ -2,20 +2,22 @@ package dev.sluice.sim.search;
 
 import dev.sluice.sim.invariant.Exemption;
 import dev.sluice.sim.invariant.Findings;
+import dev.sluice.sim.invariant.Findings.Landmark;
+import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.Violation;
 import dev.sluice.sim.search.Simulator.Detail;
 import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.RandomStories;
 import dev.sluice.sim.story.Story;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +30,6 @@ public final class Main {
       """;
   private static final Set<String> OPTIONS =
       Set.of("--seeds", "--first", "--replay", "--faults", "--detail");
-  private static final int MOST_LISTED = 40;
 
   private Main() {}
 
@@ -112,21 +113,17 @@ public final class Main {
   private static boolean search(long first, long seeds, PrintStream out) {
     var simulator = new Simulator();
     Search.Outcome outcome = Search.of(simulator, first, seeds);
-    for (Findings.Landmark landmark : Findings.Landmark.values()) {
-      out.printf("%12d  %s%n", outcome.findings().count(landmark), words(landmark));
-    }
-    for (Exemption exemption : Exemption.values()) {
-      out.printf("%12d  broken, as %s%n", outcome.findings().count(exemption), exemption.reason());
-    }
+    Findings findings = outcome.findings();
+    print(out, "states reached", Landmark.values(), findings::count);
+    print(out, "invariants applied", Invariant.values(), findings::count);
+    print(out, "failed clients excused", Exemption.values(), findings::count);
     SortedMap<Long, Violation> failures = outcome.failures();
     if (!failures.isEmpty()) {
       out.println();
       out.println(
           Search.report(
               simulator, failures.firstKey(), failures.firstEntry().getValue().invariant()));
-      failures.entrySet().stream()
-          .limit(MOST_LISTED)
-          .forEach(one -> out.println("seed " + one.getKey() + ": " + one.getValue().getMessage()));
+      list(failures, out);
     }
     out.printf(
         "seeds %d to %d: %d passed, %d failed%n",
@@ -134,7 +131,22 @@ public final class Main {
     return failures.isEmpty();
   }
 
-  private static String words(Findings.Landmark landmark) {
-    return landmark.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  private static <T> void print(PrintStream out, String heading, T[] all, ToLongFunction<T> count) {
+    out.println(heading);
+    for (T one : all) {
+      out.printf("%12d  %s%n", count.applyAsLong(one), one);
+    }
+  }
+
+  private static void list(SortedMap<Long, Violation> failures, PrintStream out) {
+    Map<String, List<String>> byKind = new TreeMap<>();
+    failures.forEach((seed, violation) ->
+        byKind
+            .computeIfAbsent(violation.kind(), _ -> new ArrayList<>())
+            .add("  seed " + seed + ": " + violation.getMessage()));
+    byKind.forEach((kind, lines) -> {
+      out.println(kind + " (" + lines.size() + ")");
+      lines.forEach(out::println);
+    });
   }
 }

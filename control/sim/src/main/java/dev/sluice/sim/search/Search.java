@@ -3,7 +3,6 @@ package dev.sluice.sim.search;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.Violation;
-import dev.sluice.sim.story.RandomStories;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import java.util.SortedMap;

@@ -11,12 +11,13 @@ import static dev.sluice.sim.story.Layout.Option.TRACK_QUORUM;
 import static dev.sluice.sim.story.Layout.Option.UNICAST;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.sim.cluster.Physics;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.RandomStories;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import java.util.List;
@@ -84,15 +85,37 @@ class RegressionStoriesTest {
   /** c loses to a, which is cut off at once; c then inherits from b what a has never heard of. */
   @Test
   void aLoserThatTakesOverAgainPassesOnWhatItHasLearnedMeanwhile() {
-    var _ = Stories.told(RandomStories.of(1_098_601));
+    assertHolds(
+        Layout.of(VRRP, 3, CONNECTION_SYNC, UNICAST, Option.INHIBIT_ON_FAILURE),
+        100,
+        Fault.of(Kind.CABLE, A, 8.229, 14.176),
+        Fault.of(Kind.BLIND, 2, Fault.ALL_SERVERS, 12.336, 13.754),
+        Fault.of(Kind.STOP, B, 13.451, 23.989));
   }
 
   /** These need their own delays: each depends on a summary that is under way for a moment. */
   @Test
   void theEndOfAnEarlierHandoverIsNotTakenForNewsOfThisOne() {
-    for (long seed : List.of(1_027_093L, 1_028_898L, 1_030_755L)) {
-      var _ = Stories.told(RandomStories.of(seed));
-    }
+    assertHolds(
+        Layout.of(VRRP, 2, CONNECTION_SYNC, Option.CROSSED, Option.VIRTUAL_MAC),
+        1,
+        Fault.of(Kind.PRIORITY_RAISED, A, 0, 8.603),
+        Fault.of(Kind.SWITCHOVER, A, 3.81, 15.483),
+        Fault.of(Kind.FREEZE, A, 5.031, 14.521));
+    assertHolds(
+        Layout.of(VRRP, 4, CONNECTION_SYNC, TRACK_QUORUM),
+        20,
+        Fault.of(Kind.BLIND, B, Fault.ALL_SERVERS, 7.888, 22.993),
+        Fault.of(Kind.DRAIN, A, 9.233, 16.57),
+        Fault.of(Kind.SWITCHOVER, A, 16.659, Double.POSITIVE_INFINITY));
+    assertHolds(
+        Layout.of(ANNOUNCE, 5, CONNECTION_SYNC), 100, Fault.of(Kind.DRAIN, B, 7.802, 17.191));
+  }
+
+  private static void assertHolds(Layout layout, long queueMillis, Fault... faults) {
+    var physics =
+        new Physics(100_000, 2 * Time.MILLI, 0, queueMillis * Time.MILLI, Time.SECOND, 0.001);
+    var _ = Stories.assertHolds(new Story(1, layout, physics, 0, List.of(faults)));
   }
 
   @Test

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.sluice.sim.invariant.Findings;
-import dev.sluice.sim.story.RandomStories;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.PrintStream;

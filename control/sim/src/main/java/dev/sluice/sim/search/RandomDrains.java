@@ -4,7 +4,6 @@ import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.RandomStories;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import java.util.ArrayList;

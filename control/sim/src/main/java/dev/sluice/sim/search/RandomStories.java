@@ -1,8 +1,12 @@
-package dev.sluice.sim.story;
+package dev.sluice.sim.search;
 
 import dev.sluice.sim.cluster.Physics;
+import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
