@@ -1,5 +1,6 @@
 package dev.sluice.director.catalog;
 
+import dev.sluice.sync.ServiceHealth;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
@@ -112,6 +113,14 @@ public final class ServiceFlow {
       catalog.pools().on(checked);
     }
   }
+
+  /** Whether a server has not been checked since this director returned. */
+  public boolean wantsVerdicts() {
+    return false;
+  }
+
+  /** Takes the master's verdicts on such servers. */
+  public void adoptVerdicts(List<ServiceHealth.Service> ofMaster) {}
 
   /** Takes the networks of the other sites that are drained. */
   public void drainedSites(List<Net> networks, Moment now) {
