@@ -12,15 +12,11 @@ import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.PeerReport;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -77,10 +73,14 @@ public final class Director {
             parts.shared()::confirm,
             this::protectConnections,
             parts.quorums()::reconcile,
+            now -> parts.fitness().reconcile(parts.handover().question(), now),
             _ -> tellVrrp(),
             parts.announcements()::reconcile,
             _ -> parts.site().reconcile(),
-            _ -> parts.survey().reconcile(parts.handover().isBusy()),
+            _ ->
+                parts
+                    .survey()
+                    .reconcile(parts.handover().isBusy() || parts.fitness().question() != 0),
             this::handOver,
             parts.servers()::reconcile,
             parts.siteClients()::reconcile,
@@ -99,6 +99,7 @@ public final class Director {
       case Input.Restored restored -> {
         parts.drains().on(restored);
         parts.instances().on(restored);
+        parts.handover().afterRestart().on(restored);
       }
       case Input.Configured configured -> configure(configured, now);
       case Input.Discovered found -> parts.sources().discovered(found.services());
@@ -323,38 +324,11 @@ public final class Director {
   }
 
   private void tellPeers() {
-    if (!parts.peers().runs()) {
-      return;
+    if (parts.peers().runs()) {
+      out.set(
+          new Effect.Tell(
+              OwnSummary.of(parts, hostName, problems, view.isHandingOver(), isStopping())));
     }
-    Set<Long> questions = parts.survey().questions();
-    out.set(
-        new Effect.Tell(
-            new DirectorSummary(
-                hostName,
-                view.isHandingOver(),
-                parts.sharing().follows(),
-                parts.instances().routers(),
-                parts.announcements().offered(),
-                parts.tables().told(),
-                parts.drains().siteName(),
-                parts.drains().orders(),
-                new ServiceHealth(
-                    parts.readiness().unforwarded().keySet(),
-                    parts.handover().question(),
-                    questions,
-                    questions.isEmpty() ? List.of() : parts.survey().all()),
-                parts.handover().notice(),
-                parts.servers().use(),
-                parts.standing().get(),
-                new PeerReport(
-                    problems.version(),
-                    problems.sentences(),
-                    problems.count(),
-                    problems.lines(),
-                    parts.drift().told(),
-                    parts.quorums().told(),
-                    isStopping() ? null : parts.kubernetes().told()),
-                parts.shared().told())));
   }
 
   /** When {@link #reconcile} is due, if no input comes before. */

@@ -28,6 +28,8 @@ record DirectorProblems(Parts parts) {
             announced == null ? List.<Problem>of() : announced.problems(),
             parts.floating().problems(),
             parts.instances().problems(),
+            parts.fitness().problems(),
+            parts.handover().afterRestart().problems(),
             parts.site().problems(),
             parts.otherSites().problems(),
             parts.shared().problems(),

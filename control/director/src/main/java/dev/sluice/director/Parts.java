@@ -22,6 +22,7 @@ import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.election.ReturningPeers;
 import dev.sluice.director.floating.FloatingAddresses;
+import dev.sluice.director.handover.Fitness;
 import dev.sluice.director.handover.Handover;
 import dev.sluice.director.handover.Situation;
 import dev.sluice.director.plane.PlaneLoader;
@@ -64,7 +65,8 @@ record Parts(
     SiteClients siteClients,
     OwnStanding standing,
     FloatingAddresses floating,
-    Handover handover) {
+    Handover handover,
+    Fitness fitness) {
 
   static Parts of(Options options, long seed, Supplier<Configuration> running, Outbox out) {
     var addresses = new AddressTable(out);
@@ -134,6 +136,7 @@ record Parts(
         siteClients,
         new OwnStanding(instances, drains, site, siteClients, peers),
         floating,
-        handover);
+        handover,
+        new Fitness(situation, options, seed));
   }
 }

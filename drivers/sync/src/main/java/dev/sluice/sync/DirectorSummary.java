@@ -123,10 +123,17 @@ public record DirectorSummary(
    * @param id virtual_router_id
    * @param priority the effective one
    * @param addresses the first of its virtual addresses, in the order of their bytes
+   * @param fullPriority the one that it has while no tracker lowers it; 0: it does not say
    */
-  public record Router(int id, State state, int priority, List<InetAddress> addresses) {
+  public record Router(
+      int id, State state, int priority, List<InetAddress> addresses, int fullPriority) {
     public Router {
       addresses = List.copyOf(addresses);
+    }
+
+    /** Of a version that does not say its full priority. */
+    public Router(int id, State state, int priority, List<InetAddress> addresses) {
+      this(id, state, priority, addresses, 0);
     }
 
     /** Whether another director's instance is the same virtual router. */

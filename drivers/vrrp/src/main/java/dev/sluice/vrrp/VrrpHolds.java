@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param unforwarded the addresses whose services this director cannot forward or, with {@code
  *     track_quorum}, cannot serve, each with the reason as a sentence part. An instance with such
  *     an address, and its sync group, never preempts, unless it is the address owner.
+ * @param unfit the instances that leave a living master in place, by name, each with the reason.
+ *     Their timers stay as they are.
  * @param move null: no handover is under way
  */
 public record VrrpHolds(
@@ -24,6 +26,7 @@ public record VrrpHolds(
     String evidence,
     Duration connectionsWait,
     Map<InetAddress, String> unforwarded,
+    Map<String, String> unfit,
     @Nullable PlannedMove move) {
   /** Nothing holds an instance back. */
   public static final VrrpHolds NONE =
@@ -31,6 +34,7 @@ public record VrrpHolds(
 
   public VrrpHolds {
     unforwarded = Map.copyOf(unforwarded);
+    unfit = Map.copyOf(unfit);
   }
 
   /** Without a handover. */
@@ -39,11 +43,16 @@ public record VrrpHolds(
       String evidence,
       Duration connectionsWait,
       Map<InetAddress, String> unforwarded) {
-    this(plane, evidence, connectionsWait, unforwarded, null);
+    this(plane, evidence, connectionsWait, unforwarded, Map.of(), null);
   }
 
   /** The same during a handover; null: there is none. */
   public VrrpHolds during(@Nullable PlannedMove handover) {
-    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, handover);
+    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, unfit, handover);
+  }
+
+  /** The same with these unfit instances. */
+  public VrrpHolds withUnfit(Map<String, String> reasons) {
+    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, reasons, move);
   }
 }

@@ -105,6 +105,10 @@ public enum ProblemCode {
       WARNING,
       "A backup is drained, is in FAULT or cannot forward, so it would not take over safely.",
       "run 'sluice status' there, and undrain or fix it"),
+  DIRECTOR_UNFIT(
+      WARNING,
+      "This director leaves an address with its peer, because it would fail clients that the peer serves.",
+      "give both directors the same services ('sluice diff --peer'), and fix what keeps this one from its servers"),
   ALL_DIRECTORS_DRAINED(
       WARNING,
       "Every director is drained, and one of them serves anyway.",

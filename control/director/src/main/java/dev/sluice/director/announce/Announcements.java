@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ public final class Announcements {
   private Set<InetAddress> offered = Set.of();
   private Readiness.@Nullable Basis basis;
   private Map<InetAddress, List<Held>> holds = Map.of();
+  private Map<InetAddress, Condition> unfit = Map.of();
   private long dueAt = Moment.NEVER;
 
   /** Nothing is announced yet. */
@@ -75,6 +77,24 @@ public final class Announcements {
   public void on(RouterView view) {
     router = view;
     offered = Set.copyOf(AnnounceReports.offered(all, router));
+  }
+
+  /** Keeps these addresses from getting their own class. */
+  public void holdBack(Map<InetAddress, Condition> conditions) {
+    if (!conditions.equals(unfit)) {
+      unfit = conditions;
+      dueAt = 0;
+    }
+  }
+
+  /** The addresses that do not have their own class yet, and that no operator keeps from it. */
+  public List<InetAddress> pending() {
+    return drains.reason() != null
+        ? List.of()
+        : all.stream()
+            .filter(a -> a.announced() == null || !a.announced().wantsClients())
+            .map(Announcement::address)
+            .toList();
   }
 
   /** Judges all addresses, if something has changed. */
@@ -111,6 +131,7 @@ public final class Announcements {
           conditions.add(held.condition());
         }
       }
+      Optional.ofNullable(unfit.get(a.address())).ifPresent(conditions::add);
       RouteClass of =
           addresses
               .computeIfAbsent(

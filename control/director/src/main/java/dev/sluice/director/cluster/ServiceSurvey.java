@@ -147,9 +147,16 @@ public final class ServiceSurvey {
     boolean unknown = pool != null && addresses.suspendsChecks(pool.config());
     Map<RealKey, Boolean> up = new LinkedHashMap<>();
     Set<RealKey> presumed = new HashSet<>();
+    Set<RealKey> checked = new HashSet<>();
+    Set<RealKey> scheduled = new HashSet<>();
     if (pool != null) {
       ServiceGroups groups = catalog.plan().groups();
       if (!unknown) {
+        pool.config().realServers().stream()
+            .filter(real -> !real.checkers().isEmpty())
+            .forEach(real ->
+                checked.add(
+                    groups.place(pool.key(), key, new RealKey(real.address(), real.port()))));
         pool.presumed().forEach(server -> presumed.add(groups.place(pool.key(), key, server)));
       }
       pool.configured().forEach(r -> up.put(groups.place(pool.key(), key, r.key()), unknown));
@@ -157,6 +164,9 @@ public final class ServiceSurvey {
     for (ServiceTable.Real real : service.reals()) {
       boolean keepsConnections = real.lost() == Lost.NO || real.lost().isDrained();
       up.put(real.key(), (keepsConnections || unknown) && plane.took(key, real.key()));
+      if (real.weight() > 0) {
+        scheduled.add(real.key());
+      }
     }
     Set<RealKey> busy = new HashSet<>();
     Plane.ServiceCounters counted = counters.get(key);
@@ -177,7 +187,9 @@ public final class ServiceSurvey {
                     e.getKey(),
                     e.getValue(),
                     busy.contains(e.getKey()),
-                    presumed.contains(e.getKey())))
+                    presumed.contains(e.getKey()),
+                    scheduled.contains(e.getKey()),
+                    !checked.contains(e.getKey())))
             .toList());
   }
 }

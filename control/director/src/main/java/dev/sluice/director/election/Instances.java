@@ -4,8 +4,8 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.AddressTable;
-import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
@@ -30,7 +30,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,9 @@ public final class Instances {
   private VrrpStatus status = VrrpStatus.NONE;
   private List<DirectorSummary.Router> routers = List.of();
   private @Nullable PlannedMove planned;
+  private final FullPriorities priorities = new FullPriorities();
+  private Set<String> preempting = Set.of();
+  private Map<String, String> unfit = Map.of();
   private boolean reconfigured;
   private boolean servicesChanged;
   private boolean rolesChanged;
@@ -86,6 +91,12 @@ public final class Instances {
   /** Takes the running configuration. */
   public void configure(Configuration next) {
     configuration = next;
+    priorities.configure(next);
+    preempting =
+        next.vrrpInstances().stream()
+            .filter(i -> i.election().preempt())
+            .map(VrrpInstance::name)
+            .collect(Collectors.toSet());
     reconfigured = true;
     bfdDue = true;
   }
@@ -98,7 +109,10 @@ public final class Instances {
   /** Takes the states of all instances. */
   public void on(VrrpStatus next) {
     status = next;
-    routers = List.copyOf(next.instances().stream().map(Routers::of).toList());
+    if (!reconfigured && next.revision() >= configuredIn) {
+      next.instances().forEach(priorities::observe);
+    }
+    routers = List.copyOf(next.instances().stream().map(priorities::router).toList());
     rolesChanged = true;
   }
 
@@ -146,7 +160,7 @@ public final class Instances {
   }
 
   private void publishHolds() {
-    out.set(new Effect.HoldVrrp(withQuorums(holds).during(planned)));
+    out.set(new Effect.HoldVrrp(withQuorums(holds).withUnfit(unfit).during(planned)));
   }
 
   private VrrpHolds withQuorums(VrrpHolds of) {
@@ -156,6 +170,20 @@ public final class Instances {
     Map<InetAddress, String> barred = new HashMap<>(quorums.bars());
     barred.putAll(of.unforwarded());
     return new VrrpHolds(of.plane(), of.evidence(), of.connectionsWait(), barred);
+  }
+
+  /** Whether an instance is a backup that VRRP's own rules would let displace its master. */
+  public boolean wouldPreempt(Instance instance) {
+    return instance.state() == VrrpState.BACKUP
+        && instance.masterPriority() > 0
+        && instance.priority() > instance.masterPriority()
+        && instance.standsBackSince() == null
+        && preempting.contains(instance.name());
+  }
+
+  /** Keeps these instances from preempting, each for a reason. */
+  public void holdBack(Map<String, String> reasons) {
+    unfit = reasons;
   }
 
   /** The quorums that {@code track_quorum} follows. */

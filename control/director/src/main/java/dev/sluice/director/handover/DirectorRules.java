@@ -43,12 +43,12 @@ final class DirectorRules {
   private boolean passes;
   private boolean known = true;
 
-  DirectorRules(Situation now, Inquiry inquiry, DirectorOrder order) {
+  DirectorRules(Situation now, Inquiry inquiry, DirectorOrder order, List<Group> groups) {
     this.now = now;
     this.inquiry = inquiry;
     this.order = order;
     this.announced = now.announcements().reports();
-    this.groups = now.groups();
+    this.groups = groups;
   }
 
   Verdict judge() {
@@ -124,6 +124,16 @@ final class DirectorRules {
       }
       case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
         String refusal = compare(possible, taker -> inquiry.compare(group, taker));
+        for (Peer taker : possible) {
+          if (refusal == null && isDrained(taker)) {
+            // Its undrain may be on its way here.
+            passes = true;
+            refusal =
+                taker.label()
+                    + " is drained, too: run 'sluice undrain director' there first"
+                    + SiteMove.FORCE;
+          }
+        }
         yield refusal != null && !order.force()
             ? group.answer("refused", refusal)
             : new SwitchoverAnswer(
@@ -203,16 +213,17 @@ final class DirectorRules {
   /** Warns of a successor that an operator has drained before; null: there is none. */
   private @Nullable String drainedSuccessor() {
     for (Peer peer : now.peers().all()) {
-      DirectorSummary its = peer.summary();
-      if (successors.contains(peer.address())
-          && its != null
-          && its.standing() != null
-          && its.standing().drained()) {
-        return "warning: %s (%s) is drained, too, and gets the clients anyway: do not stop it"
-            .formatted(its.name(), Addresses.text(peer.address()));
+      if (successors.contains(peer.address()) && isDrained(peer)) {
+        return "warning: %s is drained, too, and gets the clients anyway: do not stop it"
+            .formatted(peer.label());
       }
     }
     return null;
+  }
+
+  private static boolean isDrained(Peer peer) {
+    DirectorSummary its = peer.summary();
+    return its != null && its.standing() != null && its.standing().drained();
   }
 
   private Verdict comeBack() {
@@ -229,7 +240,13 @@ final class DirectorRules {
         drained != null
             && drained.addresses().stream().allMatch(a -> drained.others(a.address()).isEmpty())
             && standing.stream().allMatch(group -> group.first().master() == null);
-    Inquiry.Findings found = now.onReturn(standing, inquiry);
+    findings.add(now.onReturn(standing, inquiry));
+    if (drained != null) {
+      for (InetAddress address : now.announced()) {
+        drained.others(address).forEach(peer -> findings.add(inquiry.compareJoin(peer, address)));
+      }
+    }
+    Inquiry.Findings found = Inquiry.Findings.of(findings);
     String obstacle = alone ? null : now.obstacleToReturn();
     String refusal = obstacle == null ? found.refusal() : obstacle;
     if (refusal != null && !order.force()) {

@@ -52,9 +52,9 @@ final class GiveWay {
         .forEach(group -> {
           SyncSnapshot.Peer backup = backup(group);
           if (backup != null
-              && (isBarred(group)
-                  ? inquiry.compare(null, backup, group.addresses()).refusal() == null
-                  : inquiry.servesMore(group, backup))) {
+              && (inquiry.servesMore(group, backup)
+                  || (isBarred(group)
+                      && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
             groups.add(group);
             successors.add(backup.address());
           }

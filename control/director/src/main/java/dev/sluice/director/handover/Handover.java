@@ -13,7 +13,6 @@ import dev.sluice.director.handover.Stage.Moving;
 import dev.sluice.director.handover.Stage.Preparing;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Effect.MoveInstances.Move;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
@@ -33,7 +32,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +58,7 @@ public final class Handover {
   private final MaglevTables tables;
   private final PlaneLoader loader;
   private final GiveWay giveWay;
+  private final AutomaticReturn afterRestart;
   private final Outbox out;
   private final Queue<Input.Ordered> queue = new ArrayDeque<>();
   private long questions;
@@ -84,6 +83,7 @@ public final class Handover {
     this.tables = tables;
     this.loader = loader;
     this.giveWay = new GiveWay(now);
+    this.afterRestart = new AutomaticReturn(now);
     this.questions = seed;
     this.out = out;
   }
@@ -129,6 +129,9 @@ public final class Handover {
   }
 
   private @Nullable Stage begin(Moment time) {
+    if (queue.isEmpty() && !isOffering() && afterRestart.isDue(time)) {
+      queue.add(AutomaticReturn.ORDER);
+    }
     boolean due = giveWay.isDue(time) || !queue.isEmpty();
     if (!due || isOffering()) {
       return null;
@@ -144,9 +147,7 @@ public final class Handover {
     if (patient && !now.instances().isCurrent()) {
       return judging;
     }
-    var inquiry =
-        new Inquiry(
-            judging.question(), now.survey(), now.readiness().finder(), now.sources().names());
+    var inquiry = new Inquiry(judging.question(), now);
     if (ordered == null) {
       Plan plan = giveWay.judge(inquiry);
       giveWay.tried(time);
@@ -155,7 +156,10 @@ public final class Handover {
     Verdict verdict =
         switch (ordered.order()) {
           case Order.Switchover s -> new SwitchoverRules(now, inquiry).judge(s.order(), s.dryRun());
-          case Order.DrainDirector d -> new DirectorRules(now, inquiry, d.order()).judge();
+          case Order.DrainDirector d ->
+              new DirectorRules(
+                      now, inquiry, d.order(), isAutomatic() ? afterRestart.groups() : now.groups())
+                  .judge();
           case Order.DrainSite s -> new SiteRules(now, inquiry, s.site(), s.order()).judge();
         };
     return follow(verdict, patient ? judging : null, time);
@@ -164,13 +168,21 @@ public final class Handover {
   private @Nullable Stage follow(Verdict verdict, @Nullable Judging waiting, Moment time) {
     return switch (verdict) {
       case Verdict.Go(Plan plan) -> start(plan, time);
-      case Verdict.End(Order.Outcome outcome) -> answer(outcome);
+      case Verdict.End(Order.Outcome outcome) -> {
+        if (isAutomatic()) {
+          afterRestart.refused(outcome, time);
+        }
+        yield answer(outcome);
+      }
       case Verdict.Wait(Verdict otherwise) ->
           waiting != null ? waiting : follow(otherwise, null, time);
     };
   }
 
   private Stage start(Plan plan, Moment time) {
+    if (ordered != null && ordered.order() instanceof Order.DrainDirector) {
+      afterRestart.cancel();
+    }
     reasons.begin(ordered == null ? null : ordered.order(), plan);
     now.instances().explainMoves(reasons.forVrrp(List.of()));
     return plan.preparation() instanceof Plan.Followers
@@ -182,7 +194,7 @@ public final class Handover {
     Plan plan = preparing.plan();
     if (plan.preparation() instanceof Plan.Followers(List<InetAddress> peers, boolean required)) {
       List<InetAddress> late = new ArrayList<>(peers);
-      late.removeAll(peersThat(DirectorSummary::follows));
+      late.removeAll(now.peersThat(DirectorSummary::follows));
       if ((!late.isEmpty() || mayFollowTheLast(preparing, time))
           && time.nanos() < preparing.deadline()) {
         return preparing;
@@ -201,13 +213,6 @@ public final class Handover {
         && begun >= lingersUntil
         && begun < lingersUntil + ROUND_TRIP_NANOS
         && time.nanos() < begun + ROUND_TRIP_NANOS;
-  }
-
-  private List<InetAddress> peersThat(Predicate<DirectorSummary> say) {
-    return now.peers().all().stream()
-        .filter(peer -> peer.summary() != null && say.test(peer.summary()))
-        .map(Peer::address)
-        .toList();
   }
 
   private Stage flush(Flushing flushing, Moment time) {
@@ -230,13 +235,7 @@ public final class Handover {
       }
     }
     if (!names.isEmpty()) {
-      Move move =
-          switch (plan.direction()) {
-            case LEAVE -> Move.LEAVE;
-            case GIVE_WAY -> Move.GIVE_WAY;
-            case COME_BACK -> Move.COME_BACK;
-          };
-      now.instances().move(move, names);
+      now.instances().move(plan.move(), names);
     }
     return new Moving(plan, time.nanos(), time.nanos() + 5 * interval + VRRP_NANOS, Map.of());
   }
@@ -283,7 +282,7 @@ public final class Handover {
   private @Nullable Stage confirm(Confirming confirming, Moment time) {
     Plan plan = confirming.plan();
     if (time.nanos() < confirming.deadline()
-        && !Collections.disjoint(unconfirmed(plan), now.heard())) {
+        && !Collections.disjoint(now.unconfirmed(plan), now.heard())) {
       return confirming;
     }
     boolean drainsUs =
@@ -295,15 +294,6 @@ public final class Handover {
     return drainsUs && !plan.comesBack() && waits() && now.announcements().reports() != null
         ? new Emptying(plan, confirming.moves(), -1, 0, false, time.nanos())
         : finish(plan, confirming.moves(), time);
-  }
-
-  private List<InetAddress> unconfirmed(Plan plan) {
-    List<InetAddress> all = new ArrayList<>();
-    if (plan.drain() instanceof Plan.OfSite(String site)) {
-      now.peers().all().forEach(peer -> all.add(peer.address()));
-      all.removeAll(peersThat(peer -> peer.orders().drained(site) != plan.comesBack()));
-    }
-    return all;
   }
 
   private @Nullable Stage empty(Emptying look, Moment time) {
@@ -345,16 +335,25 @@ public final class Handover {
     }
     return answer(
         Outcomes.done(
-            ordered.order(), plan, moves, unconfirmed(plan), now.announcements().reports()));
+            ordered.order(), plan, moves, now.unconfirmed(plan), now.announcements().reports()));
   }
 
   /** Ends the present order; there is no next stage. */
   private @Nullable Stage answer(Order.Outcome outcome) {
-    if (ordered != null) {
+    if (ordered != null && !isAutomatic()) {
       out.add(new Effect.Answer(ordered.number(), outcome));
-      ordered = null;
     }
+    ordered = null;
     return null;
+  }
+
+  private boolean isAutomatic() {
+    return AutomaticReturn.ORDER.equals(ordered);
+  }
+
+  /** The undrain that follows an upgrade. */
+  public AutomaticReturn afterRestart() {
+    return afterRestart;
   }
 
   /** When the next step is due, if no news comes before. */

@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.cluster.ServiceSurvey;
+import dev.sluice.director.handover.ServiceComparison.Depth;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.linux.Addresses;
@@ -11,6 +12,7 @@ import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,17 +20,22 @@ import org.jspecify.annotations.Nullable;
 final class Inquiry {
   private static final String NOT_LISTED = " in virtual_ipaddress";
 
+  /** Accepts the answer to any question. */
+  static final long ANY = 0;
+
   private final long question;
+  private final @Nullable String site;
   private final ServiceSurvey survey;
   private final AddressServices finder;
   private final NameLookup names;
   private final IdentityHashMap<List<Service>, ServiceIndex> indexes = new IdentityHashMap<>();
 
-  Inquiry(long question, ServiceSurvey survey, AddressServices finder, NameLookup names) {
+  Inquiry(long question, Situation now) {
     this.question = question;
-    this.survey = survey;
-    this.finder = finder;
-    this.names = names;
+    this.site = now.drains().siteName();
+    this.survey = now.survey();
+    this.finder = now.readiness().finder();
+    this.names = now.sources().names();
   }
 
   /**
@@ -89,6 +96,14 @@ final class Inquiry {
    * @param taking likewise
    */
   Findings compare(@Nullable Peer leaving, @Nullable Peer taking, Set<InetAddress> addresses) {
+    return compare(leaving, taking, addresses, Depth.CONNECTIONS);
+  }
+
+  private Findings compare(
+      @Nullable Peer leaving,
+      @Nullable Peer taking,
+      Set<InetAddress> addresses,
+      Depth betweenSites) {
     if (!canTell(leaving) || !canTell(taking)) {
       return Findings.NONE;
     }
@@ -101,9 +116,11 @@ final class Inquiry {
       return Findings.NONE;
     }
     ServiceIndex there = services(taking);
+    Depth depth = Objects.equals(site(leaving), site(taking)) ? Depth.SERVERS : betweenSites;
     return there == null
         ? new Findings(List.of(), List.of(name(taking)))
-        : new Findings(ServiceComparison.losses(moving, name(taking), there, names), List.of());
+        : new Findings(
+            ServiceComparison.losses(moving, name(taking), there, depth, names), List.of());
   }
 
   /**
@@ -125,6 +142,15 @@ final class Inquiry {
         List.of(
             stranded(leaving, null, taking.onlyAt(leaving, listed)),
             compare(leaving, null, taking.addresses())));
+  }
+
+  /** The same for an address that this director begins to announce beside a peer. */
+  Findings compareJoin(Peer serving, InetAddress address) {
+    return compare(serving, null, Set.of(address), Depth.SERVICES);
+  }
+
+  private @Nullable String site(@Nullable Peer director) {
+    return director == null || director.summary() == null ? site : director.summary().site();
   }
 
   /** Incomplete until a peer that can tell has answered. */
@@ -154,21 +180,34 @@ final class Inquiry {
    * Single servers that it lacks weigh less than a whole service.
    */
   boolean servesMore(Group leaving, Peer taking) {
-    ServiceIndex here = services(null);
+    return leaving.lackingAt(taking).isEmpty() && servesMore(null, taking, leaving.addresses());
+  }
+
+  /** The same of any two directors; null: this one. */
+  boolean servesMore(@Nullable Peer leaving, @Nullable Peer taking, Set<InetAddress> addresses) {
+    ServiceIndex here = services(leaving);
     ServiceIndex there = services(taking);
-    if (here == null || there == null || !leaving.lackingAt(taking).isEmpty()) {
+    if (here == null || there == null) {
       return false;
     }
     boolean more = false;
-    for (Service ours : here.of(leaving.addresses(), finder)) {
-      Service theirs = there.get(ours.key());
-      boolean served = theirs != null && theirs.forwarded() && theirs.quorum();
-      if (ours.quorum() && !served) {
+    for (Service ours : here.of(addresses, finder)) {
+      boolean served = isServed(there.get(ours.key()));
+      boolean servedNow = ours.forwarded() && ours.quorum();
+      if (servedNow && !served) {
         return false;
       }
-      more |= served && !ours.quorum();
+      more |= served && !servedNow;
     }
     return more;
+  }
+
+  /** Servers that are only presumed alive do not make a director the better one. */
+  private static boolean isServed(@Nullable Service service) {
+    return service != null
+        && service.forwarded()
+        && service.quorum()
+        && service.servers().stream().anyMatch(s -> s.up() && !s.presumed());
   }
 
   /** Whether clients of one of these addresses come to a service. */
@@ -191,7 +230,7 @@ final class Inquiry {
       return indexes.computeIfAbsent(survey.all(), ServiceIndex::new);
     }
     ServiceHealth health = health(director);
-    return health != null && health.answers().contains(question)
+    return health != null && (question == ANY || health.answers().contains(question))
         ? indexes.computeIfAbsent(health.services(), ServiceIndex::new)
         : null;
   }

@@ -1,6 +1,7 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
+import dev.sluice.director.port.Effect.MoveInstances.Move;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.List;
@@ -78,6 +79,14 @@ record Plan(
     List<Group> serving =
         groups.stream().filter(g -> known.contains(g) || g.in(states).terms() > g.terms()).toList();
     return new Plan(direction, preparation, groups, serving, drain, connections, addresses);
+  }
+
+  Move move() {
+    return switch (direction) {
+      case LEAVE -> Move.LEAVE;
+      case GIVE_WAY -> Move.GIVE_WAY;
+      case COME_BACK -> Move.COME_BACK;
+    };
   }
 
   boolean comesBack() {

@@ -19,17 +19,29 @@ final class ServiceComparison {
 
   private ServiceComparison() {}
 
+  /** What the successor must have. Another site may have servers of its own. */
+  enum Depth {
+    /** Each service, with its quorum. */
+    SERVICES,
+    /** Also the servers that have connections. */
+    CONNECTIONS,
+    /** Also those that get new clients, and no other one that it cannot vouch for. */
+    SERVERS
+  }
+
   /**
    * The losses, a sentence part each. A fault that both directors share is none.
    *
    * @param successor the name of the director that takes the services
+   * @param depth how much of a service is compared
    */
   static List<String> losses(
-      List<Service> leaving, String successor, ServiceIndex there, NameLookup names) {
+      List<Service> leaving, String successor, ServiceIndex there, Depth depth, NameLookup names) {
     String place = successor.equals(THIS_DIRECTOR) ? "here" : "there";
     List<String> losses = new ArrayList<>();
     for (Service here : leaving) {
-      String loss = here.forwarded() ? loss(here, there.get(here.key()), place, names) : null;
+      String loss =
+          here.forwarded() ? loss(here, there.get(here.key()), depth, place, names) : null;
       if (loss != null) {
         losses.add(successor + " " + loss);
       }
@@ -38,9 +50,10 @@ final class ServiceComparison {
   }
 
   private static @Nullable String loss(
-      Service here, @Nullable Service there, String place, NameLookup names) {
+      Service here, @Nullable Service there, Depth depth, String place, NameLookup names) {
     List<Server> living = here.servers().stream().filter(Server::up).toList();
-    List<Server> busy = living.stream().filter(Server::busy).toList();
+    boolean same = depth == Depth.SERVERS && here.quorum();
+    List<Server> busy = living.stream().filter(s -> s.busy() || (same && s.scheduled())).toList();
     if (there == null) {
       return here.quorum() || !busy.isEmpty() ? "has no service " + names.label(here.key()) : null;
     }
@@ -53,29 +66,59 @@ final class ServiceComparison {
           + names.label(here.key())
           + (servers == null ? "" : ": " + servers);
     }
+    if (depth == Depth.SERVICES) {
+      return null;
+    }
     String servers = lacking(busy, there, place, names);
     if (servers != null) {
       return "would break connections of " + names.label(here.key()) + ": " + servers;
     }
-    List<String> unchecked = unchecked(here, there, names);
+    List<String> unknown = same ? onlyAtSuccessor(here, there, names) : List.of();
+    if (!unknown.isEmpty()) {
+      return "would send clients of "
+          + names.label(here.key())
+          + " to "
+          + some(unknown, ", ")
+          + ", which it does not check and the other director does not have";
+    }
+    List<String> unchecked = unchecked(here, there, same, names);
     return unchecked.isEmpty()
         ? null
         : "has no check result yet for " + some(unchecked, ", ") + " of " + names.label(here.key());
   }
 
+  private static List<String> onlyAtSuccessor(Service here, Service there, NameLookup names) {
+    Set<ServiceTable.RealKey> known =
+        here.servers().stream().map(Server::key).collect(Collectors.toSet());
+    return there.servers().stream()
+        .filter(s -> s.scheduled() && s.unchecked() && !known.contains(s.key()))
+        .map(s -> names.label(here.key(), s.key()))
+        .toList();
+  }
+
   /**
    * The servers that clients would depend on, and that the successor only presumes to be up, as
    * after a start or a reload: those with connections, or all if none has passed its checks there.
+   *
+   * @param same also each one that it would schedule, unless the leaving director presumes it, too
    */
-  private static List<String> unchecked(Service here, Service there, NameLookup names) {
+  private static List<String> unchecked(
+      Service here, Service there, boolean same, NameLookup names) {
     boolean all = isProven(here) && !isProven(there);
     Set<ServiceTable.RealKey> needed =
         here.servers().stream()
             .filter(server -> server.up() && (all || server.busy()))
             .map(Server::key)
             .collect(Collectors.toSet());
+    Set<ServiceTable.RealKey> presumed =
+        here.servers().stream()
+            .filter(Server::presumed)
+            .map(Server::key)
+            .collect(Collectors.toSet());
     return there.servers().stream()
-        .filter(server -> server.presumed() && needed.contains(server.key()))
+        .filter(Server::presumed)
+        .filter(
+            s -> needed.contains(s.key()) || (same && s.scheduled() && !presumed.contains(s.key())))
         .map(server -> names.label(here.key(), server.key()))
         .toList();
   }

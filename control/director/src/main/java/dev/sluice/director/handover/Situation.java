@@ -121,7 +121,24 @@ public record Situation(
 
   /** The peers that tell of themselves. */
   List<InetAddress> heard() {
-    return peers.all().stream().filter(p -> p.summary() != null).map(Peer::address).toList();
+    return peersThat(_ -> true);
+  }
+
+  List<InetAddress> peersThat(Predicate<DirectorSummary> say) {
+    return peers.all().stream()
+        .filter(peer -> peer.summary() != null && say.test(peer.summary()))
+        .map(Peer::address)
+        .toList();
+  }
+
+  /** The peers that have not confirmed a plan's order about a site. */
+  List<InetAddress> unconfirmed(Plan plan) {
+    List<InetAddress> all = new ArrayList<>();
+    if (plan.drain() instanceof Plan.OfSite(String site)) {
+      peers.all().forEach(peer -> all.add(peer.address()));
+      all.removeAll(peersThat(peer -> peer.orders().drained(site) != plan.comesBack()));
+    }
+    return all;
   }
 
   /** Until when a plan waits for providers to move the floating addresses of its instances. */

@@ -179,7 +179,7 @@ public final class PlaneState {
 
   /** Whether nothing keeps any service from being forwarded. */
   public boolean forwardsAll() {
-    return loader.isOpen() && faults.isEmpty() && refused.isEmpty();
+    return loader.isOpen() && faults.isEmpty() && refused.isEmpty() && obstacles.isEmpty();
   }
 
   /** Why the plane is on none of the interfaces that an address needs; null: it is on one. */
@@ -227,7 +227,16 @@ public final class PlaneState {
     if (!took(service)) {
       return "the plane does not have " + service;
     }
+    Diagnosis obstacle = obstacle(service);
+    if (obstacle != null) {
+      return obstacle.fact();
+    }
     return refusal.isEmpty() ? null : "the forwarding plane still uses an older table: " + refusal;
+  }
+
+  /** The setting of this machine that would fail a service's clients; null: there is none. */
+  public @Nullable Diagnosis obstacle(VirtualServer.Key service) {
+    return obstacles.get(service);
   }
 
   /** Whether a service of the last table was supported, and had room. */

@@ -36,10 +36,21 @@ public sealed interface Input {
    *
    * @param drainedSince of {@code drain director}; null: there was none
    * @param switchovers the instances that VRRP is told to start as standing back
+   * @param returning after {@code drain director --until-restart}, the instances that it handed
+   *     over; null: there was no such order
    */
   record Restored(
-      @Nullable Instant drainedSince, SiteOrders siteOrders, Map<String, Instant> switchovers)
-      implements Input {}
+      @Nullable Instant drainedSince,
+      SiteOrders siteOrders,
+      Map<String, Instant> switchovers,
+      @Nullable Set<String> returning)
+      implements Input {
+    /** Of orders that last until an operator ends them. */
+    public Restored(
+        @Nullable Instant drainedSince, SiteOrders siteOrders, Map<String, Instant> switchovers) {
+      this(drainedSince, siteOrders, switchovers, null);
+    }
+  }
 
   /**
    * A start or a reload.

@@ -21,6 +21,8 @@ public enum Hold {
   /** The plane lacks a service, or has refused its table. */
   TABLE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, HANDOVER),
 
+  /** A setting of this machine, such as IP forwarding, would fail a service's clients. */
+  MACHINE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, HANDOVER),
   /** No server has passed its checks since the start. */
   FIRST_CHECK(ANNOUNCE, SITE_HEALTH),
 

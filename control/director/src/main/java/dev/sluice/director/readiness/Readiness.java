@@ -16,6 +16,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.ServiceHealth;
 import dev.sluice.vrrp.VrrpHolds;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The holds of each address. {@link Hold} says which of them count for what. */
@@ -45,6 +47,9 @@ public final class Readiness {
   private long version = -1;
   private Map<InetAddress, String> bars = Map.of();
   private Map<InetAddress, String> unforwarded = Map.of();
+
+  /** Those of them that only {@link Hold#MACHINE} holds back, with the remedy. */
+  private final Map<InetAddress, String> obstructed = new HashMap<>();
 
   /** Connects the parts. */
   public Readiness(
@@ -129,6 +134,11 @@ public final class Readiness {
     List<Held> all = new ArrayList<>();
     all.add(new Held(Hold.PLANE, announced ? AddressConditions.plane(placement) : plane(address)));
     all.add(new Held(Hold.TABLE, AddressConditions.table(its, plane.refusal(), names)));
+    its.stream()
+        .flatMap(service -> Stream.ofNullable(plane.obstacle(service.key())))
+        .findFirst()
+        .map(why -> new Condition("machine", Effect.WEAKENS, why.fact(), why.remedy()))
+        .ifPresent(condition -> all.add(new Held(Hold.MACHINE, condition)));
     Condition quorum = AddressConditions.quorum(its, quorumOfAll, names);
     all.add(new Held(quorum.effect() == Effect.WAITS ? Hold.FIRST_CHECK : Hold.QUORUM, quorum));
     String site = drains.siteName();
@@ -197,6 +207,7 @@ public final class Readiness {
       bars = kubernetes.bars();
       version = services.version();
       Map<InetAddress, String> found = new HashMap<>(bars);
+      obstructed.clear();
       // While the plane is loaded VRRP waits for it, and the peers are not in step with us.
       if (!plane.forwardsAll() && !loader.isAwaited()) {
         of(addresses.owners().shared(), Purpose.PREEMPT)
@@ -204,7 +215,12 @@ public final class Readiness {
                 holds.stream()
                     .filter(held -> held.isActive() && !waits.active().contains(held.hold()))
                     .findFirst()
-                    .ifPresent(held -> found.put(address, held.reason())));
+                    .ifPresent(held -> {
+                      if (found.put(address, held.reason()) == null
+                          && held.hold() == Hold.MACHINE) {
+                        obstructed.put(address, held.condition().remedy());
+                      }
+                    }));
       }
       if (!found.equals(unforwarded)) {
         unforwarded = Map.copyOf(found);
@@ -218,7 +234,7 @@ public final class Readiness {
     String bar = kubernetes.bars().get(address);
     return bar != null && (plane.forwardsAll() || !loader.isWanted())
         ? kubernetes.remedy(address)
-        : "";
+        : obstructed.getOrDefault(address, "");
   }
 
   /** What keeps VRRP's instances from becoming MASTER. */
@@ -230,7 +246,33 @@ public final class Readiness {
         loader.reading(),
         failure == null ? "" : failure.fact(),
         waits.beforePreempting(),
-        loader.isWanted() ? unforwarded() : kubernetes.bars());
+        loader.isWanted() ? barred() : kubernetes.bars());
+  }
+
+  /** An obstacle is no reason to leave an address to peers that cannot forward it either. */
+  private Map<InetAddress, String> barred() {
+    Map<InetAddress, String> all = unforwarded();
+    if (obstructed.isEmpty()) {
+      return all;
+    }
+    List<ServiceHealth> others =
+        peers.all().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .flatMap(summary -> Stream.ofNullable(summary.health()))
+            .toList();
+    Map<InetAddress, String> rest = new HashMap<>(all);
+    obstructed.keySet().stream()
+        .filter(
+            a -> !others.isEmpty() && others.stream().allMatch(o -> o.unforwarded().contains(a)))
+        .forEach(rest::remove);
+    return rest;
+  }
+
+  /**
+   * Whether a director that has started waits for nothing that its peers or its checks may tell.
+   */
+  public boolean hasCaughtUp() {
+    return isReady() && !waits.holdsBack(Purpose.PREEMPT);
   }
 
   /** Whether the start is complete. A plane that has failed is not waited for. */

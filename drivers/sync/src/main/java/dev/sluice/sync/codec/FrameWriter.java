@@ -152,11 +152,15 @@ public final class FrameWriter {
               .toList();
       int length = addresses.stream().mapToInt(address -> 1 + address.length).sum();
       ByteBuffer frame =
-          begin(FrameFormat.ROUTER, 3 + length)
+          begin(FrameFormat.ROUTER, 3 + length + (router.fullPriority() == 0 ? 0 : 2))
               .put((byte) router.id())
               .put((byte) FrameFormat.number(router.state()))
               .put((byte) router.priority());
       addresses.forEach(address -> frame.put((byte) address.length).put(address));
+      if (router.fullPriority() != 0) {
+        // As an address of one byte, which older versions pass over.
+        frame.put((byte) 1).put((byte) router.fullPriority());
+      }
     }
   }
 

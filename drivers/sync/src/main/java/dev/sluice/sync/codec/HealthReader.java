@@ -116,7 +116,9 @@ final class HealthReader {
                 new RealKey(address, port),
                 (state & FrameFormat.UP) != 0,
                 (state & FrameFormat.BUSY) != 0,
-                (state & FrameFormat.PRESUMED) != 0));
+                (state & FrameFormat.PRESUMED) != 0,
+                (state & FrameFormat.SCHEDULED) != 0,
+                (state & FrameFormat.UNCHECKED) != 0));
       }
     }
   }

@@ -147,11 +147,16 @@ final class SummaryReader {
     int id = body.get() & 0xff;
     State state = FrameFormat.state(body.get() & 0xff);
     int priority = body.get() & 0xff;
+    int fullPriority = 0;
     List<InetAddress> addresses = new ArrayList<>();
     while (body.hasRemaining()) {
       int length = body.get() & 0xff;
       if (length > body.remaining()) {
         throw new ProtocolException("it sent an address that is cut off");
+      }
+      if (length == 1) {
+        fullPriority = body.get() & 0xff;
+        continue;
       }
       InetAddress address = FrameReader.address(body, length);
       if (address != null) {
@@ -159,7 +164,7 @@ final class SummaryReader {
       }
     }
     if (state != null) {
-      routers.add(new Router(id, state, priority, addresses));
+      routers.add(new Router(id, state, priority, addresses, fullPriority));
     }
   }
 

@@ -21,6 +21,7 @@ import java.util.Objects;
  * advert 0 of another router ....................... ignored and counted; strict: timer = skew
  * advert not lower, nopreempt, preempt delay runs .. interval learned, timer restarted
  * advert lower, an operator's order to stand back .. the same
+ * advert lower, we would fail its clients .......... the same
  * advert lower, we are barred ...................... the same; all timers go by priority 1
  * a hold begins while the timer runs ............... as if it had been there at the last advert
  * the same, lower than the living master's ......... the first one does not shorten the timer
@@ -133,9 +134,11 @@ final class BackupRules {
   }
 
   private static String words(InstanceState state, Judgement judgement) {
-    return judgement == Judgement.BARRED
-        ? judgement.words + state.holds().barWords()
-        : judgement.words;
+    return switch (judgement) {
+      case BARRED -> judgement.words + state.holds().barWords();
+      case UNFIT -> judgement.words + state.holds().unfit();
+      default -> judgement.words;
+    };
   }
 
   /**
@@ -229,7 +232,8 @@ final class BackupRules {
             && state.awaitsConnections()
             && (delays.connectionsAtNanos() == VrrpTimers.NONE
                 || state.awaitsPlane()
-                || state.barred())
+                || state.barred()
+                || state.holds().unfit() != null)
         ? new Delays(delays.preemptAtNanos(), now + state.connectionsWaitNanos())
         : delays;
   }
@@ -251,9 +255,10 @@ final class BackupRules {
         && (delays.preemptAtNanos() == VrrpTimers.NONE || now < delays.preemptAtNanos())) {
       return Judgement.DELAYED;
     }
-    return state.awaitsConnections() && now < delays.connectionsAtNanos()
-        ? Judgement.UNPREPARED
-        : Judgement.LOWER;
+    if (state.awaitsConnections() && now < delays.connectionsAtNanos()) {
+      return Judgement.UNPREPARED;
+    }
+    return state.holds().unfit() != null ? Judgement.UNFIT : Judgement.LOWER;
   }
 
   private InstanceState decided(InstanceState state, long now, String what, Phase.Backup backup) {

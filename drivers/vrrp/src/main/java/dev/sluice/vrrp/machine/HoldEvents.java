@@ -27,6 +27,10 @@ public final class HoldEvents {
     if (!Objects.equals(reason, state.holds().unforwarded())) {
       events.add(new MachineEvent.Unforwarded(reason));
     }
+    String unfit = holds.unfit().get(instance.name());
+    if (!Objects.equals(unfit, state.holds().unfit())) {
+      events.add(new MachineEvent.Unfit(unfit));
+    }
     long wait = need == null ? 0 : holds.connectionsWait().toNanos();
     if (wait != state.connectionsWaitNanos()) {
       events.add(new MachineEvent.ConnectionsAwaited(wait));

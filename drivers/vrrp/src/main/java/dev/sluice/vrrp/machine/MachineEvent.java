@@ -52,6 +52,9 @@ public sealed interface MachineEvent {
    */
   record Unforwarded(@Nullable String what) implements MachineEvent {}
 
+  /** Why a living master stays whatever its priority; null: there is no such reason any more. */
+  record Unfit(@Nullable String why) implements MachineEvent {}
+
   /** Whether {@link Unforwarded} bars a member of the sync group, and so all of them. */
   record GroupBarred(boolean barred) implements MachineEvent {}
 

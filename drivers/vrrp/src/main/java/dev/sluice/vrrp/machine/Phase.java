@@ -183,6 +183,7 @@ public sealed interface Phase {
     NOPREEMPT("has the lower priority, and stays because of nopreempt"),
     ORDERED("has the lower priority, and stays because this router is on standby (switchover)"),
     BARRED("has the lower priority, and stays because "),
+    UNFIT("has the lower priority, and stays because "),
     DELAYED("has the lower priority: we take over after preempt_delay"),
     UNPREPARED(
         "has the lower priority: we take over once its connections are in sync and"

@@ -1,0 +1,45 @@
+package dev.sluice.director;
+
+import dev.sluice.director.peer.PeerProblems;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.ServiceHealth;
+import java.util.List;
+import java.util.Set;
+
+/** What a director tells its peers. */
+final class OwnSummary {
+  private OwnSummary() {}
+
+  static DirectorSummary of(
+      Parts parts, String hostName, PeerProblems problems, boolean handsOver, boolean stopping) {
+    Set<Long> questions = parts.survey().questions();
+    long asked = parts.handover().question();
+    return new DirectorSummary(
+        hostName,
+        handsOver,
+        parts.sharing().follows(),
+        parts.instances().routers(),
+        parts.announcements().offered(),
+        parts.tables().told(),
+        parts.drains().siteName(),
+        parts.drains().orders(),
+        new ServiceHealth(
+            parts.readiness().unforwarded().keySet(),
+            asked != 0 ? asked : parts.fitness().question(),
+            questions,
+            questions.isEmpty() ? List.of() : parts.survey().all()),
+        parts.handover().notice(),
+        parts.servers().use(),
+        parts.standing().get(),
+        new PeerReport(
+            problems.version(),
+            problems.sentences(),
+            problems.count(),
+            problems.lines(),
+            parts.drift().told(),
+            parts.quorums().told(),
+            stopping ? null : parts.kubernetes().told()),
+        parts.shared().told());
+  }
+}

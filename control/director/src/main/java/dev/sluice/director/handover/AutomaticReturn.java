@@ -1,0 +1,96 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Order;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Ends {@code drain director --until-restart}: orders the undrain until it is not refused. */
+public final class AutomaticReturn {
+  /** Nobody waits for its answer. */
+  static final Input.Ordered ORDER =
+      new Input.Ordered(
+          Long.MIN_VALUE,
+          new Order.DrainDirector(
+              new DirectorOrder(true, false, true, false, "the restarted daemon")));
+
+  private static final long RETRY_NANOS = 5 * Moment.SECOND;
+
+  private final Situation now;
+
+  /** Null: there is nothing to end. */
+  private @Nullable Set<String> instances;
+
+  private long dueAt;
+  private @Nullable String refusal;
+
+  AutomaticReturn(Situation now) {
+    this.now = now;
+  }
+
+  /** Takes what the daemon before has handed over. */
+  public void on(Input.Restored restored) {
+    instances = restored.returning();
+  }
+
+  /** An operator's order has taken the place of this one. */
+  void cancel() {
+    instances = null;
+    refusal = null;
+  }
+
+  boolean isDue(Moment time) {
+    if (instances == null || time.nanos() < dueAt || !now.instances().isCurrent()) {
+      return false;
+    }
+    List<Group> groups = groups();
+    if (groups.isEmpty() && now.drains().directorSince() == null) {
+      cancel();
+      return false;
+    }
+    return now.readiness().hasCaughtUp()
+        && groups.stream()
+            .flatMap(group -> group.members().stream())
+            .allMatch(AutomaticReturn::hasListened);
+  }
+
+  /** Only then is it known whose clients it would take. */
+  private static boolean hasListened(Instance instance) {
+    return instance.master() != null || instance.state() == VrrpState.FAULT;
+  }
+
+  /** The groups that come back; any other one stays on standby. */
+  List<Group> groups() {
+    Set<String> names = Objects.requireNonNullElse(instances, Set.of());
+    return now.groups().stream()
+        .filter(group -> group.standsBack() && !Collections.disjoint(group.names(), names))
+        .toList();
+  }
+
+  /** An attempt has been refused. */
+  void refused(Order.Outcome outcome, Moment time) {
+    dueAt = time.nanos() + RETRY_NANOS;
+    refusal = outcome instanceof Order.Drained(DirectorAnswer answer) ? answer.reason() : null;
+  }
+
+  /** Why this director is still on standby. */
+  public List<Problem> problems() {
+    return refusal == null
+        ? List.of()
+        : List.of(
+            ProblemCode.DIRECTOR_UNFIT.of(
+                Subject.DIRECTOR,
+                "'undrain director' after the restart is refused, and is tried again: " + refusal));
+  }
+}

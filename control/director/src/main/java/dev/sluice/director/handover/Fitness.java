@@ -1,0 +1,247 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.announce.Condition;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Options;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.ServiceHealth;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.sync.SyncSnapshot.Stage;
+import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the test of a planned handover to the moves that nobody orders: a preemption, and the
+ * start of an announcement. This director takes no clients from a peer if it would fail them.
+ *
+ * <p>It asks the peers for their services for as long as it wants one of their addresses. VRRP is
+ * only told to leave a living master in place, so no other takeover is delayed.
+ */
+public final class Fitness {
+  /** Peers count their connections only for a new question. */
+  private static final long ASK_AGAIN_NANOS = 15 * Moment.SECOND;
+
+  /** First checks and a reload of all directors take a moment, which is no problem. */
+  private static final long PATIENCE_NANOS = 5 * Moment.SECOND;
+
+  private final Situation now;
+  private final Claims claims;
+  private final boolean forwards;
+  private long questions;
+  private long question;
+  private long askedAt;
+
+  /** The last answer of each peer. It outlasts the link: a master may stay without sync. */
+  private final Map<InetAddress, Peer> answers = new HashMap<>();
+
+  private Map<Claim, Long> claimedSince = Map.of();
+  private @Nullable Basis basis;
+  private Map<Claim, String> losses = Map.of();
+  private final Map<Subject, Long> unfitSince = new HashMap<>();
+  private List<Problem> problems = List.of();
+
+  /** What {@link #losses} was computed from. */
+  private record Basis(long services, List<Claim> claims, List<DirectorSummary> answers) {}
+
+  /**
+   * Begins without a question.
+   *
+   * @param seed as for {@link Handover}
+   */
+  public Fitness(Situation now, Options options, long seed) {
+    this.now = now;
+    this.claims = new Claims(now);
+    this.forwards = options.services() && options.plane() != Options.PlanePolicy.NEVER;
+    this.questions = seed ^ Long.MIN_VALUE;
+  }
+
+  /**
+   * Holds back what would fail clients; the director's tick of each second is soon enough for the
+   * time limits.
+   *
+   * @param asked a handover's question, which the peers hear in place of ours; 0: none
+   */
+  public void reconcile(long asked, Moment time) {
+    boolean runs = forwards && now.peers().runs();
+    List<Claim> wanted = runs ? claims.find() : List.of();
+    boolean asks = !wanted.isEmpty() || (runs && now.services().wantsVerdicts());
+    if (!asks && question == 0) {
+      return;
+    }
+    listen(asked != 0 ? asked : question);
+    ask(asks, time);
+    if (claimedSince.isEmpty() && !wanted.isEmpty()) {
+      now.services().tryPresumed();
+    }
+    Map<Claim, Long> since = new HashMap<>();
+    wanted.forEach(claim -> since.put(claim, claimedSince.getOrDefault(claim, time.nanos())));
+    claimedSince = since;
+    compare(wanted);
+    holdBack(wanted, time);
+    report(time);
+  }
+
+  private void listen(long number) {
+    for (Peer peer : now.peers().all()) {
+      ServiceHealth health = Inquiry.health(peer);
+      // One that is not in step may still be loading its plane.
+      if (health != null
+          && health.answers().contains(number)
+          && peer.taking().stage() == Stage.IN_STEP) {
+        answers.put(peer.address(), peer);
+      }
+    }
+  }
+
+  private void ask(boolean asks, Moment time) {
+    if (!asks) {
+      question = 0;
+      answers.clear();
+    } else if (question == 0 || time.nanos() - askedAt >= ASK_AGAIN_NANOS) {
+      questions = questions == -1 ? 1 : questions + 1;
+      question = questions;
+      askedAt = time.nanos();
+    }
+  }
+
+  private void compare(List<Claim> wanted) {
+    var next =
+        new Basis(
+            now.services().version(),
+            wanted,
+            answers.values().stream().map(peer -> Objects.requireNonNull(peer.summary())).toList());
+    if (next.equals(basis)) {
+      return;
+    }
+    basis = next;
+    var inquiry = new Inquiry(Inquiry.ANY, now);
+    if (now.services().wantsVerdicts()) {
+      adoptVerdicts(inquiry);
+    }
+    Set<InetAddress> listed = new Group(now.instances().all()).addresses();
+    losses = new LinkedHashMap<>();
+    for (Claim claim : wanted) {
+      Peer holder = answers.get(claim.peer());
+      if (holder != null && !inquiry.servesMore(holder, null, claim.addresses())) {
+        Inquiry.Findings found =
+            switch (claim) {
+              case Claim.Preemption p -> inquiry.compareReturn(holder, p.group(), listed);
+              case Claim.Announcement a -> inquiry.compareJoin(holder, a.address());
+            };
+        if (!found.losses().isEmpty()) {
+          losses.put(claim, ServiceComparison.some(found.losses(), "; "));
+        }
+      }
+    }
+  }
+
+  /** Another site may well reach other servers. */
+  private void adoptVerdicts(Inquiry inquiry) {
+    List<ServiceHealth.Service> served = new ArrayList<>();
+    for (Peer peer : now.peers().all()) {
+      ServiceHealth health = Inquiry.health(peer);
+      if (health != null
+          && peer.equals(answers.get(peer.address()))
+          && Objects.equals(peer.site(), now.drains().siteName())) {
+        Set<InetAddress> addresses = claims.servedBy(peer);
+        health.services().stream()
+            .filter(s -> s.forwarded() && inquiry.isOf(s.key(), addresses))
+            .forEach(served::add);
+      }
+    }
+    now.services().adoptVerdicts(served);
+  }
+
+  private void holdBack(List<Claim> wanted, Moment time) {
+    Map<String, String> instances = new HashMap<>();
+    Map<InetAddress, Condition> addresses = new HashMap<>();
+    for (Claim claim : wanted) {
+      Condition why = condition(claim, time);
+      if (why != null) {
+        switch (claim) {
+          case Claim.Preemption p ->
+              p.group().members().stream()
+                  .map(Instance::name)
+                  .forEach(name -> instances.put(name, why.text()));
+          case Claim.Announcement a -> addresses.putIfAbsent(a.address(), why);
+        }
+      }
+    }
+    now.instances().holdBack(instances);
+    now.announcements().holdBack(addresses);
+  }
+
+  /** Null: nothing speaks against the claim. */
+  private @Nullable Condition condition(Claim claim, Moment time) {
+    String loss = losses.get(claim);
+    if (loss != null) {
+      // Then the route is there as a last resort, should the peer die.
+      boolean lasts = hasLasted(claim.subject(), time);
+      return new Condition(
+          "fitness",
+          lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
+          loss,
+          ProblemCode.DIRECTOR_UNFIT.remedy());
+    }
+    long waited = time.nanos() - claimedSince.getOrDefault(claim, 0L);
+    return answers.containsKey(claim.peer()) || waited >= now.peers().syncWait().toNanos()
+        ? null
+        : new Condition(
+            "fitness",
+            Condition.Effect.WAITS,
+            "the services of "
+                + Addresses.text(claim.peer())
+                + " have not been compared with ours yet");
+  }
+
+  private boolean hasLasted(Subject subject, Moment time) {
+    return time.nanos() - unfitSince.getOrDefault(subject, time.nanos()) >= PATIENCE_NANOS;
+  }
+
+  /** A degraded announcement, and an instance that cannot forward, are problems of their own. */
+  private void report(Moment time) {
+    unfitSince
+        .keySet()
+        .retainAll(losses.keySet().stream().map(Claim::subject).collect(Collectors.toSet()));
+    List<Problem> all = new ArrayList<>();
+    losses.forEach((claim, loss) -> {
+      unfitSince.putIfAbsent(claim.subject(), time.nanos());
+      if (claim instanceof Claim.Preemption(InetAddress peer, Group group)
+          && hasLasted(claim.subject(), time)
+          && group.members().stream().allMatch(i -> now.instances().unforwarded(i) == null)) {
+        all.add(
+            ProblemCode.DIRECTOR_UNFIT.of(
+                claim.subject(),
+                "%s does not preempt %s: %s"
+                    .formatted(
+                        String.join(", ", group.names()),
+                        Objects.requireNonNull(answers.get(peer)).label(),
+                        loss)));
+      }
+    });
+    problems = all;
+  }
+
+  /** The question that the peers are to answer; 0: none. */
+  public long question() {
+    return question;
+  }
+
+  /** The instances that stay BACKUP because they would fail clients. */
+  public List<Problem> problems() {
+    return problems;
+  }
+}
