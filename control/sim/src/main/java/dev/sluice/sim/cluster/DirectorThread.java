@@ -132,6 +132,7 @@ final class DirectorThread {
       } catch (IllegalArgumentException _) {
         return;
       }
+      observer.changed(machine, change, local);
       give(new Input.Overridden(made.overrides()));
       reconcile(_ -> {});
       machine.files.storeOverrides(made.overrides());

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +40,15 @@ public final class Machine {
   /** What a daemon with the block {@code kubernetes} knows of its cluster. */
   Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
 
+  /** Of a drain that ends with the next start, the instances that it moved; null: there is none. */
+  @Nullable Set<String> returning;
+
   private final int index;
   private final MachineSpec spec;
   private Setup setup;
   private boolean powered = true;
   private boolean restarts;
+  private boolean routes = true;
   private @Nullable Daemon daemon;
 
   Machine(Cluster cluster, int index, MachineSpec spec, SplittableRandom random) {
@@ -197,6 +202,21 @@ public final class Machine {
   /** Whether the kernel refuses to load a plane. */
   public void refusePlane(boolean refuses) {
     kernel.refusesPlane = refuses;
+  }
+
+  /** Switches IP forwarding on or off. */
+  public void routes(boolean on) {
+    routes = on;
+  }
+
+  /** Whether IP forwarding is on. */
+  public boolean routes() {
+    return routes;
+  }
+
+  /** Lets the next daemon end this director's drain, and take these instances back; null: not. */
+  public void returnAfterRestart(@Nullable Set<String> instances) {
+    returning = instances;
   }
 
   /** Whether state files cannot be written. */

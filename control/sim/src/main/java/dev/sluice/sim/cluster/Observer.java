@@ -1,6 +1,7 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.announce.provider.ProviderAnswer;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.lvs.connection.SharedConnection;
@@ -30,6 +31,9 @@ public interface Observer {
 
   /** An effect of the director, before it is carried out. */
   default void effect(Machine machine, Effect effect) {}
+
+  /** A director has applied an operator's runtime change; {@code local}: with {@code --local}. */
+  default void changed(Machine machine, ServiceChange change, boolean local) {}
 
   /** The director has nothing more to do at this moment. */
   default void settled(Machine machine) {}

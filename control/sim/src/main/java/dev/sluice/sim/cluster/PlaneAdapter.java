@@ -1,14 +1,18 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.ResetHold;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.sim.plane.MemoryPlane;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +24,11 @@ final class PlaneAdapter {
   private PlaneSpec spec = PlaneSpec.NONE;
   private ResetHold hold = ResetHold.NONE;
   private long contests;
+
+  /** The setting of IP forwarding as it was last read. */
+  private boolean routes = true;
+
+  private Map<VirtualServer.Key, Diagnosis> obstacles = Map.of();
 
   PlaneAdapter(Machine machine, DirectorThread director) {
     this.machine = machine;
@@ -38,6 +47,7 @@ final class PlaneAdapter {
       return;
     }
     plane = machine.kernel.openPlane();
+    routes = machine.routes();
     plane.configure(spec);
     holdResets(hold);
     director.give(new Input.PlaneOpened(false));
@@ -53,10 +63,27 @@ final class PlaneAdapter {
           if (daemon != null && daemon.director == director) {
             if (!director.thread.standsStill()) {
               get().tick();
+              if (routes != machine.routes()) {
+                routes = machine.routes();
+                director.thread.run(() -> reportObstacles(get().table()));
+              }
             }
             tickLater();
           }
         });
+  }
+
+  private void reportObstacles(ServiceTable table) {
+    Map<VirtualServer.Key, Diagnosis> found = new LinkedHashMap<>();
+    for (ServiceTable.Service service : table.services()) {
+      if (!routes && service.reals().stream().anyMatch(real -> real.method().translates())) {
+        found.put(service.key(), Diagnosis.of("IP forwarding is off"));
+      }
+    }
+    if (!found.equals(obstacles)) {
+      obstacles = found;
+      director.give(new Input.Obstacles(found));
+    }
   }
 
   MemoryPlane get() {
@@ -75,6 +102,7 @@ final class PlaneAdapter {
   }
 
   Input.TableApplied apply(ServiceTable table) {
+    reportObstacles(table);
     List<Plane.Unsupported> unsupported = get().unsupported(table);
     try {
       return new Input.TableApplied(unsupported, get().apply(table), "");

@@ -1,5 +1,6 @@
 package dev.sluice.sim.plane;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ForwardingPlane;
@@ -96,6 +97,17 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     if (store.isNews(entry)) {
       onChange.run();
     }
+  }
+
+  /** How packets reach a server that {@link #packet} has chosen. */
+  public ForwardingMethod method(VirtualServer.Key key, RealKey server) {
+    Service service = Objects.requireNonNull(services.get(key));
+    return Objects.requireNonNull(service.servers.get(server)).real.method();
+  }
+
+  /** Whether a server's reply with NAT or full NAT is translated for its client. */
+  public boolean reply(VirtualServer.Key key, InetAddress client, int port, RealKey from) {
+    return !refusesHooks && from.equals(serverOf(key, client, port));
   }
 
   /** Whether the connection has an entry. */

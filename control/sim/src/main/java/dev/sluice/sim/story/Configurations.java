@@ -122,7 +122,10 @@ public final class Configurations {
     }
     String site = layout.siteOf(file.director);
     if (!site.isEmpty()) {
-      String network = "network 10." + (site.equals(Layout.site(0)) ? 1 : 2) + ".0.0/16";
+      String network =
+          "network "
+              + Addresses.text(layout.host(site.equals(Layout.site(0)) ? 1 : 2, 0))
+              + (layout.has(Option.IPV6) ? "/32" : "/16");
       String borrowing = layout.has(Option.EAGER_BORROWING) ? "borrow_below 100%" : "";
       text.append(block("site " + site, network, "quorum 1", borrowing));
     }
@@ -162,7 +165,7 @@ public final class Configurations {
     return block(
         "virtual_server " + Addresses.text(Layout.MANAGED.address()) + " " + Layout.MANAGED.port(),
         "lb_algo wrr",
-        "lb_kind DR",
+        file.layout.has(Option.IPV6) ? "lb_kind TUN" : "lb_kind DR",
         "protocol TCP",
         servers.toString());
   }
@@ -198,7 +201,10 @@ public final class Configurations {
         layout.has(Option.VIRTUAL_MAC) ? "use_vmac" : "",
         layout.has(Option.UNICAST) ? block("unicast_peer", peers(file, "")) : "",
         block("track_interface", TRACKED),
-        block("virtual_ipaddress", Addresses.text(layout.virtualAddresses().get(index)) + "/24"));
+        block(
+            "virtual_ipaddress",
+            Addresses.text(layout.virtualAddresses().get(index))
+                + (layout.has(Option.IPV6) ? "/64" : "/24")));
   }
 
   private static String peers(File file, String keyword) {
@@ -217,17 +223,34 @@ public final class Configurations {
             block(
                 "real_server " + Addresses.text(layout.servers().get(i)) + " " + port,
                 layout.has(Option.INHIBIT_ON_FAILURE) ? "inhibit_on_failure" : "",
-                block("TCP_CHECK", "connect_timeout 2", "retry 0")));
+                block(
+                    "TCP_CHECK",
+                    "connect_timeout 2",
+                    layout.has(Option.RETRIES) ? "retry 3\ndelay_before_retry 1" : "retry 0")));
       }
     }
     return block(
         "virtual_server " + Addresses.text(address) + " " + port,
         "lb_algo " + (layout.has(Option.SLOPPY_TCP) ? "maglev" : "rr"),
-        "lb_kind " + (layout.kind() == Layout.Kind.SITES ? "TUN" : "DR"),
-        "protocol TCP",
+        "lb_kind " + method(layout),
+        "protocol " + layout.protocol().name(),
         "delay_loop 2",
-        layout.has(Option.HA_SUSPEND) ? "ha_suspend\nalpha" : "",
+        layout.has(Option.HA_SUSPEND) ? "ha_suspend" : "",
+        layout.has(Option.HA_SUSPEND) || layout.has(Option.ALPHA) ? "alpha" : "",
+        layout.has(Option.PERSISTENCE) ? "persistence_timeout 10" : "",
+        layout.has(Option.QUORUM_OF_TWO) ? "quorum 2" : "",
+        layout.has(Option.SORRY_SERVER)
+            ? "sorry_server " + Addresses.text(layout.host(1, 29)) + " " + port
+            : "",
         servers.toString());
+  }
+
+  private static String method(Layout layout) {
+    return switch (layout.kind()) {
+      case VRRP -> layout.has(Option.FULL_NAT) ? "FNAT" : layout.has(Option.NAT) ? "NAT" : "DR";
+      case ANNOUNCE -> "DR";
+      case SITES -> "TUN";
+    };
   }
 
   private static String block(String head, String... lines) {

@@ -19,10 +19,16 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
   /** The detail of a {@link Kind#POWER_CUT} after which the state directory is empty. */
   public static final int NEW_DISK = 1;
 
+  /** The detail of a {@link Kind#KILL} before which the director hands its clients over. */
+  public static final int UPGRADE = 1;
+
+  /** How long before the kill of an {@link #UPGRADE} that handover is ordered. */
+  public static final long HANDOVER_NANOS = 10 * Time.SECOND;
+
   /** What happens. In the words, D is the director and X the detail. */
   public enum Kind {
     POWER_CUT("D loses powerX", "D has power again"),
-    KILL("the daemon of D is killed", "the daemon of D starts"),
+    KILL("the daemon of D is killedX", "the daemon of D starts"),
     STOP("the daemon of D is stopped", "the daemon of D starts"),
     FREEZE("the daemon of D is frozen", "the daemon of D goes on"),
     SLOW_DIRECTOR("the director's thread on D stalls", "the director's thread on D goes on"),
@@ -45,6 +51,8 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     HOOKS_REFUSED("the plane of D attaches nowhere", "the plane of D can attach"),
     TABLES_REFUSED("the kernel of D refuses tables", "the kernel of D takes tables"),
     PLANE_REFUSED("the kernel of D loads no plane", "the kernel of D loads planes"),
+    /** NAT and full NAT need it. */
+    FORWARDING_OFF("IP forwarding is off on D", "IP forwarding is on on D"),
     DISK_FULL("the disk of D is full", "the disk of D has room"),
     /** The detail is the server. */
     SERVER_DIES("X dies", "X is back"),
@@ -54,6 +62,15 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     DRAIN_SERVER("X is drained", "X is undrained"),
     /** The same with {@code maintenance}. */
     MAINTAIN_SERVER("X goes into maintenance", "X is undrained"),
+    /** These two name no service, and so apply to all. */
+    DRAIN_ADDRESS("X is drained in all services", "X is undrained in all services"),
+    MAINTAIN_ADDRESS("X goes into maintenance in all services", "X is undrained in all services"),
+    REMOVE_REAL("remove real X", "add real X"),
+    WEIGHT_ZERO("X gets weight 0", "reset real X"),
+    /** These three are typed once, whatever the answer. */
+    DRAIN_KEEPING("on D: drain real X --keep 1", "X is undrained"),
+    LOCAL_DRAIN("on D: drain real X --local", "X is undrained"),
+    LOCAL_UNDRAIN("on D: undrain real X --local", "X is left as it is on D"),
     CLIENTS_LEAVE("name servers send new clients elsewhere", "new clients come again"),
     /** It goes on serving; the detail is the server. */
     SERVER_SHUTS_DOWN("X fails its checks", "X passes its checks"),
@@ -92,7 +109,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
 
     /** Whether an operator keeps new clients from a server that has some. */
     public boolean drainsServer() {
-      return this == DRAIN_SERVER || this == MAINTAIN_SERVER;
+      return this == DRAIN_SERVER
+          || this == MAINTAIN_SERVER
+          || this == DRAIN_ADDRESS
+          || this == MAINTAIN_ADDRESS;
     }
 
     /** Whether a new daemon starts at its end. */
@@ -123,6 +143,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
 
   public boolean is(Kind wanted, int of) {
     return kind == wanted && director == of;
+  }
+
+  public boolean isUpgrade() {
+    return kind == Kind.KILL && detail == UPGRADE;
   }
 
   /** Whether the director's state directory is lost by it. */
@@ -168,6 +192,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     String x =
         switch (kind) {
           case ONE_WAY -> Layout.name(detail);
+          case KILL -> isUpgrade() ? " for an upgrade" : "";
           case POWER_CUT -> losesDisk() ? " and its disk" : "";
           case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT ->
               Layout.managed(layout.servers().get(detail));
@@ -176,6 +201,13 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
               BLIND,
               DRAIN_SERVER,
               MAINTAIN_SERVER,
+              DRAIN_ADDRESS,
+              MAINTAIN_ADDRESS,
+              REMOVE_REAL,
+              WEIGHT_ZERO,
+              DRAIN_KEEPING,
+              LOCAL_DRAIN,
+              LOCAL_UNDRAIN,
               SERVER_SHUTS_DOWN ->
               detail == ALL_SERVERS ? "its servers" : Addresses.text(layout.servers().get(detail));
           case SWITCHOVER, DRAIN, DRAIN_SITE -> detail == FORCED ? " --force" : "";

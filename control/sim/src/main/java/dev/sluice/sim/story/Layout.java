@@ -23,6 +23,13 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
   private static final List<InetAddress> SITE_SERVERS =
       addresses("10.1.0.21", "10.2.0.21", "10.1.0.22", "10.2.0.22");
 
+  private static final List<InetAddress> VRRP_ADDRESSES_6 = addresses("fd00:1::100", "fd00:1::101");
+  private static final List<InetAddress> ANNOUNCED_6 = addresses("2001:db8::10");
+  private static final List<InetAddress> SERVERS_6 =
+      addresses("fd00:1::21", "fd00:1::22", "fd00:1::23");
+  private static final List<InetAddress> SITE_SERVERS_6 =
+      addresses("fd00:1::21", "fd00:2::21", "fd00:1::22", "fd00:2::22");
+
   /** How clients find a director. */
   public enum Kind {
     VRRP,
@@ -60,7 +67,21 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     /** Of {@link Kind#SITES}: a site borrows as soon as one of its own servers is down. */
     EAGER_BORROWING,
     /** Of {@link Kind#VRRP}: all directors are the site north, which name servers choose. */
-    SITE_BY_DNS
+    SITE_BY_DNS,
+    /** Of directors, clients and servers. */
+    IPV6,
+    UDP,
+    /** Of {@link Kind#VRRP}: the virtual address is the servers' gateway. */
+    NAT,
+    /** Of {@link Kind#VRRP}: the virtual address is the local address. */
+    FULL_NAT,
+    /** A check is retried three times, a second apart. */
+    RETRIES,
+    ALPHA,
+    PERSISTENCE,
+    /** One that never fails, and is not among {@link #servers}. */
+    SORRY_SERVER,
+    QUORUM_OF_TWO
   }
 
   public Layout {
@@ -104,17 +125,37 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
   /** A director's own address. */
   public InetAddress address(int director) {
     int network = kind == Kind.SITES ? 1 + director % 2 : 1;
-    return InetAddress.ofLiteral("10." + network + ".0." + (director + 1));
+    return host(network, director + 1);
+  }
+
+  InetAddress host(int network, int number) {
+    return InetAddress.ofLiteral(
+        has(Option.IPV6) ? "fd00:" + network + "::" + number : "10." + network + ".0." + number);
   }
 
   /** Each has a service on port 80. */
   public List<InetAddress> virtualAddresses() {
     return usesVrrp()
-        ? VRRP_ADDRESSES.subList(0, has(Option.SYNC_GROUP) || has(Option.CROSSED) ? 2 : 1)
-        : ANNOUNCED;
+        ? (has(Option.IPV6) ? VRRP_ADDRESSES_6 : VRRP_ADDRESSES)
+            .subList(0, has(Option.SYNC_GROUP) || has(Option.CROSSED) ? 2 : 1)
+        : has(Option.IPV6) ? ANNOUNCED_6 : ANNOUNCED;
   }
 
   /** The service that clients use at an address. */
+  public VirtualServer.Key serviceAt(InetAddress address) {
+    return new VirtualServer.Key(address, 80, protocol());
+  }
+
+  /** The service of {@link Fault.Kind#SERVICE_ADDED}. */
+  public VirtualServer.Key addedService() {
+    return new VirtualServer.Key(virtualAddresses().getLast(), 443, protocol());
+  }
+
+  Protocol protocol() {
+    return has(Option.UDP) ? Protocol.UDP : Protocol.TCP;
+  }
+
+  /** The TCP service on port 80 of an address. */
   public static VirtualServer.Key service(InetAddress address) {
     return new VirtualServer.Key(address, 80, Protocol.TCP);
   }
@@ -126,6 +167,9 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
 
   /** The real servers of each service. */
   public List<InetAddress> servers() {
+    if (has(Option.IPV6)) {
+      return kind == Kind.SITES ? SITE_SERVERS_6 : SERVERS_6;
+    }
     return kind == Kind.SITES ? SITE_SERVERS : SERVERS;
   }
 

@@ -43,7 +43,7 @@ public record Story(
    * and a slow answer, which a takeover may ask for again.
    */
   public long checksNanos() {
-    return 5 * Time.SECOND + 3 * answerNanos;
+    return (layout.has(Layout.Option.RETRIES) ? 14 : 5) * Time.SECOND + 3 * answerNanos;
   }
 
   /** From when on a director may not know yet what has become of a server; stalls prolong that. */

@@ -1,12 +1,12 @@
 package dev.sluice.sim.world;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Loss.Cause;
 import dev.sluice.vrrp.machine.Action;
@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,8 @@ public final class Clients implements Watcher {
   Clients(World world, SplittableRandom random) {
     this.world = world;
     this.random = random;
-    this.services = world.layout().virtualAddresses().stream().map(Layout::service).toList();
+    this.services =
+        world.layout().virtualAddresses().stream().map(world.layout()::serviceAt).toList();
     world.cluster().at(2 * Time.SECOND, this::arrive);
   }
 
@@ -62,7 +64,8 @@ public final class Clients implements Watcher {
   /** Whether new clients of an address, behind each gateway and on each path, get a server. */
   public boolean areServed(InetAddress address) {
     for (int i = 0; i < Math.max(Network.GATEWAYS, world.machines().size()); i++) {
-      var probe = new Connection(numbers++, i % Network.GATEWAYS, Layout.service(address));
+      var probe =
+          new Connection(numbers++, i % Network.GATEWAYS, world.layout().serviceAt(address));
       world.paths().use(probe);
       Machine via = world.paths().via(probe);
       if (via == null || !world.network().gateway(probe.gateway(), via) || !probe(probe, via)) {
@@ -74,11 +77,12 @@ public final class Clients implements Watcher {
 
   /** Whether a new client that was sent to this machine would get a server. */
   public boolean areServed(InetAddress address, Machine by) {
-    return probe(new Connection(numbers++, 0, Layout.service(address)), by);
+    return probe(new Connection(numbers++, 0, world.layout().serviceAt(address)), by);
   }
 
   private boolean probe(Connection probe, Machine via) {
     return probe.send(via, Segment.SYN) instanceof Verdict.Forwarded(var server)
+        && (via.routes() || !method(probe, via, server).translates())
         && world.network().server(via, server.address());
   }
 
@@ -147,17 +151,22 @@ public final class Clients implements Watcher {
     if (open.size() >= MOST_OPEN || haveLeft()) {
       return;
     }
-    var connection =
-        new Connection(
-            numbers++,
-            random.nextInt(Network.GATEWAYS),
-            services.get(random.nextInt(services.size())));
+    var connection = new Connection(numbers++, random.nextInt(Network.GATEWAYS), anyService());
     boolean busy = random.nextInt(5) < 2;
     connection.pauseNanos = (busy ? 400 : 12_000) * Time.MILLI;
     connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * Time.SECOND);
     connection.via = world.paths().via(connection);
     open.add(connection);
     send(connection);
+  }
+
+  private VirtualServer.Key anyService() {
+    boolean added =
+        world
+            .story()
+            .any(world.now(), world.now(), fault -> fault.kind() == Fault.Kind.SERVICE_ADDED);
+    int drawn = random.nextInt(services.size() + (added ? 1 : 0));
+    return drawn < services.size() ? services.get(drawn) : world.layout().addedService();
   }
 
   private void sendIn(Connection connection, long nanos) {
@@ -189,11 +198,30 @@ public final class Clients implements Watcher {
     connection.closing = segment == Segment.FIN;
     InetAddress address = connection.service().address();
     boolean opens = connection.isNew() || connection.isUdp();
+    boolean known = connection.isKnownAt(via);
     switch (connection.send(via, segment)) {
+      case Verdict.Forwarded(var server)
+          when !via.routes() && method(connection, via, server).translates() -> {
+        if (opens) {
+          fail(connection, Cause.NOT_ROUTED, server);
+        } else {
+          unanswered(connection, Cause.NOT_ROUTED, server);
+        }
+      }
+      // A new entry has a new local port, of which the server knows nothing.
+      case Verdict.Forwarded(var server)
+          when !opens && !known && method(connection, via, server) == ForwardingMethod.FULLNAT ->
+          fail(connection, Cause.RESET, connection.server);
+
       case Verdict.Forwarded(var server) when !opens && !server.equals(connection.server) ->
           fail(connection, Cause.OTHER_SERVER, connection.server);
-      case Verdict.Forwarded(var server) when world.network().server(via, server.address()) ->
+      case Verdict.Forwarded(var server) when world.network().server(via, server.address()) -> {
+        if (!method(connection, via, server).translates() || replies(connection, server)) {
           reached(connection, via, server, segment);
+        } else {
+          unanswered(connection, Cause.REPLY_LOST, server);
+        }
+      }
       // The client tries again from another port, so no plane has two servers for one flow.
       case Verdict.Forwarded(var server) when opens ->
           fail(connection, Cause.SERVER_UNREACHABLE, server);
@@ -206,6 +234,19 @@ public final class Clients implements Watcher {
       case Verdict.Passed _ -> unanswered(connection, Cause.NO_DIRECTOR, connection.server);
       case Verdict.Dropped _ -> unanswered(connection, Cause.DROPPED, connection.server);
     }
+  }
+
+  private static ForwardingMethod method(
+      Connection connection, Machine via, ServiceTable.RealKey server) {
+    return Objects.requireNonNull(via.plane()).method(connection.service(), server);
+  }
+
+  private boolean replies(Connection connection, ServiceTable.RealKey server) {
+    Machine back = world.paths().back(connection);
+    return back != null
+        && world.network().server(back, server.address())
+        && connection.reply(back, server)
+        && world.network().gateway(connection.gateway(), back);
   }
 
   private void reached(

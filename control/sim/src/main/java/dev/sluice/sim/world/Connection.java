@@ -114,6 +114,12 @@ public final class Connection {
     return plane == null ? new Verdict.Passed() : plane.packet(service, client, port(), segment);
   }
 
+  /** Whether a machine passes a server's reply on to the client. */
+  boolean reply(Machine to, RealKey from) {
+    MemoryPlane plane = to.plane();
+    return plane != null && to.routes() && plane.reply(service, client, port(), from);
+  }
+
   private int port() {
     return 1024 + number;
   }

@@ -3,9 +3,11 @@ package dev.sluice.sim.world;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sync.ServerUse;
@@ -15,28 +17,58 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** A deployment script: it repeats a drain or an undrain until it is answered, and then waits. */
+/** A deployment script: it repeats a change of a server until it is answered, and then waits. */
 final class Deployment {
   private static final long PAUSE = 300 * Time.MILLI;
   private static final long PATIENCE = 20 * Time.SECOND;
 
   private final World world;
 
-  /** By server, the command that is not to be replaced by an earlier one. */
-  private final Map<Integer, Command> latest = new HashMap<>();
+  /** By the change that undoes it, the command that is not to be replaced by an earlier one. */
+  private final Map<ServiceChange, Command> latest = new HashMap<>();
 
   Deployment(World world) {
     this.world = world;
   }
 
   void change(Fault fault, boolean begins) {
+    ServiceChange change = changeOf(fault, begins);
+    Machine machine = world.machines().get(fault.director());
+    if (begins && fault.kind() == Kind.DRAIN_KEEPING) {
+      machine.change(change.keeping(1), !world.layout().has(Layout.Option.SHARE_CHANGES), _ -> {});
+    } else if (begins && (fault.kind() == Kind.LOCAL_DRAIN || fault.kind() == Kind.LOCAL_UNDRAIN)) {
+      machine.change(change, true, _ -> {});
+    } else if (fault.kind() != Kind.LOCAL_UNDRAIN) {
+      var command = new Command(fault, change);
+      latest.put(changeOf(fault, false), command);
+      command.send(0);
+    }
+  }
+
+  private ServerUse.ServerId serverOf(Fault fault) {
+    Layout layout = world.layout();
+    return new ServerUse.ServerId(
+        layout.serviceAt(layout.virtualAddresses().getFirst()),
+        new RealKey(layout.servers().get(fault.detail()), 80));
+  }
+
+  private ServiceChange changeOf(Fault fault, boolean begins) {
     Operation operation =
-        !begins
-            ? Operation.UNDRAIN
-            : fault.kind() == Fault.Kind.DRAIN_SERVER ? Operation.DRAIN : Operation.MAINTENANCE;
-    var command = new Command(fault, operation);
-    latest.put(fault.detail(), command);
-    command.send(0);
+        switch (fault.kind()) {
+          case MAINTAIN_SERVER, MAINTAIN_ADDRESS ->
+              begins ? Operation.MAINTENANCE : Operation.UNDRAIN;
+          case REMOVE_REAL -> begins ? Operation.REMOVE : Operation.ADD;
+          case WEIGHT_ZERO -> begins ? Operation.SET : Operation.RESET;
+          case LOCAL_UNDRAIN -> Operation.UNDRAIN;
+          default -> begins ? Operation.DRAIN : Operation.UNDRAIN;
+        };
+    ServerUse.ServerId id = serverOf(fault);
+    if (fault.kind() == Kind.DRAIN_ADDRESS || fault.kind() == Kind.MAINTAIN_ADDRESS) {
+      return ServiceChange.of(operation, null, Addresses.text(id.server().address()));
+    }
+    Integer weight = operation == Operation.SET ? 0 : null;
+    return new ServiceChange(
+        operation, id.service().toString(), id.server().toString(), weight, null, null, null);
   }
 
   private final class Command {
@@ -46,22 +78,17 @@ final class Deployment {
     private final Set<Machine> answered = new HashSet<>();
     private boolean up;
 
-    Command(Fault fault, Operation operation) {
+    Command(Fault fault, ServiceChange change) {
       this.fault = fault;
-      Layout layout = world.layout();
-      this.server =
-          new ServerUse.ServerId(
-              Layout.service(layout.virtualAddresses().getFirst()),
-              new RealKey(layout.servers().get(fault.detail()), 80));
-      this.change =
-          ServiceChange.of(operation, server.service().toString(), server.server().toString());
+      this.server = serverOf(fault);
+      this.change = change;
     }
 
     /** A shared change goes to one director after the other, until one takes it. */
     void send(int attempt) {
       boolean shared = world.layout().has(Layout.Option.SHARE_CHANGES);
       List<Machine> all = world.machines();
-      if (latest.get(fault.detail()) != this || answered.size() >= (shared ? 1 : all.size())) {
+      if (!latest.containsValue(this) || answered.size() >= (shared ? 1 : all.size())) {
         return;
       }
       for (Machine machine :

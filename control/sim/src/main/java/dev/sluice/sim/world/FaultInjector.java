@@ -4,6 +4,8 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Configurations;
@@ -12,7 +14,11 @@ import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.InstanceState;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 
 /** Starts the daemons, and does to the machines what the faults say. Faults may overlap. */
 final class FaultInjector {
@@ -33,6 +39,10 @@ final class FaultInjector {
   void plan(SplittableRandom random) {
     for (Fault fault : story.faults()) {
       world.cluster().at(fault.from(), () -> change(fault, true));
+      if (fault.isUpgrade()) {
+        Machine machine = world.machines().get(fault.director());
+        world.cluster().at(fault.from() - Fault.HANDOVER_NANOS, () -> handOver(machine));
+      }
       if (fault.until() != Time.NEVER) {
         world.cluster().at(fault.until(), () -> change(fault, false));
       }
@@ -64,12 +74,22 @@ final class FaultInjector {
       case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);
       case PLANE_REFUSED -> machine.refusePlane(on);
+      case FORWARDING_OFF -> machine.routes(!on);
       case DISK_FULL -> machine.diskFull(on);
       case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
       case ISOLATION, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
       case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN, CLIENTS_LEAVE -> {}
-      case DRAIN_SERVER, MAINTAIN_SERVER -> deployment.change(fault, begins);
+      case DRAIN_SERVER,
+          MAINTAIN_SERVER,
+          DRAIN_ADDRESS,
+          MAINTAIN_ADDRESS,
+          REMOVE_REAL,
+          WEIGHT_ZERO,
+          DRAIN_KEEPING,
+          LOCAL_DRAIN,
+          LOCAL_UNDRAIN ->
+          deployment.change(fault, begins);
     }
   }
 
@@ -135,6 +155,31 @@ final class FaultInjector {
           case DRAIN_SITE -> new Order.DrainSite(story.layout().siteOf(machine.index()), drain);
           default -> new Order.DrainDirector(drain);
         };
+    if (fault.kind() == Kind.DRAIN) {
+      machine.returnAfterRestart(null);
+    }
+    give(machine, order);
+  }
+
+  /** {@code drain director --until-restart}, as the package runs it. */
+  private void handOver(Machine machine) {
+    DirectorView view = machine.view();
+    Set<String> masters = new TreeSet<>();
+    for (VrrpInstance instance : machine.setup().configuration().vrrpInstances()) {
+      InstanceState state = machine.vrrp(instance.name());
+      if (state != null && state.kind() == VrrpState.MASTER) {
+        masters.add(instance.name());
+      }
+    }
+    if (view != null
+        && view.drainedSince() == null
+        && !(masters.isEmpty() && machine.announced().isEmpty())) {
+      machine.returnAfterRestart(masters);
+      give(machine, new Order.DrainDirector(new DirectorOrder(false, false, true, false)));
+    }
+  }
+
+  private void give(Machine machine, Order order) {
     int number = orders++;
     world.watchers.ordered(machine, number, order);
     machine.order(order, outcome -> world.watchers.answered(machine, number, outcome));

@@ -11,8 +11,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients' gateways on the directors' network. Each follows gratuitous ARP, and asks again when
- * its neighbour has not answered for a while. With virtual MACs the switch follows adverts, too.
+ * The clients' gateways, and the servers, on the directors' network. Each follows gratuitous ARP,
+ * and asks again when its neighbour has not answered for a while. With virtual MACs the switch
+ * follows adverts, too.
  */
 final class Gateways implements Paths {
   /** Linux's delay before the first probe, and three probes. */
@@ -22,7 +23,7 @@ final class Gateways implements Paths {
 
   private final World world;
   private final List<Neighbour> neighbours = new ArrayList<>();
-  private final long[] delays = new long[Network.GATEWAYS];
+  private final long[] delays = new long[Network.SERVERS + 1];
 
   private static final class Neighbour {
     final int gateway;
@@ -38,7 +39,7 @@ final class Gateways implements Paths {
 
   Gateways(World world, SplittableRandom random) {
     this.world = world;
-    for (int gateway = 0; gateway < Network.GATEWAYS; gateway++) {
+    for (int gateway = 0; gateway < delays.length; gateway++) {
       delays[gateway] = 1 + random.nextLong(MOST_DELAY_NANOS);
       for (InetAddress address : world.layout().virtualAddresses()) {
         neighbours.add(new Neighbour(gateway, address));
@@ -71,9 +72,9 @@ final class Gateways implements Paths {
     }
   }
 
-  private Neighbour neighbour(Connection connection) {
+  private Neighbour neighbour(int gateway, Connection connection) {
     for (Neighbour neighbour : neighbours) {
-      if (neighbour.gateway == connection.gateway()
+      if (neighbour.gateway == gateway
           && neighbour.address.equals(connection.service().address())) {
         return neighbour;
       }
@@ -83,12 +84,22 @@ final class Gateways implements Paths {
 
   @Override
   public @Nullable Machine via(Connection connection) {
-    return neighbour(connection).machine;
+    return neighbour(connection.gateway(), connection).machine;
+  }
+
+  @Override
+  public @Nullable Machine back(Connection connection) {
+    Neighbour neighbour = neighbour(Network.SERVERS, connection);
+    resolve(neighbour);
+    return neighbour.machine;
   }
 
   @Override
   public void use(Connection connection) {
-    Neighbour neighbour = neighbour(connection);
+    resolve(neighbour(connection.gateway(), connection));
+  }
+
+  private void resolve(Neighbour neighbour) {
     Machine known = neighbour.machine;
     if (known != null && answers(known, neighbour)) {
       neighbour.silentSince = Time.NEVER;

@@ -12,6 +12,9 @@ public final class Network implements Reach {
   /** Clients are behind so many gateways. */
   public static final int GATEWAYS = 2;
 
+  /** In place of a gateway: the servers, which reach both sides of a split. */
+  static final int SERVERS = GATEWAYS;
+
   private final Story story;
   private List<Fault> active = List.of();
 
@@ -64,7 +67,9 @@ public final class Network implements Reach {
     for (Fault fault : active) {
       boolean firstSide = machine.index() <= fault.director();
       if (cutsOff(fault, machine)
-          || (fault.kind() == Fault.Kind.SPLIT && firstSide != (gateway == 0))) {
+          || (fault.kind() == Fault.Kind.SPLIT
+              && gateway != SERVERS
+              && firstSide != (gateway == 0))) {
         return false;
       }
     }

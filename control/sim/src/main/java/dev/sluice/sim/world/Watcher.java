@@ -1,6 +1,5 @@
 package dev.sluice.sim.world;
 
-import dev.sluice.api.override.ServiceChange;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.Observer;
@@ -27,9 +26,6 @@ public interface Watcher extends Observer {
 
   /** A packet was not served. */
   default void lost(Loss loss) {}
-
-  /** A director has applied an operator's runtime change; {@code local}: with {@code --local}. */
-  default void changed(Machine machine, ServiceChange change, boolean local) {}
 
   /** A {@code drain --wait} that began at {@code since} has succeeded. */
   default void reportedDrained(Machine machine, int server, long since) {}

@@ -1,0 +1,112 @@
+package dev.sluice.sim.world;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Configurations;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What faults do to the packets of clients, whatever the invariants make of it. */
+class WorldTest {
+  private final List<Loss> losses = new ArrayList<>();
+  private final List<Connection> served = new ArrayList<>();
+
+  /** Records from second 15, when the cluster has settled, to second 40. */
+  private World play(Layout layout, Fault... faults) {
+    var world = new World(Story.of(1, layout, faults), new Configurations());
+    world.cluster().runUntil(15 * Time.SECOND);
+    world.watch(
+        new Watcher() {
+          @Override
+          public void lost(Loss loss) {
+            losses.add(loss);
+          }
+
+          @Override
+          public void forwarded(Connection connection, Machine by) {
+            served.add(connection);
+          }
+        });
+    world.cluster().runUntil(40 * Time.SECOND);
+    return world;
+  }
+
+  private static Layout pair(Option... options) {
+    return Layout.of(Layout.Kind.VRRP, 2, options);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void eachOptionServesClientsOverIpv6(Option option) {
+    play(new Layout(Layout.Kind.VRRP, 2, EnumSet.of(Option.IPV6, Option.CONNECTION_SYNC, option)));
+    assertThat(losses).isEmpty();
+    assertThat(served)
+        .isNotEmpty()
+        .allMatch(one -> one.service().ipv6() && one.isUdp() == (option == Option.UDP));
+  }
+
+  @Test
+  void sitesServeClientsOverIpv6() {
+    play(Layout.of(Layout.Kind.SITES, 4, Option.IPV6, Option.CONNECTION_SYNC));
+    assertThat(losses).isEmpty();
+    assertThat(served).isNotEmpty();
+  }
+
+  @Test
+  void onlyNatNeedsIpForwarding() {
+    Fault off = Fault.of(Kind.FORWARDING_OFF, 0, 20, 30);
+    play(pair(), off);
+    assertThat(losses).isEmpty();
+    play(pair(Option.NAT), off);
+    assertThat(losses).extracting(Loss::cause).contains(Loss.Cause.NOT_ROUTED);
+  }
+
+  @Test
+  void natRepliesReachOnlyOneSideOfASplit() {
+    Fault split = Fault.of(Kind.SPLIT, 0, 20, 50);
+    play(pair(), split);
+    assertThat(losses).extracting(Loss::cause).doesNotContain(Loss.Cause.REPLY_LOST);
+    play(pair(Option.NAT), split);
+    assertThat(losses).extracting(Loss::cause).contains(Loss.Cause.REPLY_LOST);
+  }
+
+  @Test
+  void sloppyTcpPicksUpNoConnectionWithFullNat() {
+    Fault cut = Fault.of(Kind.POWER_CUT, 0, 20, 50);
+    play(pair(Option.SLOPPY_TCP, Option.NAT), cut);
+    assertThat(losses).extracting(Loss::cause).doesNotContain(Loss.Cause.RESET);
+    play(pair(Option.SLOPPY_TCP, Option.FULL_NAT), cut);
+    assertThat(losses).extracting(Loss::cause).contains(Loss.Cause.RESET);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "DRAIN_ADDRESS",
+        "MAINTAIN_ADDRESS",
+        "REMOVE_REAL",
+        "WEIGHT_ZERO",
+        "DRAIN_KEEPING",
+        "LOCAL_DRAIN"
+      })
+  void aChangeKeepsNewClientsFromAServerWhileItLasts(Kind kind) {
+    Layout layout = pair(Option.CONNECTION_SYNC, Option.SHARE_CHANGES, Option.IPV6);
+    play(layout, Fault.of(kind, 0, 1, 20, 30));
+    assertThat(served)
+        .filteredOn(one -> one.server().address().equals(layout.servers().get(1)))
+        .extracting(one -> one.openedAt() / Time.SECOND)
+        .noneMatch(second -> second > 20 && second < 30)
+        .anyMatch(second -> second >= 30);
+  }
+}
