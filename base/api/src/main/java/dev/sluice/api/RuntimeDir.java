@@ -58,6 +58,11 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve("standing-back");
   }
 
+  /** What {@code drain director --until-restart} leaves for the next daemon. */
+  public Path untilRestart() {
+    return directory.resolve("until-restart");
+  }
+
   /** Since when {@code sluice drain director} holds for announced addresses. */
   public Path drained() {
     return directory.resolve("drained");

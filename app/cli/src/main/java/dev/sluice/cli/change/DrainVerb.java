@@ -11,6 +11,7 @@ import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.handover.DirectorCall;
+import dev.sluice.cli.handover.RestartDrainCall;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
@@ -55,6 +56,12 @@ public final class DrainVerb implements Verb {
         "--then");
     ServiceChangeCall.declareKeep(spec);
     spec.addOption(
+        OptionSpec.builder(RestartDrainCall.OPTION)
+            .type(boolean.class)
+            .description(
+                "director: wait until the daemon can be killed; the next one undrains by itself")
+            .build());
+    spec.addOption(
         OptionSpec.builder("--wait")
             .type(boolean.class)
             .description(
@@ -68,8 +75,13 @@ public final class DrainVerb implements Verb {
     String deadline = line.matchedOptionValue("--deadline", (String) null);
     Long nanos = deadline == null ? null : DurationParser.nanos("drain: --deadline", deadline);
     boolean waits = line.hasMatchedOption("--wait");
-    if (DirectorCall.isMeant(
-        "drain", line, "--then", "--service", "--keep", ServiceChangeCall.LOCAL)) {
+    boolean director =
+        DirectorCall.isMeant(
+            "drain", line, "--then", "--service", "--keep", ServiceChangeCall.LOCAL);
+    if (line.hasMatchedOption(RestartDrainCall.OPTION)) {
+      return RestartDrainCall.run(line, context);
+    }
+    if (director) {
       return DirectorCall.send(line, context, false, waits, nanos);
     }
     var call = new ServiceChangeCall("drain", line);

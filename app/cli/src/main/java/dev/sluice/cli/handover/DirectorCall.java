@@ -115,12 +115,7 @@ public final class DirectorCall {
         && (nanos != null || answer.announced().isEmpty())) {
       answer = awaitClients(context, site, answer, nanos == null ? end + SITE_NANOS : end);
     }
-    int status =
-        switch (answer.result()) {
-          case "refused" -> ExitCode.NO;
-          case "nobody" -> ExitCode.FAILED;
-          default -> ExitCode.OK;
-        };
+    int status = status(answer);
     if (output == Output.JSON) {
       context.terminal().out().println(Api.toJson(answer));
     } else if (status == ExitCode.OK) {
@@ -154,7 +149,15 @@ public final class DirectorCall {
     return answer;
   }
 
-  private static DirectorAnswer ask(Verb.Context context, Request request) {
+  static int status(DirectorAnswer answer) {
+    return switch (answer.result()) {
+      case "refused" -> ExitCode.NO;
+      case "nobody" -> ExitCode.FAILED;
+      default -> ExitCode.OK;
+    };
+  }
+
+  static DirectorAnswer ask(Verb.Context context, Request request) {
     return DaemonQuestion.ask(context.runtime(), request, DirectorAnswer.class);
   }
 
@@ -184,6 +187,11 @@ public final class DirectorCall {
 
   /** The answer, a line for each instance or group. */
   static String text(DirectorAnswer answer, boolean back) {
+    return lines(answer, back, "'sluice undrain director'");
+  }
+
+  /** The same, with what ends the standby. */
+  static String lines(DirectorAnswer answer, boolean back, String until) {
     String moves =
         Stream.concat(
                 answer.moves().stream().map(move -> text(move, back)),
@@ -196,7 +204,8 @@ public final class DirectorCall {
               back
                   ? ""
                   : (moves.isEmpty() ? "no address was here; " : "")
-                      + "this director stays on standby until 'sluice undrain director'";
+                      + "this director stays on standby until "
+                      + until;
           default -> answer.reason() == null ? "" : answer.reason();
         };
     String connections = answer.connections() == null ? "" : answer.connections();

@@ -4,6 +4,7 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.RestartDrain;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
@@ -19,9 +20,14 @@ import dev.sluice.linux.state.StateFile;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.vrrp.VrrpEvent;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -42,6 +48,12 @@ public final class HandoverOrders {
   private final StateFile drained;
   private final SiteOrderFile sites;
   private final StandingBack switchovers;
+  private final Path untilRestart;
+
+  /** The instances that come back by themselves; null: no such drain is left. */
+  private volatile @Nullable Set<String> returning;
+
+  private volatile boolean directorDrained;
   private final AtomicLong numbers = new AtomicLong();
   private final Map<Long, CompletableFuture<Order.Outcome>> waiting = new ConcurrentHashMap<>();
   private volatile CompletableFuture<Void> storing = CompletableFuture.completedFuture(null);
@@ -54,14 +66,21 @@ public final class HandoverOrders {
         StateFile.runtime(runtime.drained(), "orders to drain", "rw-r--r--", Checksum.NONE, disk);
     this.sites = new SiteOrderFile(runtime.siteOrders(), runtime.releasedSiteOrders());
     this.switchovers = new StandingBack(runtime.standingBack());
+    this.untilRestart = runtime.untilRestart();
+    RestartDrain.load(untilRestart)
+        .ifPresent(drain -> {
+          returning = drain.masters();
+          Map<String, Instant> rest = new HashMap<>(switchovers.since());
+          rest.keySet().removeAll(drain.backups());
+          write(rest);
+        });
   }
 
   /** What the daemon before has stored. */
   public Input.Restored restore() {
-    return new Input.Restored(
-        drained.load(text -> Instant.parse(text.strip())).orElse(null),
-        sites.load(),
-        switchovers.since());
+    Instant since = drained.load(text -> Instant.parse(text.strip())).orElse(null);
+    directorDrained = since != null;
+    return new Input.Restored(since, sites.load(), switchovers.since(), returning);
   }
 
   /** The instances that stand back, and since when. */
@@ -77,6 +96,9 @@ public final class HandoverOrders {
     director.post(new Input.Ordered(number, order));
     try {
       Order.Outcome result = CoreThread.await(outcome, CoreThread.CHANGE_MILLIS);
+      if (replacesRestartDrain(order, result)) {
+        forgetRestartDrain();
+      }
       storing.copy().completeOnTimeout(null, STORE_MILLIS, TimeUnit.MILLISECONDS).join();
       return switch (result) {
         case Order.Failed(Failure failure) -> Answer.of(failure);
@@ -89,9 +111,36 @@ public final class HandoverOrders {
     }
   }
 
+  private static boolean replacesRestartDrain(Order order, Order.Outcome outcome) {
+    return switch (outcome) {
+      case Order.Failed _ -> false;
+      case Order.Switched(SwitchoverAnswer answer) -> answer.result().equals("done");
+      case Order.Drained(DirectorAnswer answer) ->
+          order instanceof Order.DrainDirector && isCarriedOut(answer);
+    };
+  }
+
+  private static boolean isCarriedOut(DirectorAnswer answer) {
+    return !answer.result().equals("refused") && !answer.result().equals("possible");
+  }
+
+  private void forgetRestartDrain() {
+    returning = null;
+    try {
+      Files.deleteIfExists(untilRestart);
+    } catch (IOException e) {
+      String text =
+          "a restart would end this director's standby: cannot remove "
+              + untilRestart
+              + ": "
+              + FileError.reason(e);
+      journal.accept(new JournalEvent.Vrrp(new VrrpEvent.Warning("", text)));
+    }
+  }
+
   /** Waits for the file, and says if the next daemon would not know of the order. */
   private static DirectorAnswer noted(DirectorAnswer a, StateFile file) {
-    if (a.result().equals("refused") || a.result().equals("possible")) {
+    if (!isCarriedOut(a)) {
       return a;
     }
     String note = file.awaitOrExplain(STORE_MILLIS);
@@ -109,6 +158,7 @@ public final class HandoverOrders {
 
   /** Stores {@code drain director}; null: it has ended. */
   public void storeDrain(@Nullable Instant since) {
+    directorDrained = since != null;
     drained.keep(since == null ? null : since + "\n");
   }
 
@@ -135,6 +185,10 @@ public final class HandoverOrders {
 
   /** Tries again what the disk has refused; once a second. */
   public void tick() {
+    Set<String> names = returning;
+    if (names != null && !directorDrained && Collections.disjoint(names, switchovers().keySet())) {
+      forgetRestartDrain();
+    }
     drained.tick();
     sites.file().tick();
   }

@@ -114,10 +114,13 @@ class DirectorDrainTest {
   }
 
   @RepeatedTest(3)
-  void drainingTheSecondOfAPairWarns(RepetitionInfo seed) {
+  void drainingTheSecondOfAPairNeedsForce(RepetitionInfo seed) {
     var pair = new ScriptedPair(seed.getCurrentRepetition(), both(150), both(100)).start();
     assertThat(pair.order(pair.a, DRAIN).connections()).isNull();
     pair.pass(10);
-    assertThat(pair.order(pair.b, DRAIN).connections()).contains("(10.98.0.1) is drained, too");
+    assertThat(pair.order(pair.b, DRAIN).moves().getFirst().reason())
+        .contains("(10.98.0.1) is drained, too", "--force");
+    assertThat(pair.holders(WEB)).containsExactly(pair.b);
+    assertThat(pair.order(pair.b, FORCED).connections()).contains("(10.98.0.1) is drained, too");
   }
 }

@@ -1,0 +1,126 @@
+package dev.sluice.cli.handover;
+
+import dev.sluice.api.Api;
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.RestartDrain;
+import dev.sluice.api.request.Request;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DaemonQuestion;
+import dev.sluice.cli.command.Output;
+import dev.sluice.cli.command.Verb;
+import dev.sluice.linux.FileError;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * {@code sluice drain director --until-restart}, which packages run before they replace the daemon.
+ * It asks only what released daemons understand.
+ */
+public final class RestartDrainCall {
+  public static final String OPTION = "--until-restart";
+
+  /** The daemon still passes on the connections of clients that missed the first gratuitous ARP. */
+  private static final Duration STRAGGLERS = Duration.ofSeconds(7);
+
+  private RestartDrainCall() {}
+
+  /** Hands the addresses over, and returns when the daemon can be killed. */
+  public static int run(ParseResult line, Verb.Context context) {
+    if (!line.matchedPositionalValue(0, "").equals(DirectorCall.KIND)) {
+      throw CommandException.usage("drain: " + OPTION + " is for a director");
+    }
+    for (String option : List.of(DirectorCall.FORCE, "--dry-run", "--deadline")) {
+      if (line.hasMatchedOption(option)) {
+        throw CommandException.usage("drain: " + OPTION + " cannot be combined with " + option);
+      }
+    }
+    Output output = Output.of(line);
+    DirectorAnswer answer = drain(context);
+    int status = DirectorCall.status(answer);
+    String text = DirectorCall.lines(answer, false, "its daemon has restarted");
+    if (output == Output.JSON) {
+      context.terminal().out().println(Api.toJson(answer));
+    } else if (status == ExitCode.OK) {
+      context.terminal().out().println(text);
+    } else {
+      context.terminal().complain(text);
+    }
+    return status;
+  }
+
+  private static DirectorAnswer drain(Verb.Context context) {
+    StatusReport before =
+        DaemonQuestion.ask(context.runtime(), Request.Status.withoutServices(), StatusReport.class);
+    var drain = new RestartDrain(active(before, true), active(before, false));
+    if (before.announce() == null
+        ? drain.masters().isEmpty()
+        : before.announce().drainedSince() != null) {
+      return new DirectorAnswer("stays", List.of(), "there is no address to hand over", null);
+    }
+    Path file = context.runtime().untilRestart();
+    if (!Files.isWritable(file.resolveSibling("."))) {
+      throw CommandException.failed("drain: cannot write " + file + ": run this as root");
+    }
+    var order = new DirectorOrder(false, false, true, false, context.terminal().user());
+    DirectorAnswer answer =
+        refusal(DirectorCall.ask(context, new Request.Director(order.asDryRun())));
+    if (answer != null) {
+      return answer;
+    }
+    try {
+      answer = DirectorCall.ask(context, new Request.Director(order));
+    } finally {
+      // The daemon may have carried out an order that it did not answer.
+      if (answer == null || !answer.result().equals("refused")) {
+        store(drain, file);
+      }
+    }
+    if (!answer.result().equals("refused")) {
+      try {
+        Thread.sleep(STRAGGLERS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    return answer;
+  }
+
+  /** Older daemons only warn of a successor that is drained. Null: the drain is possible. */
+  private static @Nullable DirectorAnswer refusal(DirectorAnswer tried) {
+    if (tried.connections() != null && tried.connections().contains("is drained, too")) {
+      return new DirectorAnswer("refused", List.of(), "the other director is drained", null);
+    }
+    return tried.result().equals("refused") ? tried : null;
+  }
+
+  /** The instances that are not on standby already. */
+  private static Set<String> active(StatusReport report, boolean master) {
+    return report.vrrp().stream()
+        .filter(i -> i.standsBackSince() == null && i.state().equals("MASTER") == master)
+        .map(StatusReport.Vrrp::name)
+        .collect(Collectors.toSet());
+  }
+
+  private static void store(RestartDrain drain, Path file) {
+    try {
+      drain.store(file);
+    } catch (IOException e) {
+      throw CommandException.failed(
+          "drain: cannot write "
+              + file
+              + ": "
+              + FileError.reason(e)
+              + "; run 'sluice undrain director' after the restart");
+    }
+  }
+}
