@@ -7,5 +7,6 @@ module dev.sluice.vrrp {
   exports dev.sluice.vrrp;
   exports dev.sluice.vrrp.codec;
   exports dev.sluice.vrrp.driver;
+  exports dev.sluice.vrrp.lifecycle;
   exports dev.sluice.vrrp.machine;
 }

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.global.ProcessSettings;
@@ -80,6 +81,21 @@ public record VrrpDesired(
         ProcessSettings.defaults(),
         List.of(),
         StaticObjects.none());
+  }
+
+  /** The VRRP part of a configuration. */
+  public static VrrpDesired of(Configuration configuration, Map<String, PlaneNeed> planeNeeds) {
+    return new VrrpDesired(
+        configuration.vrrpInstances(),
+        configuration.syncGroups(),
+        configuration.trackers().scripts(),
+        configuration.global().vrrp().startupDelay(),
+        configuration.global(),
+        configuration.process(),
+        configuration.garpGroups(),
+        configuration.statics(),
+        planeNeeds,
+        !configuration.trackers().bfdInstances().isEmpty());
   }
 
   /** Nothing at all. */

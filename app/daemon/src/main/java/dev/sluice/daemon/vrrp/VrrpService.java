@@ -280,19 +280,7 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
     VrrpDriver running = to;
     // First the tracked objects, so that no instance starts without their state.
     trackers.watch(to, configuration);
-    applied =
-        to.apply(
-            new VrrpDesired(
-                configuration.vrrpInstances(),
-                configuration.syncGroups(),
-                configuration.trackers().scripts(),
-                configuration.global().vrrp().startupDelay(),
-                configuration.global(),
-                configuration.process(),
-                configuration.garpGroups(),
-                configuration.statics(),
-                wanted.planeNeeds(),
-                !configuration.trackers().bfdInstances().isEmpty()));
+    applied = to.apply(VrrpDesired.of(configuration, wanted.planeNeeds()));
     to.revision(wanted.revision());
     if (reload && configuration.global().fifos().statesOnReload()) {
       var _ =

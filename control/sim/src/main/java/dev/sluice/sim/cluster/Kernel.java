@@ -59,6 +59,10 @@ final class Kernel {
     return held.containsKey(address);
   }
 
+  boolean expires(InetAddress address) {
+    return held.getOrDefault(address, Scheduler.NEVER) != Scheduler.NEVER;
+  }
+
   void add(InetAddress address) {
     if (held.put(address, Scheduler.NEVER) == null) {
       machine.networkChanged();

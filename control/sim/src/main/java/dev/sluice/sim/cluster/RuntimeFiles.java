@@ -18,8 +18,8 @@ final class RuntimeFiles {
   private static final Effect.StoreOverrides NO_OVERRIDES =
       new Effect.StoreOverrides(Overrides.NONE, List.of());
 
-  /** The last advert of each instance that is MASTER. It is written in place, on any disk. */
-  final Map<RunningInstance.Identity, LastAdvert> adverts = new HashMap<>();
+  /** See {@link AdvertFile}. */
+  final Map<String, LastAdvert> adverts = new HashMap<>();
 
   private Input.Restored wanted = new Input.Restored(null, SiteOrders.NONE, Map.of());
   private Input.Restored written = wanted;

@@ -1,68 +1,73 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
+import dev.sluice.vrrp.VrrpDesired;
+import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
-import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpStatus;
+import dev.sluice.vrrp.lifecycle.InstanceHost;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
+import dev.sluice.vrrp.lifecycle.RouterPlan;
+import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
 import dev.sluice.vrrp.machine.Action;
+import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.MasterHandover;
-import dev.sluice.vrrp.machine.VrrpRouter;
-import dev.sluice.vrrp.machine.VrrpTimers;
+import dev.sluice.vrrp.machine.Tracked;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Does for the real {@link VrrpRouter} what VRRP's driver does: packets, timers and status. */
-final class VrrpThread {
+/** The clock, interfaces and socket of a simulated machine for the real {@link VrrpLifecycle}. */
+final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener {
   /** Adverts that a socket holds while the thread stands still. */
   private static final int SOCKET_BUFFER = 64;
 
   final SimulatedThread thread;
   private final Daemon daemon;
   private final Machine machine;
-  private final VrrpRouter router = new VrrpRouter();
-  private final VrrpInstances instances;
+  private final VirtualAddresses addresses;
+  private final AdvertFile adverts;
+  private final VrrpLifecycle<SimulatedInstance> lifecycle;
+  private final Map<String, SimulatedInstance> instances;
   private final Scheduler.Timer timer;
   private final Runnable turn = this::turn;
   private final Queue<Advert> socket = new ArrayDeque<>();
-  private final List<String> names = new ArrayList<>();
-  private long contests;
-  private long revision;
-  private boolean statusDue;
-
-  /** The masters that wait for a successor; null: the daemon does not stop. */
-  private @Nullable MasterHandover leaving;
-
-  private @Nullable Runnable afterStop;
+  private final long startedNanos;
+  private boolean configured;
 
   /** {@code arrivedNanos}: the kernel's time stamp, on the receiver's clock. */
-  private record Advert(Machine from, RunningInstance sender, int priority, long arrivedNanos) {}
+  private record Advert(
+      Machine from, SimulatedInstance.Endpoint sender, int priority, long arrivedNanos) {}
 
   VrrpThread(Daemon daemon, Machine machine) {
     this.daemon = daemon;
     this.machine = machine;
     this.thread = new SimulatedThread(machine.cluster, machine.random.split(), this::afterTurn);
-    this.instances = new VrrpInstances(machine, router, this::perform);
+    this.addresses = new VirtualAddresses(machine);
+    this.adverts = new AdvertFile(machine);
+    this.lifecycle = new VrrpLifecycle<>(this, addresses, adverts, this);
+    this.instances = lifecycle.instances();
     this.timer = thread.timer(turn);
+    this.startedNanos = machine.clock.nanos();
   }
 
   @Nullable InstanceState state(String instance) {
-    return router.has(instance) ? router.state(instance) : null;
+    return instances.containsKey(instance) ? lifecycle.router().state(instance) : null;
   }
 
   @Nullable InstanceState state(InetAddress address) {
-    for (RunningInstance instance : instances.all()) {
-      if (instance.addresses.contains(address)) {
+    for (SimulatedInstance instance : instances.values()) {
+      if (instance.addresses().contains(address)) {
         return state(instance.name());
       }
     }
@@ -70,241 +75,183 @@ final class VrrpThread {
   }
 
   List<InetAddress> addresses(String name) {
-    RunningInstance instance = instances.get(name);
-    return instance == null ? List.of() : instance.addresses;
-  }
-
-  // --- from other threads
-  // -------------------------------------------------------------------------
-
-  private void command(Runnable task) {
-    thread.post(() -> {
-      if (leaving == null) {
-        task.run();
-      }
-    });
+    SimulatedInstance instance = instances.get(name);
+    return instance == null ? List.of() : instance.addresses();
   }
 
   void standingBack(Map<String, Instant> since) {
-    instances.standingBack(since);
+    lifecycle.standingBack(since);
   }
 
   void hold(VrrpHolds holds) {
-    command(() -> instances.hold(holds));
+    thread.post(() -> lifecycle.hold(holds));
   }
 
   void configure(Effect.ConfigureVrrp wanted) {
-    command(() -> {
-      instances.configure(wanted);
-      revise(wanted.revision());
+    if (!configured && !wanted.mayResume()) {
+      adverts.delete();
+    }
+    configured = true;
+    VrrpDesired desired = VrrpDesired.of(wanted.configuration(), wanted.planeNeeds());
+    long earliest = startedNanos + desired.startupDelay().toNanos();
+    thread.post(() -> {
+      addresses.reload(() -> lifecycle.apply(RouterPlan.of(desired), earliest));
+      lifecycle.revision(wanted.revision());
     });
   }
 
   void move(Effect.MoveInstances order) {
-    command(() -> {
-      order.instances().forEach(name -> instances.move(name, order.move()));
-      revise(order.revision());
+    thread.post(() -> {
+      for (String name : order.instances()) {
+        switch (order.move()) {
+          case LEAVE -> lifecycle.leave(name, machine.clock.moment().instant());
+          case COME_BACK -> lifecycle.comeBack(name);
+          case GIVE_WAY -> lifecycle.giveWay(name);
+        }
+      }
+      lifecycle.revision(order.revision());
     });
   }
 
   void announce(List<String> names) {
-    command(() ->
-        names.stream()
-            .flatMap(name -> Stream.ofNullable(instances.get(name)))
-            .forEach(instances::announce));
-  }
-
-  private void revise(long next) {
-    revision = next;
-    statusDue = true;
-  }
-
-  void devicesChanged() {
-    thread.run(() -> {
-      if (leaving == null) {
-        instances.all().forEach(instances::refresh);
-      }
-    });
+    thread.post(() -> names.stream().flatMap(this::named).forEach(addresses::announce));
   }
 
   void term(String instance, MachineEvent.TermSet term) {
-    command(() -> instances.dispatch(instance, term));
+    thread.post(() -> named(instance).forEach(one -> lifecycle.dispatch(one, term)));
+  }
+
+  private Stream<SimulatedInstance> named(String name) {
+    return Stream.ofNullable(instances.get(name));
+  }
+
+  void devicesChanged() {
+    thread.run(() -> instances.values().forEach(this::refresh));
   }
 
   void neighbourLost(String session, InetAddress neighbour, long silenceNanos) {
-    long at = machine.clock.nanos();
-    command(() -> {
-      read();
-      var lost = new MachineEvent.NeighbourLost(neighbour, silenceNanos);
-      for (RunningInstance instance : instances.all()) {
-        if (instance.goesBy(session)) {
-          perform(router.on(instance.name(), lost, at));
-        }
-      }
-    });
+    long at = nowNanos();
+    thread.post(() -> lifecycle.onNeighbourLost(session, neighbour, silenceNanos, at));
   }
 
   /** A neighbour says by BFD that it no longer hears this machine. */
   void neighbourAsks(InetAddress neighbour) {
     thread.run(() -> {
       turn();
-      for (RunningInstance instance : instances.all()) {
-        if (leaving == null && instance.speaksTo(neighbour)) {
-          instances.dispatch(instance.name(), new MachineEvent.NeighbourAsks());
-        }
-      }
+      lifecycle.onNeighbourAsks(neighbour);
     });
   }
 
   void letLeasesRunOut() {
-    instances.letLeasesRunOut();
+    addresses.letLeasesRunOut();
   }
 
   /** After a standstill: adverts that wait count first, then lost addresses are restored. */
   void repair() {
-    command(() -> {
+    thread.post(() -> {
       turn();
-      instances.restoreAddresses();
+      addresses.restore(lifecycle::isWaking);
     });
   }
 
   /** Each MASTER says that it leaves; {@code done} runs when its addresses have gone. */
   void stop(Runnable done) {
-    command(() -> {
-      var handover = new MasterHandover();
-      for (RunningInstance instance : instances.all()) {
-        if (instances.isMaster(instance)) {
-          machine.cluster.observer.vrrp(machine, instance.name(), new Action.SendAdvert(0));
-          send(instance, 0);
-          handover.leaves(instance.name(), instance.settings.fastRelease(), machine.clock.nanos());
-        }
-      }
-      leaving = handover;
-      afterStop = done;
-      turn();
-    });
+    thread.post(() ->
+        lifecycle.handOver(() -> {
+          lifecycle.stopAll();
+          done.run();
+        }));
   }
 
-  // --- the loop
-  // -----------------------------------------------------------------------------------
-
   private void turn() {
-    long now = machine.clock.nanos();
-    if (leaving != null) {
-      read();
-      leaving.due(now).forEach(instances::release);
-      if (afterStop != null && leaving.deadlineNanos() == VrrpTimers.NONE) {
-        instances.removeAll();
-        statusDue = true;
-        afterStop.run();
-        afterStop = null;
-      }
-      return;
-    }
-    perform(router.woke(now));
+    lifecycle.woke();
     read();
-    names.clear();
-    router.due(now, names);
-    for (String name : names) {
-      if (router.state(name).phase().deadlineNanos() <= now) {
-        perform(router.tick(name, now));
-      }
-    }
-    instances.endAdoptions(now);
+    lifecycle.tick(nowNanos());
   }
 
   private void afterTurn() {
-    names.clear();
-    router.takeChanged(names);
-    if (statusDue || !names.isEmpty()) {
-      statusDue = false;
-      daemon.director.send(new Input.Vrrp(new VrrpStatus(instances.status(), contests, revision)));
-    }
-    long deadline =
-        leaving == null
-            ? Math.min(router.deadlineNanos(), instances.adoptionsEnd())
-            : leaving.deadlineNanos();
-    timer.set(machine.clock.when(deadline));
+    lifecycle.publishStatus();
+    timer.set(machine.clock.when(lifecycle.deadlineNanos()));
   }
 
-  private void arrive(Machine from, RunningInstance sender, int priority) {
-    if (!instances.all().isEmpty() && socket.size() < SOCKET_BUFFER) {
-      socket.add(new Advert(from, sender, priority, machine.clock.nanos()));
-      thread.run(turn);
-    }
+  @Override
+  public void on(VrrpEvent event) {}
+
+  @Override
+  public void changed(VrrpStatus status) {
+    daemon.director.send(new Input.Vrrp(status));
   }
 
-  private void read() {
-    for (Advert advert = socket.poll(); advert != null; advert = socket.poll()) {
-      for (RunningInstance instance : instances.all()) {
-        if (advert.sender.reaches(instance) && machine.kernel.isUp(instance.identity.device())) {
-          hear(instance, advert);
-        }
+  @Override
+  public void contested(long contests) {
+    daemon.director.plane().contested(contests);
+  }
+
+  @Override
+  public long nowNanos() {
+    return machine.clock.nanos();
+  }
+
+  @Override
+  public SimulatedInstance create(RouterPlan.Instance plan) {
+    return new SimulatedInstance(plan, machine.spec());
+  }
+
+  @Override
+  public void reconfigure(SimulatedInstance instance, VrrpInstance before) {
+    instance.endpoint = instance.locate(machine.spec());
+    adverts.move(InstanceIdentity.onWire(before), instance.endpoint.identity());
+  }
+
+  @Override
+  public void refresh(SimulatedInstance instance) {
+    lifecycle.setSource(instance, instance.endpoint.port().source());
+    String device = instance.config().interfaceName();
+    if (device != null) {
+      var down = new FaultReason(FaultReason.Kind.INTERFACE_DOWN, device);
+      boolean faulty = instance.config().link().trackPrimary() && !isAttached(instance);
+      if (faulty != lifecycle.router().state(instance.name()).faults().contains(down)) {
+        lifecycle.dispatch(
+            instance,
+            faulty ? new MachineEvent.FaultRaised(down) : new MachineEvent.FaultCleared(down));
       }
     }
-  }
-
-  private void hear(RunningInstance instance, Advert advert) {
-    Observer observer = machine.cluster.observer;
-    String name = instance.name();
-    String refusal = instance.refusal(advert.sender);
-    if (refusal != null) {
-      observer.refused(machine, name, advert.from, refusal);
-      return;
-    }
-    if (leaving != null) {
-      leaving.heard(name, advert.priority, machine.clock.nanos());
-      return;
-    }
-    observer.heard(machine, name, advert.from, advert.priority);
-    boolean backup = router.state(name).kind() == VrrpState.BACKUP;
-    var seen =
-        new MachineEvent.AdvertSeen(
-            advert.priority,
-            advert.sender.settings.advertIntervalNanos(),
-            advert.sender.port.source());
-    perform(router.on(name, seen, backup ? advert.arrivedNanos : machine.clock.nanos()));
-    instances.heardAnother(instance);
-  }
-
-  private void perform(List<VrrpRouter.Effect> effects) {
-    if (router.contests() != contests) {
-      contests = router.contests();
-      statusDue = true;
-      daemon.director.plane().contested(contests);
-    }
-    for (VrrpRouter.Effect effect : effects) {
-      if (effect instanceof VrrpRouter.Effect.OfInstance(String name, Action action)) {
-        perform(Objects.requireNonNull(instances.get(name)), action);
-      }
+    lifecycle.updateTrackedInterfaces(instance);
+    for (MachineEvent term : machine.terms.getOrDefault(instance.name(), Map.of()).values()) {
+      lifecycle.dispatch(instance, term);
     }
   }
 
-  private void perform(RunningInstance instance, Action action) {
-    if (leaving != null && action instanceof Action.SendAdvert) {
-      return;
-    }
+  /** Only interfaces fail. */
+  @Override
+  public TrackerReading reading(Tracked tracked) {
+    return switch (tracked.source()) {
+      case INTERFACE -> TrackerReading.of(machine.kernel.isUp(tracked.name()));
+      case SCRIPT, PROCESS, BFD, PLANE -> new TrackerReading.Up();
+      case FILE, PREDECESSOR -> new TrackerReading.Unknown();
+    };
+  }
+
+  @Override
+  public void onAction(SimulatedInstance instance, Action action) {
     machine.cluster.observer.vrrp(machine, instance.name(), action);
-    switch (action) {
-      case Action.SendAdvert(int priority) -> send(instance, priority);
-      case Action.AddAddresses _ -> instances.acquire(instance);
-      case Action.AnnounceAddresses(int repeat) when repeat > 0 -> instances.announce(instance);
-      case Action.RemoveAddresses _, Action.Ended _ -> instances.release(instance.name());
-      case Action.StateChanged changed when changed.to() == VrrpState.FAULT ->
-          instances.release(instance.name());
-      case Action _ -> {}
+    if (action instanceof Action.AnnounceAddresses(int repeat) && repeat > 0) {
+      addresses.announce(instance);
     }
   }
 
-  private void send(RunningInstance instance, int priority) {
-    instances.remember(instance, priority);
-    if (!machine.kernel.isUp(instance.identity.device())) {
-      return;
-    }
+  private boolean isAttached(SimulatedInstance instance) {
+    return machine.kernel.isUp(instance.config().interfaceName());
+  }
+
+  @Override
+  public boolean send(SimulatedInstance instance, int priority) {
     Cluster cluster = machine.cluster;
+    SimulatedInstance.Endpoint sender = instance.endpoint;
     for (Machine to : cluster.machines()) {
       if (to != machine
-          && cluster.carries(machine, to, instance.port.link())
+          && isAttached(instance)
+          && cluster.carries(machine, to, sender.port().link())
           && !cluster.losesAdvert()) {
         cluster.transmit(
             machine,
@@ -312,10 +259,51 @@ final class VrrpThread {
             () -> {
               Daemon theirs = to.daemon();
               if (theirs != null) {
-                theirs.vrrp.arrive(machine, instance, priority);
+                theirs.vrrp.arrive(machine, sender, priority);
               }
             });
       }
     }
+    return true;
+  }
+
+  private void arrive(Machine from, SimulatedInstance.Endpoint sender, int priority) {
+    if (!instances.isEmpty() && socket.size() < SOCKET_BUFFER) {
+      socket.add(new Advert(from, sender, priority, nowNanos()));
+      thread.run(turn);
+    }
+  }
+
+  @Override
+  public void readAdverts(SimulatedInstance instance) {
+    read();
+  }
+
+  private void read() {
+    for (Advert advert = socket.poll(); advert != null; advert = socket.poll()) {
+      for (SimulatedInstance instance : instances.values()) {
+        if (advert.sender.reaches(instance.endpoint) && isAttached(instance)) {
+          deliver(instance, advert);
+        }
+      }
+    }
+  }
+
+  private void deliver(SimulatedInstance instance, Advert advert) {
+    Observer observer = machine.cluster.observer;
+    String refusal = instance.endpoint.refusal(advert.sender);
+    if (refusal != null) {
+      observer.refused(machine, instance.name(), advert.from, refusal);
+      return;
+    }
+    if (!lifecycle.isStopping()) {
+      observer.heard(machine, instance.name(), advert.from, advert.priority);
+    }
+    var seen =
+        new MachineEvent.AdvertSeen(
+            advert.priority,
+            advert.sender.settings().advertIntervalNanos(),
+            advert.sender.port().source());
+    lifecycle.onAdvert(instance, seen, advert.arrivedNanos);
   }
 }

@@ -1,20 +1,19 @@
 package dev.sluice.vrrp.driver;
 
+import dev.sluice.linux.Addresses;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.Action;
-import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.InstanceState;
+import dev.sluice.vrrp.machine.MachineEvent;
 import dev.sluice.vrrp.machine.Phase;
-import dev.sluice.vrrp.machine.VrrpRouter.Effect;
 import java.net.InetAddress;
 import java.time.Instant;
-import java.util.List;
 
 /**
- * Carries out the actions of the state machines: adverts at once, changes in the kernel and events
- * about them with {@link VrrpEngine#rearm}. Used by one thread.
+ * Turns the actions of the state machines into counters, and into announcements and events that
+ * follow with {@link VrrpEngine#rearm}. Used by one thread.
  */
 final class ActionExecutor {
   private final VrrpEngine engine;
@@ -23,38 +22,16 @@ final class ActionExecutor {
     this.engine = engine;
   }
 
-  void perform(List<Effect> effects) {
-    engine.status.reportContests();
-    for (Effect effect : effects) {
-      switch (effect) {
-        case Effect.OfGroup(String group, VrrpState from, VrrpState to) ->
-            engine.tell(new VrrpEvent.GroupStateChanged(group, from, to));
-        case Effect.GroupResumed(String group) -> engine.tell(new VrrpEvent.GroupResumed(group));
-        case Effect.OfInstance(String name, Action action) -> {
-          RunningInstance instance = engine.instances.get(name);
-          if (instance != null) {
-            perform(instance, action);
-          }
-        }
-      }
-    }
-  }
-
-  private void perform(RunningInstance instance, Action action) {
+  void perform(RunningInstance instance, Action action) {
     String name = instance.name();
     switch (action) {
-      case Action.SendAdvert(int priority) -> {
-        if (engine.gracefulStop() == null) { // else it has said that it leaves
-          engine.port.send(instance, priority);
-        }
-      }
-      case Action.AddAddresses _ -> engine.keeper.want(name, instance.objects(), false, "MASTER");
-      case Action.RemoveAddresses _ -> engine.keeper.release(name, "no longer MASTER");
+      // The life cycle carries these out.
+      case Action.SendAdvert _, Action.AddAddresses _, Action.RemoveAddresses _ -> {}
       case Action.AnnounceAddresses(int repeat) ->
           engine.afterwards(() ->
               engine.announcer.announce(instance, repeat, engine.keeper, engine.loop.nowNanos()));
       case Action.AnnounceSource _ -> {
-        InetAddress local = instance.local;
+        InetAddress local = instance.local();
         if (local != null && instance.ifindex != 0) {
           engine.afterwards(() ->
               engine.announcer.announce(
@@ -72,13 +49,10 @@ final class ActionExecutor {
           instance.count(VrrpCounter.BECAME_MASTER);
         } else if (from == VrrpState.MASTER) {
           instance.count(VrrpCounter.RELEASED_MASTER);
-          spoke(instance, 0);
+          expectAdvert(instance, 0);
         }
         engine.extra.reconsider(instance, to, engine.loop.nowNanos());
         InstanceState now = engine.router.state(name);
-        if (to == VrrpState.FAULT) {
-          engine.keeper.release(name, "in FAULT: " + cause);
-        }
         engine.tell(
             new VrrpEvent.StateChanged(
                 name, from, to, cause, now.effectivePriority(), now.interfaceGone()));
@@ -122,40 +96,43 @@ final class ActionExecutor {
         }
         instance.since = Instant.now();
         engine.extra.reconsider(instance, VrrpState.INIT, engine.loop.nowNanos());
-        engine.keeper.release(name, "stopped");
         engine.tell(
             new VrrpEvent.InstanceStopped(
-                name,
-                from,
-                engine.router.state(name).effectivePriority(),
-                !engine.reconciler.stopping()));
+                name, from, engine.router.state(name).effectivePriority(), !engine.stopping()));
       }
     }
   }
 
-  /** Whether an instance became MASTER so lately that others may not have heard of it. */
-  boolean tookOver(RunningInstance instance) {
-    return engine.router.state(instance.name()).phase() instanceof Phase.Master master
-        && engine.loop.nowNanos() - master.sinceNanos()
-            < instance.config.timing().advertInterval().toNanos();
+  /** Conntrack lets a unicast peer's adverts in as established once we have sent ours. */
+  void hintAtFirewall(RunningInstance instance, MachineEvent.AdvertSeen advert) {
+    if (!engine.lifecycle.isStopping()
+        && !instance.heard()
+        && instance.config().unicast()
+        && !advert.source().equals(instance.local())
+        && tookOver(instance)
+        && instance.history().stream().anyMatch(change -> change.from() == VrrpState.BACKUP)) {
+      String text =
+          Addresses.text(advert.source())
+              + " was first seen right after this router's own first advert; if it was MASTER"
+              + " before, a firewall here may accept only established traffic: run 'sluice"
+              + " doctor'";
+      engine.tell(new VrrpEvent.Warning(instance.name(), text));
+    }
   }
 
-  /** Notes an advert for a successor; priority 0: there is nothing to go on with. */
-  void spoke(RunningInstance instance, int priority) {
+  /** Whether an instance became MASTER so lately that others may not have heard of it. */
+  private boolean tookOver(RunningInstance instance) {
+    return engine.router.state(instance.name()).phase() instanceof Phase.Master master
+        && engine.loop.nowNanos() - master.sinceNanos()
+            < instance.config().timing().advertInterval().toNanos();
+  }
+
+  /** Reports when the next advert of a virtual MAC is overdue; after priority 0 none follows. */
+  void expectAdvert(RunningInstance instance, int priority) {
     if (instance.advertDevice != null) {
-      long interval = instance.config.timing().advertInterval().toNanos();
+      long interval = instance.config().timing().advertInterval().toNanos();
       engine.listener.virtualMacOverdueAt(
           priority == 0 ? 0 : engine.loop.nowNanos() + 2 * interval);
-    }
-    LastAdverts to = engine.lastAdverts;
-    if (to != null && priority == 0) {
-      to.silent(instance.place);
-    } else if (to != null) {
-      to.spoke(
-          instance.place,
-          priority,
-          InstanceSettings.backupsWaitNanos(instance.config),
-          instance.wire.memory());
     }
   }
 }

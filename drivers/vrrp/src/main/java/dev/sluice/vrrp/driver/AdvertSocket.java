@@ -104,19 +104,19 @@ final class AdvertSocket implements AutoCloseable {
 
   void add(RunningInstance instance) {
     users.add(instance);
-    index(instance.config.virtualRouterId());
+    index(instance.config().virtualRouterId());
   }
 
   void remove(RunningInstance instance) {
     users.remove(instance);
-    index(instance.config.virtualRouterId());
+    index(instance.config().virtualRouterId());
   }
 
   private void index(int id) {
     byId[id] = null;
     usersOfId[id] = 0;
     for (RunningInstance user : users) {
-      if (user.config.virtualRouterId() == id && usersOfId[id]++ == 0) {
+      if (user.config().virtualRouterId() == id && usersOfId[id]++ == 0) {
         byId[id] = user;
       }
     }

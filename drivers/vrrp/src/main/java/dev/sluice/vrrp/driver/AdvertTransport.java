@@ -10,7 +10,6 @@ import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.RawIpSocket;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.codec.AddressBits;
 import dev.sluice.vrrp.codec.AdvertCheck;
 import dev.sluice.vrrp.codec.AdvertDecoder;
@@ -98,7 +97,7 @@ final class AdvertTransport {
    * @return why that failed; null: it has one
    */
   @Nullable String attach(RunningInstance instance, InetAddress local) {
-    HmacAuthentication hmac = instance.config.adverts().hmac();
+    HmacAuthentication hmac = instance.config().adverts().hmac();
     if (hmac != null) {
       String fault = secrets.fault(hmac);
       if (fault != null) {
@@ -123,11 +122,11 @@ final class AdvertTransport {
     if (socket == null) {
       try {
         AdvertSocket opened =
-            AdvertSocket.open(key, instance.config.adverts().receiveBufferBytes());
+            AdvertSocket.open(key, instance.config().adverts().receiveBufferBytes());
         opened.watch(
             engine.loop,
             _ -> {
-              engine.woke();
+              engine.lifecycle.woke();
               drain(opened, PACKETS_PER_TURN);
               engine.rearm();
             });
@@ -145,15 +144,15 @@ final class AdvertTransport {
   }
 
   private static AdvertSocket.Key key(RunningInstance instance, InetAddress local) {
-    boolean unicast = instance.config.unicast();
+    boolean unicast = instance.config().unicast();
     String device =
-        instance.advertDevice != null ? instance.advertDevice : instance.config.interfaceName();
+        instance.advertDevice != null ? instance.advertDevice : instance.config().interfaceName();
     return new AdvertSocket.Key(
         RawIpSocket.Family.of(local),
         device == null ? 0 : instance.advertIfindex,
         device,
         unicast ? local : null,
-        unicast ? null : instance.config.transport().multicastGroup(),
+        unicast ? null : instance.config().transport().multicastGroup(),
         instance.wire.sealed());
   }
 
@@ -178,12 +177,15 @@ final class AdvertTransport {
 
   // --- sending ----------------------------------------------------------------------------------
 
-  /** Sends an advert to the group, or a copy to each peer in configured order. */
-  void send(RunningInstance instance, int priority) {
+  /**
+   * Sends an advert to the group, or a copy to each peer in configured order; false: it has no
+   * socket.
+   */
+  boolean send(RunningInstance instance, int priority) {
     AdvertSocket socket = instance.socket;
     List<InstancePackets.Copy> copies = instance.wire.copies();
     if (socket == null || copies.isEmpty()) {
-      return;
+      return false;
     }
     if (priority == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_SENT);
@@ -209,7 +211,8 @@ final class AdvertTransport {
         notSent(instance, copy.to(), -sent);
       }
     }
-    engine.executor.spoke(instance, priority);
+    engine.executor.expectAdvert(instance, priority);
+    return true;
   }
 
   private void notSent(RunningInstance instance, InetAddress to, int errno) {
@@ -294,14 +297,14 @@ final class AdvertTransport {
     instance.arrived++;
     InstanceState state = engine.router.state(instance.name());
     ExpectedAdvert expected = instance.wire.expected();
-    boolean deaf = state.kind() == VrrpState.INIT || state.kind() == VrrpState.FAULT;
+    boolean deaf = !engine.lifecycle.listens(instance);
     if (expected == null || (deaf && !engine.keeper.adopted(instance.name()))) {
       instance.count(VrrpCounter.NOT_LISTENING);
       return;
     }
     InetAddress sender = decoder.source();
     boolean compare =
-        !(instance.config.adverts().skipCheckAdvAddr()
+        !(instance.config().adverts().skipCheckAdvAddr()
             && state.phase() instanceof Phase.Backup backup
             && sender.equals(backup.master()));
     long clock = instance.wire.timed() ? HmacAssociation.clock(System.currentTimeMillis()) : 0;
@@ -317,11 +320,8 @@ final class AdvertTransport {
       }
       remark(instance, sender, check, fault, true);
     } else if (deaf) {
-      // It has not started; but the address that a predecessor left is this router's.
       instance.count(VrrpCounter.NOT_LISTENING);
-      if (decoder.priority() != 0) {
-        engine.keeper.otherHeard(instance.name());
-      }
+      engine.lifecycle.onAdvert(instance, advert(sender), in.receivedNanos());
     } else {
       accepted(instance, sender, check, state.phase());
     }
@@ -335,8 +335,8 @@ final class AdvertTransport {
       return first;
     }
     for (RunningInstance candidate : socket.users) {
-      if (candidate.config.virtualRouterId() == id) {
-        for (UnicastPeer peer : candidate.config.transport().unicastPeers()) {
+      if (candidate.config().virtualRouterId() == id) {
+        for (UnicastPeer peer : candidate.config().transport().unicastPeers()) {
           if (AddressBits.high(peer.address()) == decoder.sourceHigh()
               && AddressBits.low(peer.address()) == decoder.sourceLow()) {
             return candidate;
@@ -359,8 +359,7 @@ final class AdvertTransport {
     if (check.firstNotLinkLocal()) {
       remark(instance, sender, check, VrrpCounter.NOT_LINK_LOCAL, false);
     }
-    int priority = decoder.priority();
-    long interval = decoder.intervalCentis() * VrrpTimers.CENTISECOND;
+    MachineEvent.AdvertSeen advert = advert(sender);
     if (decoder.ipv4() && decoder.version() == 3 && check.checksum() != instance.wire.checksum()) {
       instance.wire.adapt(check.checksum());
       instance.derive();
@@ -372,26 +371,22 @@ final class AdvertTransport {
                   + check.checksum().words()
                   + "; we now do the same"));
     }
-    if (priority == 0) {
+    if (advert.priority() == 0) {
       instance.count(VrrpCounter.PRIORITY_ZERO_RECEIVED);
     }
-    GracefulStop gracefulStop = engine.gracefulStop();
-    if (gracefulStop != null) {
-      gracefulStop.heard(instance, priority);
-      return;
+    engine.executor.hintAtFirewall(instance, advert);
+    int dropped = in.dropped();
+    engine.lifecycle.onAdvert(instance, advert, in.receivedNanos());
+    if (phase instanceof Phase.Backup backup
+        && engine.router.state(instance.name()).phase() instanceof Phase.Backup after
+        && after.downAtNanos() != backup.downAtNanos()) {
+      instance.waitsFrom(dropped);
     }
-    // In BACKUP silence is measured from the kernel's receipt, however late we read.
-    MachineEvent advert = new MachineEvent.AdvertSeen(priority, interval, sender);
-    if (phase instanceof Phase.Backup backup) {
-      int dropped = in.dropped();
-      engine.dispatch(instance.name(), advert, in.receivedNanos());
-      if (engine.router.state(instance.name()).phase() instanceof Phase.Backup after
-          && after.downAtNanos() != backup.downAtNanos()) {
-        instance.waitsFrom(dropped);
-      }
-    } else {
-      engine.dispatch(instance.name(), advert);
-    }
+  }
+
+  private MachineEvent.AdvertSeen advert(InetAddress sender) {
+    return new MachineEvent.AdvertSeen(
+        decoder.priority(), decoder.intervalCentis() * VrrpTimers.CENTISECOND, sender);
   }
 
   private void remark(
@@ -409,13 +404,13 @@ final class AdvertTransport {
   }
 
   private static String words(RunningInstance instance, AdvertCheck check, VrrpCounter what) {
-    VirtualMac vmac = instance.config.link().vmac();
+    VirtualMac vmac = instance.config().link().vmac();
     String text = check.explain(what);
     return what != VrrpCounter.OTHER_GROUP || vmac == null || vmac.ipvlan()
         ? text
         : text
             + "; with use_vmac both have the MAC address "
-            + VmacDevice.mac(instance.config, vmac)
+            + VmacDevice.mac(instance.config(), vmac)
             + ", and switches send the packets of both to one of them: only another"
             + " virtual_router_id helps";
   }

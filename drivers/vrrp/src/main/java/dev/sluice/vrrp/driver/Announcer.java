@@ -140,7 +140,7 @@ final class Announcer {
     }
     boolean v6 = address instanceof Inet6Address;
     GarpGroup group = groups.get(link.name());
-    Duration gap = v6 ? gnaInterval : instance.config.held().garp().interval();
+    Duration gap = v6 ? gnaInterval : instance.config().held().garp().interval();
     String of = link.name();
     if (group != null) {
       Duration shared = v6 ? group.gnaInterval() : group.garpInterval();

@@ -44,7 +44,7 @@ final class ExtraAnnouncements {
   }
 
   private static long periodNanos(RunningInstance instance) {
-    return instance.config.held().garpExtraInterfaceSeconds() * 1_000_000_000L;
+    return instance.config().held().garpExtraInterfaceSeconds() * 1_000_000_000L;
   }
 
   long deadlineNanos() {

@@ -183,7 +183,7 @@ final class Firewall implements AutoCloseable {
         put(wanted);
         restored++;
         for (RunningInstance instance : running) {
-          if (refuses(instance.config) || instance.config.link().vmac() != null) {
+          if (refuses(instance.config()) || instance.config().link().vmac() != null) {
             instance.count(VrrpCounter.RESTORED);
           }
         }

@@ -219,12 +219,6 @@ final class InstancePackets {
     return !(address instanceof Inet4Address) && address.isLinkLocalAddress();
   }
 
-  /** Whether an instance speaks IPv6. */
-  static boolean ipv6(VrrpInstance config) {
-    return config.transport().ipv6()
-        || !(config.transport().multicastGroup() instanceof Inet4Address);
-  }
-
   /** Whether the copies are sealed as IP protocol 51. */
   boolean sealed() {
     return ah != null;

@@ -3,7 +3,6 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.Capability;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.vrrp.machine.EffectivePriority;
 import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.FaultReason.Kind;
 import dev.sluice.vrrp.machine.MachineEvent;
@@ -71,13 +70,13 @@ final class InterfaceFaults {
   void refresh(RunningInstance instance) {
     String name = instance.name();
     InterfaceStatus standing =
-        InterfaceStatus.of(instance.config, engine.interfaces, claimed.keySet());
+        InterfaceStatus.of(instance.config(), engine.interfaces, claimed.keySet());
     SortedSet<FaultReason> now = new TreeSet<>(standing.faults());
     InetAddress local = standing.local();
     Stream.of(
             local,
-            instance.config.transport().unicastSource(),
-            instance.config.transport().multicastSource())
+            instance.config().transport().unicastSource(),
+            instance.config().transport().multicastSource())
         .filter(Objects::nonNull)
         .forEach(source -> sources.add(Objects.requireNonNull(source)));
     instance.ifindex = standing.ifindex();
@@ -96,29 +95,28 @@ final class InterfaceFaults {
 
     // New faults first: what they lead to may still need the present socket (priority 0).
     for (FaultReason reason : now) {
-      engine.dispatch(name, new MachineEvent.FaultRaised(reason));
+      engine.lifecycle.dispatch(instance, new MachineEvent.FaultRaised(reason));
     }
     if (local == null || deviceFault != null) {
       engine.port.detach(instance);
     } else {
-      if (!local.equals(instance.local)) {
-        instance.local = local;
-        instance.derive();
-        engine.dispatch(name, new MachineEvent.LocalAddressIs(local));
+      if (!local.equals(instance.local())) {
+        instance.wire.derive(local, instance.advertIfindex, instance.mtu);
+        engine.lifecycle.setSource(instance, local);
       }
       String failure = engine.port.attach(instance, local);
       if (failure != null) {
         FaultReason reason = new FaultReason(Kind.SOCKET_FAILED, failure);
         now.add(reason);
-        engine.dispatch(name, new MachineEvent.FaultRaised(reason));
+        engine.lifecycle.dispatch(instance, new MachineEvent.FaultRaised(reason));
       }
     }
     for (FaultReason reason : List.copyOf(engine.router.state(name).faults())) {
       if (MINE.contains(reason.kind()) && !now.contains(reason)) {
-        engine.dispatch(name, new MachineEvent.FaultCleared(reason));
+        engine.lifecycle.dispatch(instance, new MachineEvent.FaultCleared(reason));
       }
     }
-    engine.readings.tell(instance, EffectivePriority.Source.INTERFACE);
+    engine.lifecycle.updateTrackedInterfaces(instance);
   }
 
   // --- virtual addresses --------------------------------------------------------------

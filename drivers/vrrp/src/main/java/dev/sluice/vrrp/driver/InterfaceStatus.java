@@ -6,6 +6,7 @@ import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.driver.device.Interfaces;
 import dev.sluice.vrrp.driver.kernel.KernelRequestBuilder;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.FaultReason.Kind;
 import java.net.Inet4Address;
@@ -79,7 +80,7 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
       if (local == null) {
         faults.add(
             new FaultReason(
-                InstancePackets.ipv6(config) ? Kind.NO_ADDRESS_IPV6 : Kind.NO_ADDRESS,
+                InstanceIdentity.ipv6(config) ? Kind.NO_ADDRESS_IPV6 : Kind.NO_ADDRESS,
                 link.name()));
       }
     }
@@ -113,7 +114,7 @@ record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<Fault
    * peers with global addresses (RFC 9568 5.1.2.1).
    */
   private static Predicate<InterfaceAddress> usable(VrrpInstance config) {
-    if (!InstancePackets.ipv6(config)) {
+    if (!InstanceIdentity.ipv6(config)) {
       return a -> a.address() instanceof Inet4Address;
     }
     boolean global =

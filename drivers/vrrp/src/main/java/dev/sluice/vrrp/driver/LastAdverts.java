@@ -1,10 +1,10 @@
 package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Clock;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.LostState;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -192,24 +192,7 @@ final class LastAdverts implements AutoCloseable {
 
   /** The identity of an instance for the other routers: no name and no priority. */
   String key(VrrpInstance of) {
-    return String.join(
-        " ",
-        namespace,
-        String.valueOf(of.interfaceName()),
-        Integer.toString(of.virtualRouterId()),
-        "v" + of.adverts().version(),
-        InstancePackets.ipv6(of) ? "ipv6" : "ipv4",
-        of.unicast()
-            ? of.transport().unicastSource()
-                + " to "
-                + Integer.toHexString(
-                    of.transport().unicastPeers().stream()
-                        .map(peer -> Addresses.kept(peer.address()))
-                        .sorted()
-                        .toList()
-                        .hashCode())
-            : String.valueOf(of.transport().multicastGroup()),
-        of.link().vmac() == null ? "mac" : "vmac");
+    return namespace + " " + InstanceIdentity.onWire(of);
   }
 
   /**

@@ -88,8 +88,8 @@ final class LinkAnnouncements {
     Map<Integer, RunningInstance> users = new HashMap<>();
     Set<InetAddress> sources = new HashSet<>();
     for (RunningInstance instance : engine.instances.values()) {
-      if (instance.local != null) {
-        sources.add(instance.local);
+      if (instance.local() != null) {
+        sources.add(instance.local());
       }
       for (int ifindex : links(instance)) {
         users.putIfAbsent(ifindex, instance);
@@ -110,7 +110,7 @@ final class LinkAnnouncements {
     for (InterfaceAddress address : newAddresses) {
       RunningInstance user = users.get(address.ifindex());
       if (user != null && own.test(address) && isRunning(address.ifindex())) {
-        int repeat = user.config.held().garp().repeat();
+        int repeat = user.config().held().garp().repeat();
         engine.announcer.announce(user, address.ifindex(), address.address(), repeat, now);
       }
     }
@@ -140,7 +140,7 @@ final class LinkAnnouncements {
     if (engine.instances.get(instance.name()) != instance || !isRunning(burst.ifindex())) {
       return;
     }
-    int repeat = instance.config.held().garp().repeat();
+    int repeat = instance.config().held().garp().repeat();
     for (KernelObject object : engine.keeper.wantedBy(instance.name())) {
       if (object instanceof KernelObject.Address address
           && engine.keeper.ifindex(address) == burst.ifindex()) {
@@ -151,7 +151,7 @@ final class LinkAnnouncements {
   }
 
   private void scheduleSecondBurst(Burst burst, long nowNanos) {
-    long delay = burst.instance().config.held().garp().delay().toNanos();
+    long delay = burst.instance().config().held().garp().delay().toNanos();
     // A later takeover has its own two bursts.
     if (delay > 0 && !engine.keeper.wantedBy(burst.instance().name()).isEmpty()) {
       secondBurstNanos.put(burst, nowNanos + delay);

@@ -1,18 +1,14 @@
 package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.address.VirtualAddress;
-import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.lifecycle.ManagedInstance;
+import dev.sluice.vrrp.lifecycle.RouterPlan;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.InstanceFacts;
-import dev.sluice.vrrp.machine.Tracked;
 import dev.sluice.vrrp.objects.DesiredObjects;
 import dev.sluice.vrrp.objects.KernelObject;
-import java.net.Inet6Address;
-import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -23,20 +19,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The driver's data of a running instance besides the machine's state; one thread's. */
-final class RunningInstance {
+final class RunningInstance extends ManagedInstance {
   private static final int MOST_HISTORY = 12;
-
-  VrrpInstance config;
-
-  /** The instance's name. A reload may change it before the rest of the configuration. */
-  private String name;
-
-  @Nullable String group;
-  List<Tracked> trackers;
 
   final InstancePackets wire;
 
-  @Nullable InetAddress local;
   int ifindex;
 
   /** The interface's MTU; decides how many addresses an advert holds. */
@@ -63,7 +50,9 @@ final class RunningInstance {
 
   private final Map<VrrpCounter, Long> counters = new EnumMap<>(VrrpCounter.class);
   private List<KernelObject> objects;
-  private InstanceFacts facts;
+
+  /** Its objects before the last reload. */
+  private Set<KernelObject> former = Set.of();
 
   /** The instance's place in {@link LastAdverts}; -1: none. */
   int place = -1;
@@ -74,9 +63,6 @@ final class RunningInstance {
   /** Adverts of its id that reached its socket. */
   long arrived;
 
-  /** Whether another router of the group was ever heard: there is somebody to yield to. */
-  boolean heard;
-
   /** Counts up when announcements that wait are to be forgotten. */
   int announcing;
 
@@ -85,44 +71,13 @@ final class RunningInstance {
 
   Instant since = Instant.now();
 
-  /** When an operator told it to leave the mastership; counts while its machine says so. */
-  Instant toldToLeave = since;
-
   /** The last changes of state, the newest first. */
   private final ArrayDeque<VrrpSnapshot.Transition> history = new ArrayDeque<>();
 
-  RunningInstance(VrrpInstance config, @Nullable String group, List<Tracked> trackers) {
-    this.config = config;
-    this.name = config.name();
-    this.group = group;
-    this.trackers = trackers;
-    this.facts = InstanceFacts.of(config, group);
-    this.wire = new InstancePackets(config);
-    this.objects = DesiredObjects.of(config, this::device);
-  }
-
-  String name() {
-    return name;
-  }
-
-  /** As of the last {@link #reconfigure}. */
-  InstanceFacts facts() {
-    return facts;
-  }
-
-  /** Null: it does not need the plane. */
-  @Nullable PlaneNeed planeNeed() {
-    for (PlaneNeed need : PlaneNeed.values()) {
-      if (trackers.contains(Tracked.plane(need))) {
-        return need;
-      }
-    }
-    return null;
-  }
-
-  /** Gives the instance a new name. */
-  void rename(String other) {
-    name = other;
+  RunningInstance(RouterPlan.Instance plan) {
+    super(plan);
+    this.wire = new InstancePackets(config());
+    this.objects = DesiredObjects.of(config(), this::device);
   }
 
   /** The timer has restarted; packets lost before that are of no interest. */
@@ -176,19 +131,23 @@ final class RunningInstance {
     return objects;
   }
 
-  /** Takes another configuration; what is in the kernel is the caller's business. */
-  void reconfigure(VrrpInstance next) {
-    config = next;
-    facts = InstanceFacts.of(next, group);
-    wire.reconfigure(next);
-    objects = DesiredObjects.of(config, this::device);
+  /** The objects that the last reload added. */
+  List<KernelObject> addedObjects() {
+    return objects.stream().filter(object -> !former.contains(object)).toList();
+  }
+
+  /** Follows a new plan; what is in the kernel is the caller's business. */
+  void reconfigure() {
+    former = Set.copyOf(objects);
+    wire.reconfigure(config());
+    objects = DesiredObjects.of(config(), this::device);
     derive();
   }
 
   /** Takes the names of its devices with virtual MACs, by the device under them. */
   void devices(Map<String, String> names) {
     devices = Map.copyOf(names);
-    objects = DesiredObjects.of(config, this::device);
+    objects = DesiredObjects.of(config(), this::device);
   }
 
   /**
@@ -197,7 +156,7 @@ final class RunningInstance {
    */
   @Nullable String device(VirtualAddress address) {
     String written = address.device();
-    String own = config.interfaceName();
+    String own = config().interfaceName();
     if (written == null) {
       return own == null ? null : devices.getOrDefault(own, own);
     }
@@ -206,31 +165,8 @@ final class RunningInstance {
         : devices.getOrDefault(written, written);
   }
 
-  /** Whether the end of this BFD session is the end of the master that it is with. */
-  boolean goesBy(String session) {
-    if (config.timing().fastFailover()) {
-      return true;
-    }
-    for (Tracked tracked : trackers) {
-      if (tracked.fused()
-          && tracked.source() == EffectivePriority.Source.BFD
-          && tracked.name().equals(session)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Whether this neighbour may hear our adverts. */
-  boolean speaksTo(InetAddress neighbour) {
-    return config.unicast()
-        ? config.transport().unicastPeers().stream()
-            .anyMatch(peer -> peer.address().equals(neighbour))
-        : config.transport().ipv6() == neighbour instanceof Inet6Address;
-  }
-
   /** Rebuilds what depends on the configuration, the checksum style and our address. */
   void derive() {
-    wire.derive(local, advertIfindex, mtu);
+    wire.derive(local(), advertIfindex, mtu);
   }
 }

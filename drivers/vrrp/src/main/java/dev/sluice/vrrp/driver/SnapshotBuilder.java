@@ -27,8 +27,8 @@ final class SnapshotBuilder {
     Map<String, List<String>> members = new LinkedHashMap<>();
     for (RunningInstance running : engine.instances.values()) {
       instances.add(instance(engine, running));
-      if (running.group != null) {
-        members.computeIfAbsent(running.group, _ -> new ArrayList<>()).add(running.name());
+      if (running.group() != null) {
+        members.computeIfAbsent(running.group(), _ -> new ArrayList<>()).add(running.name());
       }
     }
     List<VrrpSnapshot.Group> groups = new ArrayList<>();
@@ -49,25 +49,25 @@ final class SnapshotBuilder {
     Duration masterInterval =
         state.phase() instanceof Phase.Backup backup
             ? Duration.ofNanos(backup.masterIntervalNanos())
-            : running.config.timing().advertInterval();
+            : running.config().timing().advertInterval();
     return new VrrpSnapshot.Instance(
         running.name(),
         state.kind(),
-        running.config.virtualRouterId(),
-        running.config.adverts().version(),
-        running.config.interfaceName() == null ? "" : running.config.interfaceName(),
-        running.local,
-        running.config.election().priority(),
+        running.config().virtualRouterId(),
+        running.config().adverts().version(),
+        running.config().interfaceName() == null ? "" : running.config().interfaceName(),
+        running.local(),
+        running.config().election().priority(),
         state.effectivePriority(),
         state.priority().describe(),
-        addresses(engine, running, running.config.held().addresses()),
-        addresses(engine, running, running.config.held().excludedAddresses()),
+        addresses(engine, running, running.config().held().addresses()),
+        addresses(engine, running, running.config().held().excludedAddresses()),
         state.master(),
         state.masterPriority(),
-        running.config.timing().advertInterval(),
+        running.config().timing().advertInterval(),
         masterInterval,
-        running.config.election().preempt(),
-        running.group,
+        running.config().election().preempt(),
+        running.group(),
         running.since,
         timer(engine, state),
         running.countersCopy(),
@@ -75,9 +75,9 @@ final class SnapshotBuilder {
         engine.readings.trackers(running),
         election(engine, running, state),
         new VrrpSnapshot.Lease(
-            running.config.held().vipLeaseSeconds(),
+            running.config().held().vipLeaseSeconds(),
             state.kind() == VrrpState.MASTER && engine.owners.leaseSeconds(running.name()) > 0),
-        new VrrpSnapshot.Adverts(running.config.unicast(), running.refused, running.arrived));
+        new VrrpSnapshot.Adverts(running.config().unicast(), running.refused, running.arrived));
   }
 
   private static VrrpSnapshot.Election election(
@@ -96,7 +96,7 @@ final class SnapshotBuilder {
         steppedDown,
         running.history(),
         decisions(engine, state),
-        state.standsBack() ? running.toldToLeave : null);
+        state.standsBack() ? running.toldToLeave() : null);
   }
 
   private static List<VrrpSnapshot.Decision> decisions(VrrpEngine engine, InstanceState state) {

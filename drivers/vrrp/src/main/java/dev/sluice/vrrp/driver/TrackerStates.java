@@ -2,40 +2,31 @@ package dev.sluice.vrrp.driver;
 
 import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.vrrp.VrrpEvent;
-import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.driver.device.Interfaces;
-import dev.sluice.vrrp.machine.EffectivePriority;
+import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
-import dev.sluice.vrrp.machine.HoldEvents;
-import dev.sluice.vrrp.machine.MachineEvent;
 import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.vrrp.machine.Tracked;
 import dev.sluice.vrrp.machine.TrackerReading;
 import dev.sluice.vrrp.machine.Trackers;
-import dev.sluice.vrrp.machine.VrrpRouter;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The states of all trackers; passes them to the instances that follow them. Used by one thread.
- */
+/** The states of all trackers. Used by one thread. */
 final class TrackerStates {
-  private final Collection<RunningInstance> instances;
+  private final VrrpLifecycle<RunningInstance> lifecycle;
   private final Interfaces interfaces;
-  private final VrrpRouter router;
   private final VrrpListener listener;
-  private final BiConsumer<String, MachineEvent> dispatch;
+
   private final Map<String, Script> scripts = new LinkedHashMap<>();
 
   /**
@@ -43,8 +34,6 @@ final class TrackerStates {
    * kernel's table.
    */
   private final Map<Key, Reported> reported = new LinkedHashMap<>();
-
-  private VrrpHolds holds = VrrpHolds.NONE;
 
   private record Key(Source source, String name) {}
 
@@ -63,23 +52,11 @@ final class TrackerStates {
     }
   }
 
-  /**
-   * Knows of no tracker yet.
-   *
-   * @param instances those that run, at any time
-   * @param dispatch gives an instance an event
-   */
   TrackerStates(
-      Collection<RunningInstance> instances,
-      Interfaces interfaces,
-      VrrpRouter router,
-      VrrpListener listener,
-      BiConsumer<String, MachineEvent> dispatch) {
-    this.instances = instances;
+      VrrpLifecycle<RunningInstance> lifecycle, Interfaces interfaces, VrrpListener listener) {
+    this.lifecycle = lifecycle;
     this.interfaces = interfaces;
-    this.router = router;
     this.listener = listener;
-    this.dispatch = dispatch;
   }
 
   /**
@@ -124,14 +101,14 @@ final class TrackerStates {
       script.flaps++;
     }
     listener.on(new VrrpEvent.ScriptChanged(name, after == ScriptHealth.Status.UP, evidence));
-    tellAll(Source.SCRIPT, name);
+    lifecycle.onTrackerChanged(Source.SCRIPT, name);
   }
 
   /** Takes the state of a file, of processes or of a BFD session. */
   void set(Source source, String name, TrackerReading reading, String evidence) {
     Reported before = reported.put(new Key(source, name), new Reported(reading, evidence));
     if (before == null || !before.reading().equals(reading)) {
-      tellAll(source, name);
+      lifecycle.onTrackerChanged(source, name);
     }
   }
 
@@ -150,7 +127,7 @@ final class TrackerStates {
             };
       }
       case INTERFACE -> TrackerReading.of(interfaces.running(tracked.name()));
-      case PLANE -> holds.plane();
+      case PLANE -> lifecycle.holds().plane();
       case FILE, PROCESS, BFD -> {
         Reported known = reported.get(new Key(tracked.source(), tracked.name()));
         yield known == null ? new TrackerReading.Unknown() : known.reading();
@@ -166,101 +143,12 @@ final class TrackerStates {
         yield script == null ? "" : script.evidence;
       }
       case INTERFACE, PREDECESSOR -> "";
-      case PLANE -> holds.evidence();
+      case PLANE -> lifecycle.holds().evidence();
       case FILE, PROCESS, BFD -> {
         Reported known = reported.get(new Key(tracked.source(), tracked.name()));
         yield known == null ? "" : known.evidence();
       }
     };
-  }
-
-  private void tellAll(Source source, String name) {
-    for (RunningInstance instance : List.copyOf(instances)) {
-      for (Tracked tracked : instance.trackers) {
-        if (tracked.source() == source && tracked.name().equals(name)) {
-          tell(instance, tracked);
-        }
-      }
-      settle(instance);
-    }
-  }
-
-  /** Takes the holds and passes them to all instances. */
-  void holds(VrrpHolds next) {
-    holds = next;
-    for (RunningInstance instance : List.copyOf(instances)) {
-      applyHolds(instance);
-      settle(instance);
-    }
-  }
-
-  private void applyHolds(RunningInstance instance) {
-    if (router.has(instance.name())) {
-      dispatch(
-          instance,
-          HoldEvents.of(
-              holds, instance.planeNeed(), instance.facts(), router.state(instance.name())));
-    }
-  }
-
-  /** Passes the states of all its trackers to an instance. */
-  void tell(RunningInstance instance) {
-    applyHolds(instance);
-    instance.trackers.forEach(tracked -> tell(instance, tracked));
-    settle(instance);
-  }
-
-  /** Passes the states of its trackers of one kind to an instance. */
-  void tell(RunningInstance instance, Source source) {
-    for (Tracked tracked : instance.trackers) {
-      if (tracked.source() == source) {
-        tell(instance, tracked);
-      }
-    }
-  }
-
-  private void tell(RunningInstance instance, Tracked tracked) {
-    if (router.has(instance.name())) {
-      dispatch(instance, Trackers.tell(tracked, of(tracked), router.state(instance.name())));
-    }
-  }
-
-  /**
-   * A killed predecessor's priority ends when nothing is awaited, be it that nothing is tracked.
-   */
-  void settle(RunningInstance instance) {
-    if (router.has(instance.name())
-        && router
-                .state(instance.name())
-                .priority()
-                .term(Source.PREDECESSOR, EffectivePriority.BEFORE_RESTART)
-            != 0
-        && !awaits(instance)) {
-      dispatch.accept(
-          instance.name(),
-          new MachineEvent.TermSet(Source.PREDECESSOR, EffectivePriority.BEFORE_RESTART, 0));
-    }
-  }
-
-  /** Whether something that may move the instance's priority has not reported yet. */
-  boolean awaits(RunningInstance instance) {
-    for (Tracked tracked : instance.trackers) {
-      boolean mayReport = tracked.source() != Source.SCRIPT || scripts.containsKey(tracked.name());
-      boolean mayMove = tracked.weight() != 0 || tracked.source() == Source.PLANE;
-      if (mayMove && mayReport && of(tracked) instanceof TrackerReading.Pending) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** The instance no longer tracks this. */
-  void forget(RunningInstance instance, Tracked tracked) {
-    dispatch(instance, Trackers.forget(tracked, router.state(instance.name())));
-  }
-
-  private void dispatch(RunningInstance instance, List<MachineEvent> events) {
-    events.forEach(event -> dispatch.accept(instance.name(), event));
   }
 
   List<VrrpSnapshot.Script> scripts() {
@@ -273,8 +161,8 @@ final class TrackerStates {
   }
 
   List<VrrpSnapshot.Tracker> trackers(RunningInstance instance) {
-    List<VrrpSnapshot.Tracker> list = new ArrayList<>(instance.trackers.size());
-    for (Tracked tracked : instance.trackers) {
+    List<VrrpSnapshot.Tracker> list = new ArrayList<>(instance.trackers().size());
+    for (Tracked tracked : instance.trackers()) {
       TrackerReading reading = of(tracked);
       Trackers.Verdict verdict = Trackers.judge(tracked, reading);
       list.add(

@@ -4,6 +4,7 @@ import dev.sluice.config.model.vrrp.VirtualMac;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.netlink.Link;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -32,7 +33,7 @@ record VmacDevice(
     String written = config.mac();
     if (written == null) {
       return MacAddress.of(
-          new byte[] {0, 0, 0x5e, 0, (byte) (InstancePackets.ipv6(instance) ? 2 : 1), (byte) id});
+          new byte[] {0, 0, 0x5e, 0, (byte) (InstanceIdentity.ipv6(instance) ? 2 : 1), (byte) id});
     }
     byte[] octets = new byte[6];
     String[] parts = written.split(":", -1);
@@ -47,9 +48,9 @@ record VmacDevice(
     return base.equals(other.base)
         && name.equals(other.name)
         && Objects.equals(mac, other.mac)
-        && Objects.equals(group, other.group)
-        && Objects.equals(config.ipvlanMode(), other.config.ipvlanMode())
-        && Objects.equals(config.ipvlanAddress(), other.config.ipvlanAddress());
+        && Objects.equals(group, other.group())
+        && Objects.equals(config.ipvlanMode(), other.config().ipvlanMode())
+        && Objects.equals(config.ipvlanAddress(), other.config().ipvlanAddress());
   }
 
   /** Whether the kernel refuses to have both; a device carries macvlans or ipvlans, not both. */
@@ -123,7 +124,7 @@ record VmacDevice(
     List<String> all = new ArrayList<>();
     int id = instance.virtualRouterId();
     all.add(cut(prefix + "." + id));
-    if (InstancePackets.ipv6(instance)) {
+    if (InstanceIdentity.ipv6(instance)) {
       all.add(cut(prefix + "6." + id));
     }
     for (int i = 1; i < 1000; i++) {

@@ -18,6 +18,7 @@ import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.driver.device.Interfaces;
 import dev.sluice.vrrp.driver.device.VmacSettings;
 import dev.sluice.vrrp.driver.kernel.ObjectKeeper;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -118,8 +119,8 @@ final class Vmacs implements AutoCloseable {
    * @param addressPrefix of those for addresses on other interfaces
    */
   void assign(RunningInstance instance, String prefix, String addressPrefix) {
-    VirtualMac config = instance.config.link().vmac();
-    String own = instance.config.interfaceName();
+    VirtualMac config = instance.config().link().vmac();
+    String own = instance.config().interfaceName();
     Map<String, String> names = new LinkedHashMap<>();
     instance.advertDevice = null;
     if (config != null && own != null) {
@@ -127,7 +128,7 @@ final class Vmacs implements AutoCloseable {
       names.put(own, main.name());
       instance.advertDevice = config.transmitOnBase() ? null : main.name();
     }
-    for (String base : otherBases(instance.config)) {
+    for (String base : otherBases(instance.config())) {
       VirtualMac spec =
           config != null ? config : new VirtualMac(null, null, null, true, true, false, null, null);
       names.put(base, choose(instance, spec, base, null, addressPrefix).name());
@@ -162,7 +163,7 @@ final class Vmacs implements AutoCloseable {
       String prefix) {
     VmacDevice device =
         VmacDevice.choose(
-            instance.config,
+            instance.config(),
             config,
             base,
             name,
@@ -173,12 +174,12 @@ final class Vmacs implements AutoCloseable {
     // A device that was about to go with the instance's former self stays.
     Held before = null;
     for (Held one : doomed) {
-      if (one.device.sameLink(device) && one.ipv6 == InstancePackets.ipv6(instance.config)) {
+      if (one.device.sameLink(device) && one.ipv6 == InstanceIdentity.ipv6(instance.config())) {
         before = one;
       }
     }
     doomed.remove(before);
-    Held held = new Held(device, instance.name(), InstancePackets.ipv6(instance.config));
+    Held held = new Held(device, instance.name(), InstanceIdentity.ipv6(instance.config()));
     held.ifindex = before == null ? 0 : before.ifindex;
     devices.put(device.name(), held);
     return device;
@@ -412,9 +413,9 @@ final class Vmacs implements AutoCloseable {
   }
 
   private void join(RunningInstance instance, Link base) {
-    InetAddress group = instance.config.transport().multicastGroup();
+    InetAddress group = instance.config().transport().multicastGroup();
     Membership membership = new Membership(group, base.index());
-    if (instance.config.unicast()
+    if (instance.config().unicast()
         || instance.advertDevice == null
         || memberships.containsKey(membership)) {
       return;

@@ -331,7 +331,7 @@ public final class VrrpDriver implements AutoCloseable {
   /** Instances that are to stand back from their start on, as under a predecessor; since when. */
   public void standingBack(Map<String, Instant> instances) {
     if (!stopping.get()) {
-      loop.execute(() -> engine.reconciler.standingBack(instances));
+      loop.execute(() -> engine.lifecycle.standingBack(instances));
     }
   }
 

@@ -3,7 +3,6 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.vrrp.VrrpDefs;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.linux.Addresses;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.socket.PacketBuffer;
@@ -14,7 +13,6 @@ import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpSnapshot;
-import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.codec.AdvertEncoder;
 import dev.sluice.vrrp.driver.device.Interfaces;
 import dev.sluice.vrrp.driver.device.Ipv6Forwarding;
@@ -24,13 +22,10 @@ import dev.sluice.vrrp.driver.kernel.KernelRequests;
 import dev.sluice.vrrp.driver.kernel.MachineSubnets;
 import dev.sluice.vrrp.driver.kernel.ObjectKeeper;
 import dev.sluice.vrrp.driver.kernel.RecordedPaths;
+import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
 import dev.sluice.vrrp.machine.EffectivePriority;
-import dev.sluice.vrrp.machine.MachineEvent;
-import dev.sluice.vrrp.machine.Phase;
 import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.VrrpMachine;
 import dev.sluice.vrrp.machine.VrrpRouter;
-import dev.sluice.vrrp.machine.VrrpRouter.Effect;
 import dev.sluice.vrrp.machine.VrrpTimers;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -38,7 +33,6 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,8 +40,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The turns of the VRRP thread: kernel and packets in, machines, {@link ActionExecutor} out. One
- * thread's, but for {@link #open}.
+ * The turns of the VRRP thread: kernel and packets in, {@link VrrpLifecycle}, {@link LinuxHost}
+ * out. One thread's, but for {@link #open}.
  */
 final class VrrpEngine implements AutoCloseable {
   /** Largest packet a raw socket can deliver of what interests us; longer ones are cut. */
@@ -61,11 +55,11 @@ final class VrrpEngine implements AutoCloseable {
 
   final EventLoop loop;
   final VrrpListener listener;
-  final VrrpRouter router = new VrrpRouter();
-  final LinkedHashMap<String, RunningInstance> instances = new LinkedHashMap<>();
+  final VrrpLifecycle<RunningInstance> lifecycle;
+  final VrrpRouter router;
+  final Map<String, RunningInstance> instances;
   final Interfaces interfaces = new Interfaces();
   final ActionExecutor executor = new ActionExecutor(this);
-  final StatusPublisher status;
   final InstanceOwners owners;
   final ObjectKeeper keeper;
   final MachineSubnets subnets;
@@ -87,8 +81,7 @@ final class VrrpEngine implements AutoCloseable {
   private final NetworkMonitor networkMonitor;
   private final PacketSocket packets;
   private final EventLoop.Timer timer;
-  final Reconciler reconciler;
-  private final List<String> due = new ArrayList<>();
+  private final LinuxHost host = new LinuxHost(this);
 
   /** Events and announcements that wait until the kernel has its changes. */
   private final ArrayDeque<Runnable> afterwards = new ArrayDeque<>();
@@ -102,15 +95,17 @@ final class VrrpEngine implements AutoCloseable {
   /** The same for routes and rules; null: none. */
   final @Nullable RecordedPaths recordedPaths;
 
-  /** Null until the daemon stops. */
-  private @Nullable GracefulStop gracefulStop;
+  private boolean stopping;
 
   private VrrpEngine(
       EventLoop loop, VrrpListener listener, @Nullable LastAdverts lastAdverts, String table) {
     this.loop = loop;
     this.listener = listener;
     this.lastAdverts = lastAdverts;
-    this.status = new StatusPublisher(instances, router, listener);
+    this.lifecycle =
+        new VrrpLifecycle<>(host, new LinuxObjects(this), new StoredAdverts(lastAdverts), listener);
+    this.router = lifecycle.router();
+    this.instances = lifecycle.instances();
     this.startedNanos = loop.nowNanos();
     List<AutoCloseable> opened = new ArrayList<>();
     try {
@@ -128,7 +123,7 @@ final class VrrpEngine implements AutoCloseable {
     }
     MemorySegment frame = arena.allocate(ANNOUNCEMENT_BYTES);
     announcer = new Announcer(packets, frame, interfaces, new Ipv6Forwarding(loop));
-    owners = new InstanceOwners(instances, router, announcer, loop);
+    owners = new InstanceOwners(lifecycle, announcer, loop);
     keeper =
         new ObjectKeeper(new KernelRequests(netlink, interfaces), interfaces, listener, owners);
     subnets = new MachineSubnets(netlink, interfaces, listener);
@@ -141,9 +136,9 @@ final class VrrpEngine implements AutoCloseable {
     port =
         new AdvertTransport(
             this, new PacketBuffer(arena, RECEIVE_BYTES), arena.allocate(AdvertEncoder.MAX_PACKET));
-    bfdDowns = new BfdDownListener(loop, listener, arena, this::woke, this::neighbourAsks);
+    bfdDowns = new BfdDownListener(loop, listener, arena, lifecycle::woke, this::neighbourAsks);
     faults = new InterfaceFaults(this);
-    readings = new TrackerStates(instances.values(), interfaces, router, listener, this::dispatch);
+    readings = new TrackerStates(lifecycle, interfaces, listener);
     recordedPaths =
         lastAdverts == null
             ? null
@@ -154,7 +149,6 @@ final class VrrpEngine implements AutoCloseable {
                 netlink,
                 interfaces,
                 listener);
-    reconciler = new Reconciler(this);
     timer = loop.timer(this::onTimer);
   }
 
@@ -185,17 +179,18 @@ final class VrrpEngine implements AutoCloseable {
 
   void apply(VrrpDesired desired, HmacKeyFiles secrets) {
     port.secrets(secrets);
-    status.reconfigure(() -> reconciler.apply(desired));
+    configure(desired);
+    host.apply(desired);
     rearm();
   }
 
   void holds(VrrpHolds holds) {
-    readings.holds(holds);
+    lifecycle.hold(holds);
     rearm();
   }
 
   void revision(long revision) {
-    status.revision(revision);
+    lifecycle.revision(revision);
     rearm();
   }
 
@@ -211,22 +206,13 @@ final class VrrpEngine implements AutoCloseable {
   }
 
   void neighbourLost(String session, InetAddress neighbour, long silenceNanos, long atNanos) {
-    for (RunningInstance instance : List.copyOf(instances.values())) {
-      if (instance.goesBy(session) && router.has(instance.name())) {
-        AdvertSocket socket = instance.socket;
-        if (socket != null) {
-          // The master may have changed just now, or have answered already.
-          port.drain(socket);
-        }
-        dispatch(instance.name(), new MachineEvent.NeighbourLost(neighbour, silenceNanos), atNanos);
-      }
-    }
+    lifecycle.onNeighbourLost(session, neighbour, silenceNanos, atNanos);
     rearm();
   }
 
   void announce(InetAddress vip) {
     for (RunningInstance instance : instances.values()) {
-      int repeat = instance.config.held().garp().repeat();
+      int repeat = instance.config().held().garp().repeat();
       announcer.announce(instance, repeat, keeper, loop.nowNanos(), vip::equals);
     }
     rearm();
@@ -241,54 +227,30 @@ final class VrrpEngine implements AutoCloseable {
     }
   }
 
-  /** Leaves an instance's mastership, and its group's, to another router. */
   void leave(String instance) {
-    if (gracefulStop == null && router.has(instance)) {
-      executor.perform(router.leave(instance, loop.nowNanos()));
-      for (RunningInstance running : instances.values()) {
-        if (running.name().equals(instance) || isInGroupOf(running, instance)) {
-          running.toldToLeave = Instant.now();
-          status.refresh(running.name());
-        }
-      }
-      rearm();
-    }
+    lifecycle.leave(instance, Instant.now());
+    rearm();
   }
 
-  private boolean isInGroupOf(RunningInstance running, String instance) {
-    RunningInstance other = instances.get(instance);
-    return running.group != null && other != null && running.group.equals(other.group);
-  }
-
-  /** Ends that. */
   void comeBack(String instance) {
-    if (gracefulStop == null && router.has(instance)) {
-      executor.perform(router.comeBack(instance, loop.nowNanos()));
-      rearm();
-    }
+    lifecycle.comeBack(instance);
+    rearm();
   }
 
   void giveWay(String instance) {
-    if (gracefulStop == null) {
-      executor.perform(router.giveWay(instance, loop.nowNanos()));
-      rearm();
-    }
+    lifecycle.giveWay(instance);
+    rearm();
   }
 
-  /** A neighbour no longer hears us by BFD: all answer that it may be a backup of. */
-  void neighbourAsks(InetAddress neighbour) {
-    for (RunningInstance instance : List.copyOf(instances.values())) {
-      if (instance.speaksTo(neighbour) && router.has(instance.name())) {
-        dispatch(instance.name(), new MachineEvent.NeighbourAsks());
-      }
-    }
+  private void neighbourAsks(InetAddress neighbour) {
+    lifecycle.onNeighbourAsks(neighbour);
     rearm();
   }
 
   /**
    * Applies the settings that belong to no instance; to be called before the instances are changed.
    */
-  void configure(VrrpDesired desired) {
+  private void configure(VrrpDesired desired) {
     networkMonitor.watchPaths(withRoutes(desired));
     VrrpDefs vrrp = desired.global().vrrp();
     announcer.configure(desired.garpGroups(), vrrp.announcing().gnaInterval());
@@ -333,66 +295,19 @@ final class VrrpEngine implements AutoCloseable {
     rearm();
   }
 
-  /** Before anything that waits is read: were we held up? */
-  void woke() {
-    if (gracefulStop != null) {
-      return;
-    }
-    long now = loop.nowNanos();
-    long first = router.deadlineNanos();
-    List<Effect> late = router.woke(now);
-    if (!late.isEmpty()) {
-      lateness.add(now - first);
-      executor.perform(late);
-    }
-  }
-
   /**
    * Runs when a deadline has come: first the adverts of all instances that are due, then the
    * changes for the kernel, then announcements.
    */
   private void onTimer() {
     long now = loop.nowNanos();
-    if (gracefulStop == null) {
-      machines(now);
-    } else {
-      gracefulStop.tick(now);
-    }
+    lifecycle.tick(now);
     keeper.tick(now);
     extra.tick(now);
     if (carriers.deadlineNanos() <= now && carriers.look(now)) {
       faults.refreshAll();
     }
     rearm();
-  }
-
-  private void machines(long now) {
-    woke();
-    due.clear();
-    router.due(now, due);
-    for (int i = 0; i < due.size(); i++) {
-      String name = due.get(i);
-      RunningInstance instance = instances.get(name);
-      if (instance == null || router.state(name).phase().deadlineNanos() > now) {
-        continue;
-      }
-      Phase phase = router.state(name).phase();
-      long late = now - phase.deadlineNanos();
-      lateness.add(late);
-      AdvertSocket socket = instance.socket;
-      boolean master = phase instanceof Phase.Master;
-      if (socket != null
-          && (!master || late > instance.config.timing().advertInterval().toNanos())) {
-        // After a stall the others' adverts wait in the socket: they count, not our lateness.
-        port.drain(socket);
-      }
-      if (port.lostAdverts(instance, router.state(name), now)) {
-        instance.doubted();
-        dispatch(name, VrrpMachine.lost());
-      } else {
-        dispatch(name, VrrpMachine.tick());
-      }
-    }
   }
 
   /**
@@ -404,7 +319,7 @@ final class VrrpEngine implements AutoCloseable {
     keeper.flush(now);
     networkMonitor.scheduleUntrackedCheck();
     if (!keeper.more()) {
-      if (recordedPaths != null && !reconciler.first()) {
+      if (recordedPaths != null && host.isConfigured()) {
         recordedPaths.keepOnly(owner -> owners.mayServe(owner, keeper));
       }
       if (vmacs.anyToRemove()) {
@@ -416,9 +331,9 @@ final class VrrpEngine implements AutoCloseable {
       while ((next = afterwards.poll()) != null) {
         next.run();
       }
-      status.publish();
+      lifecycle.publishStatus();
     }
-    long machines = gracefulStop == null ? router.deadlineNanos() : gracefulStop.deadlineNanos();
+    long machines = lifecycle.deadlineNanos();
     announcer.tick(now, machines - now < BUSY_NANOS);
     long deadline = Math.min(Math.min(machines, announcer.deadlineNanos()), keeper.deadlineNanos());
     deadline = Math.min(deadline, Math.min(extra.deadlineNanos(), carriers.deadlineNanos()));
@@ -431,55 +346,6 @@ final class VrrpEngine implements AutoCloseable {
 
   // --- what goes out ----------------------------------------------------------------------------
 
-  /**
-   * Gives an instance an event and does what follows: adverts at once; what belongs into the kernel
-   * and the events about it with {@link #rearm}.
-   */
-  void dispatch(String instance, MachineEvent event) {
-    dispatch(instance, event, loop.nowNanos());
-  }
-
-  /** Gives an instance an event of an earlier time: an advert counts from its receipt. */
-  void dispatch(String instance, MachineEvent event, long atNanos) {
-    if (event instanceof MachineEvent.AdvertSeen advert) {
-      hintAtFirewall(instances.get(instance), advert);
-    }
-    executor.perform(router.on(instance, event, atNanos));
-    if (event instanceof MachineEvent.AdvertSeen advert) {
-      heard(instances.get(instance), advert);
-    }
-  }
-
-  /** Conntrack lets a unicast peer's adverts in as established once we have sent ours. */
-  private void hintAtFirewall(@Nullable RunningInstance instance, MachineEvent.AdvertSeen advert) {
-    if (instance != null
-        && !instance.heard
-        && instance.config.unicast()
-        && !advert.source().equals(instance.local)
-        && executor.tookOver(instance)
-        && instance.history().stream().anyMatch(change -> change.from() == VrrpState.BACKUP)) {
-      String text =
-          Addresses.text(advert.source())
-              + " was first seen right after this router's own first advert; if it was MASTER"
-              + " before, a firewall here may accept only established traffic: run 'sluice"
-              + " doctor'";
-      tell(new VrrpEvent.Warning(instance.name(), text));
-    }
-  }
-
-  private void heard(@Nullable RunningInstance instance, MachineEvent.AdvertSeen advert) {
-    if (instance == null || advert.source().equals(instance.local)) {
-      return;
-    }
-    if (router.state(instance.name()).kind() != VrrpState.MASTER) {
-      keeper.otherHeard(instance.name());
-    }
-    if (!instance.heard) {
-      instance.heard = true;
-      keeper.leaseChanged(instance.name());
-    }
-  }
-
   /** Reports an event when the kernel has the changes that belong to it. */
   void tell(VrrpEvent event) {
     afterwards(() -> listener.on(event));
@@ -490,45 +356,30 @@ final class VrrpEngine implements AutoCloseable {
     afterwards.add(task);
   }
 
-  /** Gives instances new names, here and in all parts that know them by name. */
-  void rename(Map<String, String> names) {
-    List<RunningInstance> all = List.copyOf(instances.values());
-    instances.clear();
-    for (RunningInstance instance : all) {
-      instance.rename(names.getOrDefault(instance.name(), instance.name()));
-      instances.put(instance.name(), instance);
-    }
-    router.rename(names);
-    keeper.rename(names);
-    vmacs.rename(names);
-    tell(new VrrpEvent.InstancesRenamed(names));
-  }
-
   VrrpSnapshot snapshot() {
     return SnapshotBuilder.build(this, realTime);
   }
 
   /**
-   * Every MASTER leaves as {@link GracefulStop} has it; {@link #stopAll} is to follow.
+   * Every MASTER leaves as {@link VrrpLifecycle#handOver} has it; {@link #stopAll} is to follow.
    *
    * @param over is run when all addresses have gone
    */
   void handOver(Runnable over) {
-    if (gracefulStop == null) {
-      gracefulStop = new GracefulStop(this, over);
-      gracefulStop.begin();
-      rearm();
-    }
+    lifecycle.handOver(() -> afterwards(over));
+    rearm();
   }
 
-  /** Waits for successors while the daemon stops; null: nobody leaves. */
-  @Nullable GracefulStop gracefulStop() {
-    return gracefulStop;
+  /** Whether all ends, not only what is no longer configured. */
+  boolean stopping() {
+    return stopping;
   }
 
   /** Ends every instance: priority 0, no addresses. */
   void stopAll() {
-    status.reconfigure(reconciler::stopAll);
+    stopping = true;
+    lifecycle.stopAll();
+    keeper.release(ObjectKeeper.DAEMON, "stopped");
     do {
       rearm();
     } while (keeper.more());

@@ -3,8 +3,9 @@ package dev.sluice.vrrp.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.vrrp.driver.InstanceIdentity.Known;
 import dev.sluice.vrrp.driver.TestRouter.Conf;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity;
+import dev.sluice.vrrp.lifecycle.InstanceIdentity.Known;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.List;

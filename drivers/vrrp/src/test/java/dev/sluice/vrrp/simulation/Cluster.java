@@ -7,6 +7,7 @@ import dev.sluice.vrrp.machine.MachineEvent;
 import dev.sluice.vrrp.machine.VrrpTimers;
 import dev.sluice.vrrp.simulation.ClusterSpec.Place;
 import dev.sluice.vrrp.simulation.ClusterSpec.VirtualRouter;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -36,7 +37,7 @@ public final class Cluster {
     record Arrival(SimulatedRouter to, int instance, Packet packet) implements Task {}
 
     /** BFD's word that a neighbour no longer hears this router. */
-    record Question(SimulatedRouter to) implements Task {}
+    record Question(SimulatedRouter to, InetAddress from) implements Task {}
 
     record Tick(SimulatedRouter router) implements Task {}
 
@@ -56,7 +57,7 @@ public final class Cluster {
     this.observer = observer;
     this.network = new Network(spec.routers().size(), seed, conditions);
     for (int i = 0; i < spec.routers().size(); i++) {
-      routers.add(new SimulatedRouter(i, spec.routers().get(i), this::perform));
+      routers.add(new SimulatedRouter(i, spec.routers().get(i), this::nowNanos, this::perform));
       missed.add(new ArrayList<>());
     }
     for (ClusterSpec.Router router : spec.routers()) {
@@ -108,10 +109,10 @@ public final class Cluster {
             settle(to);
           }
         }
-        case Task.Question(SimulatedRouter to) -> {
+        case Task.Question(SimulatedRouter to, InetAddress from) -> {
           observer.moved(now);
           if (!to.frozen()) {
-            to.asked(now);
+            to.asked(from);
             settle(to);
           }
         }
@@ -155,30 +156,28 @@ public final class Cluster {
     }
     observer.happened(now, happening);
     switch (happening) {
-      case ClusterEvent.Started(int r) -> routers.get(r).start(now);
-      case ClusterEvent.Stopped(int r) -> routers.get(r).stop(now);
+      case ClusterEvent.Started(int r) -> routers.get(r).start();
+      case ClusterEvent.Stopped(int r) -> routers.get(r).stop();
       case ClusterEvent.Killed(int r) -> {
         routers.get(r).kill();
         missed(r);
       }
       case ClusterEvent.Frozen(int r) -> routers.get(r).freeze();
       case ClusterEvent.Thawed(int r) -> {
-        routers.get(r).thaw(now, this);
+        routers.get(r).thaw(this);
         missed(r);
       }
       case ClusterEvent.Cut(int from, int to, String link) -> network.cut(from, to, link, 1);
       case ClusterEvent.Mended(int from, int to, String link) -> network.cut(from, to, link, -1);
-      case ClusterEvent.InterfaceDown(int r, String device) ->
-          routers.get(r).device(device, false, now);
-      case ClusterEvent.InterfaceUp(int r, String device) ->
-          routers.get(r).device(device, true, now);
+      case ClusterEvent.InterfaceDown(int r, String device) -> routers.get(r).device(device, false);
+      case ClusterEvent.InterfaceUp(int r, String device) -> routers.get(r).device(device, true);
       case ClusterEvent.TermSet(int r, int instance, var source, String name, int value) ->
-          routers.get(r).term(instance, new MachineEvent.TermSet(source, name, value), now);
+          routers.get(r).term(instance, new MachineEvent.TermSet(source, name, value));
       case ClusterEvent.NeighbourLost(int r, int neighbour) -> {
         ask(r, neighbour);
-        routers.get(r).lost(spec.routers().get(neighbour), now);
+        routers.get(r).lost(spec.routers().get(neighbour));
       }
-      case ClusterEvent.Reloaded(int r, var settings) -> routers.get(r).reload(settings, now);
+      case ClusterEvent.Reloaded(int r, var settings) -> routers.get(r).reload(settings);
       case ClusterEvent.NetworkIs(Conditions conditions) -> network.conditions(conditions);
     }
     for (SimulatedRouter router : routers) {
@@ -208,7 +207,7 @@ public final class Cluster {
   /** Lets a router's timers fire. */
   void tick(SimulatedRouter router) {
     observer.ticked(now, router.index);
-    router.due(now);
+    router.due();
   }
 
   /** Gives a packet to an instance that accepts it. */
@@ -226,7 +225,7 @@ public final class Cluster {
         packet.intervalNanos(),
         packet.source(),
         arrivedNanos);
-    to.hear(instance, packet, arrivedNanos, now);
+    to.hear(instance, packet, arrivedNanos);
   }
 
   private void settle(SimulatedRouter router) {
@@ -244,7 +243,6 @@ public final class Cluster {
   }
 
   private void perform(SimulatedRouter router, int instance, Action action) {
-    router.remember(instance, action, now);
     observer.acted(now, router.index, instance, action);
     if (action instanceof Action.SendAdvert(int priority) && router.attached(instance)) {
       send(router, instance, priority);
@@ -253,6 +251,7 @@ public final class Cluster {
 
   /** A session that times out tells the other end so, by any link. */
   private void ask(int router, int neighbour) {
+    InetAddress from = spec.routers().get(router).instances().getFirst().address();
     for (String link :
         spec.routers().get(router).instances().stream()
             .map(ClusterSpec.Instance::link)
@@ -260,7 +259,7 @@ public final class Cluster {
             .toList()) {
       if (network.copies(router, neighbour, link) > 0) {
         long at = network.arrival(now, router, neighbour, link);
-        heap.add(new Due(at, order++, new Task.Question(routers.get(neighbour))));
+        heap.add(new Due(at, order++, new Task.Question(routers.get(neighbour), from)));
       }
     }
   }

@@ -132,11 +132,6 @@ public record ClusterSpec(List<Router> routers) {
           Set.of());
     }
 
-    /** Whether it goes by a BFD session with its master. */
-    boolean goesByBfd() {
-      return fastFailover || tracked.stream().anyMatch(Tracked::fused);
-    }
-
     private Key key() {
       return new Key(family, virtualRouterId, link);
     }

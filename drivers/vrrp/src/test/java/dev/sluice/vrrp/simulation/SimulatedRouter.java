@@ -1,6 +1,8 @@
 package dev.sluice.vrrp.simulation;
 
-import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.lifecycle.InstanceHost;
+import dev.sluice.vrrp.lifecycle.RouterPlan;
+import dev.sluice.vrrp.lifecycle.VrrpLifecycle;
 import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.FaultReason;
 import dev.sluice.vrrp.machine.InstanceSettings;
@@ -8,10 +10,8 @@ import dev.sluice.vrrp.machine.InstanceState;
 import dev.sluice.vrrp.machine.MachineEvent;
 import dev.sluice.vrrp.machine.Tracked;
 import dev.sluice.vrrp.machine.TrackerReading;
-import dev.sluice.vrrp.machine.Trackers;
-import dev.sluice.vrrp.machine.VrrpRouter;
-import dev.sluice.vrrp.machine.VrrpRouter.Effect;
 import dev.sluice.vrrp.machine.VrrpTimers;
+import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,19 +21,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One router: the machines of its daemon and the machine they run on. It does what the driver does
- * around {@link VrrpRouter}: interfaces become faults and terms, packets that arrived while it
- * stood still are read before any timer counts.
- */
-final class SimulatedRouter {
+/** One router: the clock, interfaces and socket of a machine for the real {@link VrrpLifecycle}. */
+final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   /** Packets that wait while it stands still; what comes after them is lost. */
   private static final int MOST_KEPT = 64;
 
   /** BFD's detection time: 50 ms × 3. */
   private static final long DETECTION_NANOS = 150_000_000L;
+
+  /** The name that a configuration must give its session with a neighbour. */
+  private static final String BFD_SESSION = "other";
 
   /** Carries out the actions of the state machines. */
   interface Outlet {
@@ -53,18 +53,18 @@ final class SimulatedRouter {
   /** Trackers' terms outlive a restart of the daemon, as the things do that they watch. */
   private final Map<Integer, Map<String, MachineEvent.TermSet>> terms = new HashMap<>();
 
-  /** When each instance that is MASTER spoke last, by true time: it outlives a killed daemon. */
-  private final Map<Integer, Long> spoke = new HashMap<>();
+  private final SimulatedKernel kernel = new SimulatedKernel(this::nowNanos);
 
   private final Set<String> devicesDown = new HashSet<>();
-  private final List<String> due = new ArrayList<>();
+  private final LongSupplier trueTime;
   private final Queue<Kept> inbox = new ArrayDeque<>();
-  private @Nullable VrrpRouter machines;
+  private @Nullable VrrpLifecycle<SimulatedInstance> daemon;
   private boolean frozen;
 
   private record Kept(int instance, Packet packet, long arrivedNanos) {}
 
-  SimulatedRouter(int index, ClusterSpec.Router spec, Outlet outlet) {
+  SimulatedRouter(int index, ClusterSpec.Router spec, LongSupplier trueTime, Outlet outlet) {
+    this.trueTime = trueTime;
     this.index = index;
     this.spec = spec;
     this.outlet = outlet;
@@ -76,7 +76,7 @@ final class SimulatedRouter {
   }
 
   boolean running() {
-    return machines != null;
+    return daemon != null;
   }
 
   boolean frozen() {
@@ -85,8 +85,7 @@ final class SimulatedRouter {
 
   /** The state of an instance; null: the daemon does not run. */
   @Nullable InstanceState state(int instance) {
-    VrrpRouter running = machines;
-    return running == null ? null : running.state(name(instance));
+    return daemon == null ? null : daemon.router().state(name(instance));
   }
 
   /** The settings an instance has now. */
@@ -106,94 +105,56 @@ final class SimulatedRouter {
 
   // --- life -------------------------------------------------------------------------------------
 
-  void start(long now) {
-    if (machines != null) {
-      return;
-    }
-    VrrpRouter fresh = new VrrpRouter();
-    machines = fresh;
-    frozen = false;
-    long clock = spec.clock(now);
-    for (int i = 0; i < spec.instances().size(); i++) {
-      fresh.add(settings(i), clock + spec.startupDelayNanos());
-    }
-    for (int i = 0; i < spec.instances().size(); i++) {
-      give(i, new MachineEvent.LocalAddressIs(spec.instances().get(i).address()), now);
-      interfaces(i, now);
-      for (MachineEvent term : terms.getOrDefault(i, Map.of()).values()) {
-        give(i, term, now);
-      }
-    }
-    perform(fresh.groups(spec.groups(), clock));
-    resume(fresh, now);
-    due(now);
-  }
-
-  /** Those go on whose killed predecessor spoke less than a down interval ago. */
-  private void resume(VrrpRouter fresh, long now) {
-    long clock = spec.clock(now);
-    Map<String, Integer> priorities = new HashMap<>();
-    spoke.forEach((instance, at) -> {
-      InstanceSettings own = settings(instance);
-      if (clock - spec.clock(at) < own.downTimerAdverts() * own.advertIntervalNanos()) {
-        priorities.put(own.name(), 0);
-      }
-    });
-    spoke.clear();
-    perform(fresh.resume(priorities, clock));
-  }
-
-  /** An instance did something that a successor may have to know. */
-  void remember(int instance, Action action, long now) {
-    switch (action) {
-      case Action.SendAdvert(int priority) when priority != 0 -> spoke.put(instance, now);
-      case Action.SendAdvert _, Action.RemoveAddresses _ -> spoke.remove(instance);
-      case Action _ -> {}
+  void start() {
+    if (daemon == null) {
+      daemon = new VrrpLifecycle<>(this, kernel, kernel, _ -> {});
+      configure();
+      due();
     }
   }
 
-  void stop(long now) {
-    VrrpRouter running = machines;
-    if (running == null) {
-      return;
-    }
+  private void configure() {
+    List<RouterPlan.Instance> plans = new ArrayList<>();
     for (int i = 0; i < spec.instances().size(); i++) {
-      give(i, new MachineEvent.Stopped(), now);
-      running.remove(name(i));
+      plans.add(
+          SimulatedInstance.planOf(spec.instances().get(i), settings(i), spec.groupOf(name(i))));
     }
-    kill();
+    daemon.apply(
+        new RouterPlan(plans, spec.groups(), Set.of()), nowNanos() + spec.startupDelayNanos());
+  }
+
+  /** Stops without waiting for a successor. */
+  void stop() {
+    if (daemon != null) {
+      daemon.handOver(() -> {});
+      daemon.stopAll();
+      kill();
+    }
   }
 
   void kill() {
-    machines = null;
+    daemon = null;
     frozen = false;
     inbox.clear();
   }
 
   void freeze() {
-    frozen = machines != null;
+    frozen = running();
   }
 
-  void thaw(long now, Cluster cluster) {
+  void thaw(Cluster cluster) {
     if (!frozen) {
       return;
     }
     frozen = false;
-    VrrpRouter running = machines;
-    if (running != null) {
-      perform(running.woke(spec.clock(now)));
-    }
+    daemon.woke();
     Kept kept;
     while ((kept = inbox.poll()) != null) {
       cluster.deliver(this, kept.instance(), kept.packet(), kept.arrivedNanos());
     }
-    for (int i = 0; i < spec.instances().size(); i++) {
-      interfaces(i, now);
-    }
+    daemon.instances().values().forEach(this::refresh);
     cluster.tick(this);
   }
-
-  // --- what comes in ----------------------------------------------------------------------------
 
   /**
    * Keeps a packet until the router goes on, or loses it where the buffer is full; false: it does
@@ -206,48 +167,98 @@ final class SimulatedRouter {
     return frozen;
   }
 
-  /** In BACKUP an advert counts from its arrival, as the driver has it by the kernel's stamp. */
-  void hear(int instance, Packet packet, long arrivedNanos, long now) {
-    InstanceState state = state(instance);
-    give(
-        instance,
+  void hear(int instance, Packet packet, long arrivedNanos) {
+    daemon.onAdvert(
+        daemon.instances().get(name(instance)),
         new MachineEvent.AdvertSeen(packet.priority(), packet.intervalNanos(), packet.source()),
-        state != null && state.kind() == VrrpState.BACKUP ? arrivedNanos : now);
+        spec.clock(arrivedNanos));
   }
 
-  void device(String device, boolean up, long now) {
+  void device(String device, boolean up) {
     boolean changed = up ? devicesDown.remove(device) : devicesDown.add(device);
-    if (changed && machines != null && !frozen) {
-      for (int i = 0; i < spec.instances().size(); i++) {
-        interfaces(i, now);
+    if (changed && running() && !frozen) {
+      daemon.instances().values().forEach(this::refresh);
+    }
+  }
+
+  void term(int instance, MachineEvent.TermSet term) {
+    terms.computeIfAbsent(instance, _ -> new HashMap<>()).put(term.name(), term);
+    if (running()) {
+      daemon.dispatch(daemon.instances().get(name(instance)), term);
+    }
+  }
+
+  /** BFD no longer hears a neighbour, by whichever of its addresses. */
+  void lost(ClusterSpec.Router neighbour) {
+    if (running()) {
+      for (ClusterSpec.Instance of : neighbour.instances()) {
+        daemon.onNeighbourLost(BFD_SESSION, of.address(), DETECTION_NANOS, nowNanos());
       }
     }
   }
 
-  private void interfaces(int instance, long now) {
-    ClusterSpec.Instance own = spec.instances().get(instance);
-    String device = own.device();
-    if (device != null && own.trackPrimary()) {
-      FaultReason down = new FaultReason(FaultReason.Kind.INTERFACE_DOWN, device);
-      give(
+  /** A neighbour's BFD no longer hears this router. */
+  void asked(InetAddress neighbour) {
+    if (running()) {
+      daemon.onNeighbourAsks(neighbour);
+    }
+  }
+
+  /** A daemon that does not run starts with the new settings. */
+  void reload(List<InstanceSettings> next) {
+    for (InstanceSettings one : next) {
+      Integer place = places.get(one.name());
+      if (place != null) {
+        settings.put(place, one);
+      }
+    }
+    if (running()) {
+      configure();
+    }
+  }
+
+  void due() {
+    if (running() && !frozen) {
+      daemon.tick(nowNanos());
+    }
+  }
+
+  /** The true time of the next tick; {@link VrrpTimers#NONE}: none. */
+  long deadline() {
+    long deadline = running() && !frozen ? daemon.deadlineNanos() : VrrpTimers.NONE;
+    return deadline == VrrpTimers.NONE ? VrrpTimers.NONE : spec.trueTime(deadline);
+  }
+
+  @Override
+  public long nowNanos() {
+    return spec.clock(trueTime.getAsLong());
+  }
+
+  @Override
+  public SimulatedInstance create(RouterPlan.Instance plan) {
+    return new SimulatedInstance(plan, places.get(plan.config().name()));
+  }
+
+  @Override
+  public void refresh(SimulatedInstance instance) {
+    ClusterSpec.Instance own = spec.instances().get(instance.index);
+    daemon.setSource(instance, own.address());
+    if (own.device() != null && own.trackPrimary()) {
+      FaultReason down = new FaultReason(FaultReason.Kind.INTERFACE_DOWN, own.device());
+      daemon.dispatch(
           instance,
-          devicesDown.contains(device)
-              ? new MachineEvent.FaultRaised(down)
-              : new MachineEvent.FaultCleared(down),
-          now);
+          attached(instance.index)
+              ? new MachineEvent.FaultCleared(down)
+              : new MachineEvent.FaultRaised(down));
     }
-    VrrpRouter running = machines;
-    if (running != null) {
-      for (Tracked tracked : own.tracked()) {
-        for (MachineEvent event :
-            Trackers.tell(tracked, reading(tracked), running.state(name(instance)))) {
-          give(instance, event, now);
-        }
-      }
+    daemon.updateTrackedInterfaces(instance);
+    for (MachineEvent term : terms.getOrDefault(instance.index, Map.of()).values()) {
+      daemon.dispatch(instance, term);
     }
   }
 
-  private TrackerReading reading(Tracked tracked) {
+  @Override
+  public TrackerReading reading(Tracked tracked) {
     return switch (tracked.source()) {
       case INTERFACE -> TrackerReading.of(!devicesDown.contains(tracked.name()));
       case SCRIPT, PROCESS, BFD, PLANE -> new TrackerReading.Up();
@@ -255,81 +266,13 @@ final class SimulatedRouter {
     };
   }
 
-  void term(int instance, MachineEvent.TermSet term, long now) {
-    terms.computeIfAbsent(instance, _ -> new HashMap<>()).put(term.name(), term);
-    give(instance, term, now);
+  @Override
+  public void onAction(SimulatedInstance instance, Action action) {
+    outlet.perform(this, instance.index, action);
   }
 
-  /** BFD no longer hears a neighbour, by whichever of its addresses. */
-  void lost(ClusterSpec.Router neighbour, long now) {
-    for (int i = 0; i < spec.instances().size(); i++) {
-      if (spec.instances().get(i).goesByBfd()) {
-        for (ClusterSpec.Instance of : neighbour.instances()) {
-          give(i, new MachineEvent.NeighbourLost(of.address(), DETECTION_NANOS), now);
-        }
-      }
-    }
-  }
-
-  /** A neighbour's BFD no longer hears this router. */
-  void asked(long now) {
-    for (int i = 0; i < spec.instances().size(); i++) {
-      if (attached(i)) {
-        give(i, new MachineEvent.NeighbourAsks(), now);
-      }
-    }
-  }
-
-  /** A daemon that does not run starts with the new settings. */
-  void reload(List<InstanceSettings> next, long now) {
-    for (InstanceSettings one : next) {
-      Integer place = places.get(one.name());
-      if (place != null) {
-        settings.put(place, one);
-        VrrpRouter running = machines;
-        if (running != null) {
-          perform(running.replace(one, spec.clock(now)));
-        }
-      }
-    }
-  }
-
-  /** Gives each instance whose deadline has come its tick. */
-  void due(long now) {
-    VrrpRouter running = machines;
-    if (running == null || frozen) {
-      return;
-    }
-    long clock = spec.clock(now);
-    due.clear();
-    running.due(clock, due);
-    for (int i = 0; i < due.size(); i++) {
-      perform(running.tick(due.get(i), clock));
-    }
-  }
-
-  /** The true time of the next tick; {@link VrrpTimers#NONE}: none. */
-  long deadline() {
-    VrrpRouter running = machines;
-    if (running == null || frozen) {
-      return VrrpTimers.NONE;
-    }
-    long deadline = running.deadlineNanos();
-    return deadline == VrrpTimers.NONE ? VrrpTimers.NONE : spec.trueTime(deadline);
-  }
-
-  private void give(int instance, MachineEvent event, long now) {
-    VrrpRouter running = machines;
-    if (running != null) {
-      perform(running.on(name(instance), event, spec.clock(now)));
-    }
-  }
-
-  private void perform(List<Effect> effects) {
-    for (Effect effect : effects) {
-      if (effect instanceof Effect.OfInstance(String name, Action action)) {
-        outlet.perform(this, Objects.requireNonNull(places.get(name)), action);
-      }
-    }
+  @Override
+  public boolean send(SimulatedInstance instance, int priority) {
+    return true; // the outlet has sent it
   }
 }

@@ -49,14 +49,8 @@ public final class ObjectKeeper {
     /** Seconds of the lease that an instance's addresses have now; 0: none. */
     long leaseSeconds(String instance);
 
-    /** Whether an instance's election cannot be decided yet: it waits for a script or the plane. */
-    boolean electionWaits(String instance);
-
     /** Whether adverts leave from this address. */
     boolean speaksFrom(InetAddress address);
-
-    /** The duration of an undisturbed election. */
-    long electionNanos(String instance);
 
     /** An address came other than by a takeover: it must be announced. */
     void cameLate(String instance, KernelObject.Address address, int ifindex, boolean repaired);
@@ -72,16 +66,8 @@ public final class ObjectKeeper {
   private static final Why RELOAD = new Why("no_track, set again by the reload", true);
   static final Why INTERFACE_THERE = new Why("its interface is there", true);
 
-  /**
-   * A key to look at again, or (null) an adoption that ends.
-   *
-   * @param waited of an adoption: its election could not go on when it was looked at last
-   */
-  private record Later(long atNanos, KernelObject.@Nullable Key key, String owner, boolean waited) {
-    Later(long atNanos, KernelObject.@Nullable Key key, String owner) {
-      this(atNanos, key, owner, false);
-    }
-  }
+  /** A key to look at again. */
+  private record Later(long atNanos, KernelObject.Key key) {}
 
   private final KernelRequests requests;
   private final Interfaces interfaces;
@@ -130,7 +116,7 @@ public final class ObjectKeeper {
 
     @Override
     public void later(KernelObject.Key key, long atNanos) {
-      later.add(new Later(atNanos, key, ""));
+      later.add(new Later(atNanos, key));
     }
 
     @Override
@@ -182,12 +168,6 @@ public final class ObjectKeeper {
     for (Holding holding : holdings.all()) {
       holding.owner = names.getOrDefault(holding.owner, holding.owner);
     }
-    List<Later> waiting = List.copyOf(later);
-    later.clear();
-    for (Later one : waiting) {
-      String owner = names.getOrDefault(one.owner(), one.owner());
-      later.add(new Later(one.atNanos(), one.key(), owner, one.waited()));
-    }
   }
 
   /** The objects that an owner wants. */
@@ -206,27 +186,19 @@ public final class ObjectKeeper {
   }
 
   /**
-   * Takes over what a killed predecessor left, see {@link LeftoverObjects#adopt}, until {@code
-   * untilNanos}; longer where the election cannot go on before.
+   * Takes over what a killed predecessor left, see {@link LeftoverObjects#adopt}; false: nothing.
    */
-  public void adopt(
-      String owner, List<KernelObject> objects, @Nullable InetAddress except, long untilNanos) {
-    if (leftovers.adopt(owner, objects, except)) {
+  public boolean adopt(String owner, List<KernelObject> objects, @Nullable InetAddress except) {
+    boolean any = leftovers.adopt(owner, objects, except);
+    if (any) {
       leftovers.of(owner).forEach(dirty::remove);
-      later.add(new Later(untilNanos, null, owner));
     }
+    return any;
   }
 
   /** Whether something that was adopted for this instance waits for its election. */
   public boolean adopted(String owner) {
     return leftovers.waiting(owner);
-  }
-
-  /** Another router speaks for this instance: what was adopted goes. */
-  public void otherHeard(String owner) {
-    if (leftovers.waiting(owner)) {
-      release(owner, "left behind by the previous daemon, and another router is master");
-    }
   }
 
   /** Removes addresses with our mark that nobody has configured. */
@@ -490,7 +462,7 @@ public final class ObjectKeeper {
               : answer.failure());
       holding.retryNanos =
           Math.min(RETRY_MOST_NANOS, Math.max(RETRY_LEAST_NANOS, holding.retryNanos * 2));
-      later.add(new Later(nowNanos + holding.retryNanos, object.key(), holding.owner));
+      later.add(new Later(nowNanos + holding.retryNanos, object.key()));
       return;
     }
     boolean reloaded = why.equals(RELOAD);
@@ -568,20 +540,13 @@ public final class ObjectKeeper {
     Later next = later.peek();
     while (next != null && next.atNanos() <= nowNanos) {
       later.remove();
-      due(next, nowNanos);
+      due(next.key());
       next = later.peek();
     }
     leases.tick(nowNanos, suspected, refused);
   }
 
-  private void due(Later due, long nowNanos) {
-    KernelObject.Key key = due.key();
-    if (key == null) {
-      if (leftovers.waiting(due.owner())) {
-        electionLate(due, nowNanos);
-      }
-      return;
-    }
+  private void due(KernelObject.Key key) {
     Holding holding = holdings.get(key);
     if (holding == null || holding.abandoned || claims.wanted(key) == null) {
       return;
@@ -590,20 +555,6 @@ public final class ObjectKeeper {
       repair.suspect(key);
     } else {
       dirty.add(key, REPAIR);
-    }
-  }
-
-  /**
-   * An election that waits is not late: a lone router would lose its address meanwhile. When it can
-   * go on, it has its whole time.
-   */
-  private void electionLate(Later due, long nowNanos) {
-    boolean waits = owners.electionWaits(due.owner());
-    if (waits || due.waited()) {
-      long until = nowNanos + owners.electionNanos(due.owner());
-      later.add(new Later(until, null, due.owner(), waits));
-    } else {
-      release(due.owner(), "left behind by the previous daemon, and the election takes too long");
     }
   }
 

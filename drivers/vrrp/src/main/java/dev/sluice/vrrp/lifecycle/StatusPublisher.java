@@ -1,4 +1,4 @@
-package dev.sluice.vrrp.driver;
+package dev.sluice.vrrp.lifecycle;
 
 import dev.sluice.vrrp.VrrpListener;
 import dev.sluice.vrrp.VrrpStatus;
@@ -13,7 +13,7 @@ import java.util.Map;
  * rebuilt. Used by one thread.
  */
 final class StatusPublisher {
-  private final Map<String, RunningInstance> instances;
+  private final Map<String, ? extends ManagedInstance> instances;
   private final VrrpRouter router;
   private final VrrpListener listener;
   private final List<VrrpStatus.Instance> rows = new ArrayList<>();
@@ -27,7 +27,7 @@ final class StatusPublisher {
   private boolean reconfiguring;
 
   StatusPublisher(
-      Map<String, RunningInstance> instances, VrrpRouter router, VrrpListener listener) {
+      Map<String, ? extends ManagedInstance> instances, VrrpRouter router, VrrpListener listener) {
     this.instances = instances;
     this.router = router;
     this.listener = listener;
@@ -62,7 +62,7 @@ final class StatusPublisher {
     Map<String, Integer> rowBefore = new HashMap<>(rowOf);
     rows.clear();
     rowOf.clear();
-    for (RunningInstance instance : instances.values()) {
+    for (ManagedInstance instance : instances.values()) {
       VrrpStatus.Instance row = row(instance);
       Integer old = rowBefore.get(row.name());
       rowOf.put(row.name(), rows.size());
@@ -73,7 +73,7 @@ final class StatusPublisher {
 
   /** Rebuilds an instance's row if it differs. */
   void refresh(String name) {
-    RunningInstance instance = instances.get(name);
+    ManagedInstance instance = instances.get(name);
     Integer index = rowOf.get(name);
     if (instance != null && index != null) {
       VrrpStatus.Instance row = row(instance);
@@ -84,8 +84,8 @@ final class StatusPublisher {
     }
   }
 
-  private VrrpStatus.Instance row(RunningInstance instance) {
-    return instance.facts().status(router, instance.toldToLeave);
+  private VrrpStatus.Instance row(ManagedInstance instance) {
+    return instance.facts().status(router, instance.toldToLeave());
   }
 
   /** Sends the status if it differs from the last one, or a revision asks for it. */

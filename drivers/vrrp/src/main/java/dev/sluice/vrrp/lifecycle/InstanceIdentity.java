@@ -1,6 +1,8 @@
-package dev.sluice.vrrp.driver;
+package dev.sluice.vrrp.lifecycle;
 
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.linux.Addresses;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashSet;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * priority, addresses, timers, version and virtual MAC: they change while it runs, as with
  * keepalived.
  */
-final class InstanceIdentity {
+public final class InstanceIdentity {
   private InstanceIdentity() {}
 
   /**
@@ -24,7 +26,7 @@ final class InstanceIdentity {
    *
    * @param local the source of its adverts; null: it has none
    */
-  record Known(VrrpInstance config, @Nullable InetAddress local) {}
+  public record Known(VrrpInstance config, @Nullable InetAddress local) {}
 
   /**
    * The instances that go on, with their present and their next names. An instance that is missing
@@ -32,7 +34,8 @@ final class InstanceIdentity {
    *
    * @param next the configuration's instances, no two of them alike
    */
-  static Map<String, String> survivors(Collection<Known> running, Collection<VrrpInstance> next) {
+  public static Map<String, String> survivors(
+      Collection<Known> running, Collection<VrrpInstance> next) {
     Map<String, VrrpInstance> free = new LinkedHashMap<>();
     next.forEach(config -> free.putIfAbsent(config.name(), config));
     Map<String, String> names = new LinkedHashMap<>();
@@ -64,11 +67,41 @@ final class InstanceIdentity {
     VrrpInstance before = running.config();
     return before.virtualRouterId() == next.virtualRouterId()
         && Objects.equals(before.interfaceName(), next.interfaceName())
-        && InstancePackets.ipv6(before) == InstancePackets.ipv6(next)
+        && ipv6(before) == ipv6(next)
         && before.unicast() == next.unicast()
         && (before.unicast()
             ? Objects.equals(source(before, running.local()), source(next, running.local()))
             : before.transport().multicastGroup().equals(next.transport().multicastGroup()));
+  }
+
+  /** Whether an instance speaks IPv6. */
+  public static boolean ipv6(VrrpInstance config) {
+    return config.transport().ipv6()
+        || !(config.transport().multicastGroup() instanceof Inet4Address);
+  }
+
+  /**
+   * The stricter identity by which an instance finds the last advert of a killed daemon. It is
+   * stored, so its text must not change.
+   */
+  public static String onWire(VrrpInstance of) {
+    return String.join(
+        " ",
+        String.valueOf(of.interfaceName()),
+        Integer.toString(of.virtualRouterId()),
+        "v" + of.adverts().version(),
+        ipv6(of) ? "ipv6" : "ipv4",
+        of.unicast()
+            ? of.transport().unicastSource()
+                + " to "
+                + Integer.toHexString(
+                    of.transport().unicastPeers().stream()
+                        .map(peer -> Addresses.kept(peer.address()))
+                        .sorted()
+                        .toList()
+                        .hashCode())
+            : String.valueOf(of.transport().multicastGroup()),
+        of.link().vmac() == null ? "mac" : "vmac");
   }
 
   /** A source that is not written is the interface's own address. */
@@ -77,7 +110,7 @@ final class InstanceIdentity {
   }
 
   /** Whether two instances, though not the same, have an address in common on one interface. */
-  static boolean shareAddress(VrrpInstance one, VrrpInstance other) {
+  public static boolean shareAddress(VrrpInstance one, VrrpInstance other) {
     if (!Objects.equals(one.interfaceName(), other.interfaceName())) {
       return false;
     }

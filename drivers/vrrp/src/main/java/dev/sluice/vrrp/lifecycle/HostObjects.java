@@ -1,0 +1,43 @@
+package dev.sluice.vrrp.lifecycle;
+
+/**
+ * The addresses, routes and rules of instances in a host's kernel.
+ *
+ * @param <I> the host's kind of instance
+ */
+public interface HostObjects<I extends ManagedInstance> {
+  /** Adds an instance's objects; adopted ones become its own. */
+  void acquire(I instance);
+
+  /** After a reload, removes a MASTER's old objects, and adds and announces its new ones. */
+  void update(I instance);
+
+  /**
+   * Removes an instance's objects, adopted ones too. During a reload they stay until its end, for a
+   * new instance may adopt them.
+   */
+  void release(I instance, String cause);
+
+  /**
+   * Takes charge of those that a predecessor left, without renewing their lease; false: there are
+   * none.
+   */
+  boolean adopt(I instance);
+
+  /** The same for the routes and rules that a reload has just added. */
+  default boolean adoptAddedPaths(I instance) {
+    return false;
+  }
+
+  /** Whether an instance has adopted objects that are neither acquired nor released yet. */
+  boolean hasAdopted(I instance);
+
+  /** Whether the kernel has all addresses of an instance. */
+  boolean hasAllAddresses(I instance);
+
+  /** Whether one of these has a finite lifetime in the kernel. */
+  boolean isLeased(I instance);
+
+  /** {@link ManagedInstance#leaseSeconds} may have changed. */
+  default void leaseChanged(I instance) {}
+}
