@@ -23,11 +23,42 @@ class ServiceComparisonTest {
 
   private static List<String> losses(Service here, Service... there) {
     return ServiceComparison.losses(
-        List.of(here), "lb2", new ServiceIndex(List.of(there)), Blocks.noNames());
+        List.of(here),
+        "lb2",
+        new ServiceIndex(List.of(there)),
+        ServiceComparison.Depth.SERVERS,
+        Blocks.noNames());
+  }
+
+  private static Server scheduled(Server server, boolean presumed, boolean unchecked) {
+    return new Server(server.key(), true, false, presumed, true, unchecked);
   }
 
   @Test
-  void aServerCountsOnlyWithConnections() {
+  void aServerThatGetsClientsCountsWhileItIsIdle() {
+    assertThat(losses(web(true, scheduled(IDLE, false, false), SPARE), web(true, SPARE)))
+        .singleElement()
+        .asString()
+        .endsWith("192.0.2.21:80 is missing there");
+  }
+
+  @Test
+  void aServerThatOnlyTheSuccessorUsesMustHavePassedACheck() {
+    Service presuming = web(true, scheduled(IDLE, true, false), SPARE);
+    assertThat(losses(web(true, SPARE), web(true, scheduled(IDLE, false, false), SPARE))).isEmpty();
+    assertThat(losses(web(true, SPARE), web(true, scheduled(IDLE, false, true), SPARE)))
+        .singleElement()
+        .asString()
+        .contains("to 192.0.2.21:80, which it does not check");
+    assertThat(losses(web(true, DOWN, SPARE), presuming))
+        .singleElement()
+        .asString()
+        .contains("has no check result yet for 192.0.2.21:80");
+    assertThat(losses(presuming, presuming)).isEmpty();
+  }
+
+  @Test
+  void aServerWithoutNewClientsCountsOnlyWithConnections() {
     assertThat(losses(web(true, IDLE, SPARE), web(true, DOWN, SPARE))).isEmpty();
     assertThat(losses(web(true, IDLE, SPARE), web(true, SPARE))).isEmpty();
     assertThat(losses(web(true, BUSY, SPARE), web(true, IDLE))).isEmpty();

@@ -36,6 +36,21 @@ class HealthCodecTest {
             "a", false, false, List.of(), Set.of(), null, null, SiteOrders.NONE, health));
   }
 
+  @Test
+  void aRoutersFullPriorityTravelsAsAnAddressOfOneByte() throws IOException {
+    var router =
+        new DirectorSummary.Router(
+            51,
+            DirectorSummary.State.MASTER,
+            90,
+            List.of(InetAddress.ofLiteral("192.0.2.10")),
+            200);
+    Message sent = new Message.Summary(new DirectorSummary("a", false, false, List.of(router)));
+    byte[] bytes = CodecTest.written(sent);
+    assertThat(bytes).endsWith(4, 192, 0, 2, 10, 1, 200);
+    assertThat(read(bytes)).containsExactly(sent);
+  }
+
   private static List<Message> read(byte[] bytes) throws IOException {
     return CodecTest.read(new ByteArrayInputStream(bytes));
   }
@@ -57,6 +72,8 @@ class HealthCodecTest {
       all.add(
           new Server(
               new RealKey(address(random), random.nextInt(1 << 16)),
+              random.nextBoolean(),
+              random.nextBoolean(),
               random.nextBoolean(),
               random.nextBoolean(),
               random.nextBoolean()));
