@@ -134,7 +134,7 @@ class FitnessTest {
 
   @Test
   void anOldFileIsAnnouncedOnlyAsALastResort() {
-    String announce = "announce {\naddress 10.98.0.100\n}\n";
+    String announce = "announce {\nvirtual_ipaddress {\n10.98.0.100\n}\n}\n";
     ScriptedPair pair = returning(OLD + announce, NEW + announce);
     pair.stays("a attracts nobody", 40, () -> pair.a.announced().get(WEB) != RouteClass.UP);
     assertThat(pair.a.announced()).containsEntry(WEB, RouteClass.DRAIN);
