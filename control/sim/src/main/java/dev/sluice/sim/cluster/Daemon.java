@@ -36,7 +36,7 @@ final class Daemon {
   }
 
   void start() {
-    Input.Restored restored = machine.files.restore();
+    Input.Restored restored = machine.restartDrain().restore(machine.files.restore());
     vrrp.standingBack(restored.switchovers());
     director.send(restored);
     Effect.StoreOverrides stored = machine.files.restoreOverrides();

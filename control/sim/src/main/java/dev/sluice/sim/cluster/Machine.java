@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +39,7 @@ public final class Machine {
   /** What a daemon with the block {@code kubernetes} knows of its cluster. */
   Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
 
-  /** Of a drain that ends with the next start, the instances that it moved; null: there is none. */
-  @Nullable Set<String> returning;
+  private final RestartDrainFile restartDrain = new RestartDrainFile(this);
 
   private final int index;
   private final MachineSpec spec;
@@ -78,6 +76,7 @@ public final class Machine {
     kill();
     kernel.powerOff();
     files.powerOff();
+    restartDrain.remove();
   }
 
   /** Starts a daemon; after one that is stopping has ended. */
@@ -164,7 +163,12 @@ public final class Machine {
   /** An operator's order. Nobody answers if no daemon runs, or it dies. */
   public void order(Order order, Consumer<Order.Outcome> answer) {
     if (daemon != null) {
-      daemon.director.order(order, answer);
+      daemon.director.order(
+          order,
+          outcome -> {
+            restartDrain.onAnswer(order, outcome);
+            answer.accept(outcome);
+          });
     }
   }
 
@@ -214,9 +218,8 @@ public final class Machine {
     return routes;
   }
 
-  /** Lets the next daemon end this director's drain, and take these instances back; null: not. */
-  public void returnAfterRestart(@Nullable Set<String> instances) {
-    returning = instances;
+  public RestartDrainFile restartDrain() {
+    return restartDrain;
   }
 
   /** Whether state files cannot be written. */

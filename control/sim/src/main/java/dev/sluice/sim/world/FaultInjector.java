@@ -4,21 +4,16 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
-import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.cluster.RestartDrainFile;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
-import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.machine.InstanceState;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
 
 /** Starts the daemons, and does to the machines what the faults say. Faults may overlap. */
 final class FaultInjector {
@@ -140,6 +135,15 @@ final class FaultInjector {
     }
   }
 
+  private void handOver(Machine machine) {
+    int number = orders;
+    if (machine
+        .restartDrain()
+        .drain(outcome -> world.watchers.answered(machine, number, outcome))) {
+      world.watchers.ordered(machine, orders++, RestartDrainFile.ORDER);
+    }
+  }
+
   private void order(Machine machine, Fault fault, boolean begins) {
     if (!machine.runs()) {
       return;
@@ -155,31 +159,7 @@ final class FaultInjector {
           case DRAIN_SITE -> new Order.DrainSite(story.layout().siteOf(machine.index()), drain);
           default -> new Order.DrainDirector(drain);
         };
-    if (fault.kind() == Kind.DRAIN) {
-      machine.returnAfterRestart(null);
-    }
-    give(machine, order);
-  }
 
-  /** {@code drain director --until-restart}, as the package runs it. */
-  private void handOver(Machine machine) {
-    DirectorView view = machine.view();
-    Set<String> masters = new TreeSet<>();
-    for (VrrpInstance instance : machine.setup().configuration().vrrpInstances()) {
-      InstanceState state = machine.vrrp(instance.name());
-      if (state != null && state.kind() == VrrpState.MASTER) {
-        masters.add(instance.name());
-      }
-    }
-    if (view != null
-        && view.drainedSince() == null
-        && !(masters.isEmpty() && machine.announced().isEmpty())) {
-      machine.returnAfterRestart(masters);
-      give(machine, new Order.DrainDirector(new DirectorOrder(false, false, true, false)));
-    }
-  }
-
-  private void give(Machine machine, Order order) {
     int number = orders++;
     world.watchers.ordered(machine, number, order);
     machine.order(order, outcome -> world.watchers.answered(machine, number, outcome));

@@ -63,6 +63,17 @@ class WorldTest {
     assertThat(served).isNotEmpty();
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"FAST_FAILOVER", "CROSSED", "NOPREEMPT", "FULL_NAT"})
+  void aSlowUpgradeFailsNoClientAndTheMasterComesBack(Option option) {
+    Layout layout = pair(Option.CONNECTION_SYNC, option);
+    World world = play(layout, Fault.of(Kind.KILL, 0, Fault.UPGRADE, 26, 39));
+    world.cluster().runUntil(60 * Time.SECOND);
+    assertThat(losses).noneMatch(Loss::fatal);
+    assertThat(world.isMaster(world.machines().getFirst(), layout.virtualAddresses().getFirst()))
+        .isTrue();
+  }
+
   @Test
   void onlyNatNeedsIpForwarding() {
     Fault off = Fault.of(Kind.FORWARDING_OFF, 0, 20, 30);
