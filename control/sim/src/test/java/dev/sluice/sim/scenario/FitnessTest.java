@@ -11,11 +11,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.director.port.Order;
 import dev.sluice.vrrp.machine.EffectivePriority;
 import dev.sluice.vrrp.machine.MachineEvent;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -148,8 +149,11 @@ class FitnessTest {
         new ScriptedPair(1, OLD + web(150, line) + mail(150), OLD + web(100, line) + mail(100))
             .start();
     pair.connect(pair.a, 3);
-    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo("done");
-    pair.a.returnAfterRestart(Set.of("web"));
+    pair.a.order(
+        new Order.Switchover(new SwitchoverOrder("mail", null, false, false), false), _ -> {});
+    pair.await("mail to move", () -> !pair.a.holds(MAIL) && !pair.a.view().isHandingOver());
+    assertThat(pair.a.restartDrain().drain(_ -> {})).isTrue();
+    pair.await("web to move", () -> !pair.a.holds(WEB));
     pair.pass(7);
     pair.a.kill();
     pair.pass(30);

@@ -10,6 +10,7 @@ import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -67,11 +68,12 @@ class WorldTest {
   @EnumSource(names = {"FAST_FAILOVER", "CROSSED", "NOPREEMPT", "FULL_NAT"})
   void aSlowUpgradeFailsNoClientAndTheMasterComesBack(Option option) {
     Layout layout = pair(Option.CONNECTION_SYNC, option);
-    World world = play(layout, Fault.of(Kind.KILL, 0, Fault.UPGRADE, 26, 39));
+    InetAddress address = layout.virtualAddresses().getFirst();
+    int master = play(layout).machines().getFirst().holds(address) ? 0 : 1;
+    World world = play(layout, Fault.of(Kind.KILL, master, Fault.UPGRADE, 26, 39));
     world.cluster().runUntil(60 * Time.SECOND);
     assertThat(losses).noneMatch(Loss::fatal);
-    assertThat(world.isMaster(world.machines().getFirst(), layout.virtualAddresses().getFirst()))
-        .isTrue();
+    assertThat(world.isMaster(world.machines().get(master), address)).isTrue();
   }
 
   @Test
