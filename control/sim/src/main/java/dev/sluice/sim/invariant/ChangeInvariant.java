@@ -231,7 +231,7 @@ final class ChangeInvariant implements Watcher {
                 world.now(),
                 f ->
                     f.losesDisk()
-                        || f.kind().drainsServer()
+                        || ServerOrders.isOne(f)
                         || f.kind() == Kind.DISK_FULL
                         || f.kind() == Kind.SERVER_REMOVED),
         machine + " reports a conflict among the changes of one director: " + lost);

@@ -50,6 +50,11 @@ final class Contact {
         && !awaitsPlane(receiver, begin, end);
   }
 
+  /** The same, and sync had the time to connect before. */
+  boolean isUp(int sender, int receiver, long begin, long end) {
+    return begin - RECONNECT >= Story.STARTED && unbroken(sender, receiver, begin - RECONNECT, end);
+  }
+
   boolean awaitsPlane(int director, long begin, long end) {
     return story.any(begin - PLANE_RETRY, end, fault -> fault.is(Kind.PLANE_REFUSED, director));
   }

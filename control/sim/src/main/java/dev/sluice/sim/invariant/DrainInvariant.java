@@ -27,7 +27,7 @@ import java.util.Set;
 
 /**
  * Compares what directors say of a drained server with its clients. That a failing check breaks
- * none of its connections is a part of {@link Invariant#CONNECTIONS}.
+ * none of its connections is a part of {@link Invariant.CLIENTS}.
  */
 final class DrainInvariant implements Watcher {
   /** The longest connection, and then {@code drain_idle} for entries that ended unseen. */
@@ -53,12 +53,12 @@ final class DrainInvariant implements Watcher {
     this.story = world.story();
     this.contact = new Contact(story);
     this.connections = new CountableConnections(world);
-    this.service = Layout.service(story.layout().virtualAddresses().getFirst());
+    this.service = world.layout().serviceAt(story.layout().virtualAddresses().getFirst());
     this.drains = story.faults().stream().anyMatch(fault -> fault.kind().drainsServer());
   }
 
   /** Whether the drain of a connection's server has reached a director. */
-  boolean isDrainedOn(Machine machine, Connection connection) {
+  private boolean isDrainedOn(Machine machine, Connection connection) {
     return connection.service().equals(service)
         && drained(machine).contains(Objects.requireNonNull(connection.server()));
   }

@@ -32,7 +32,7 @@ public final class Findings {
   }
 
   private final Map<Landmark, Long> landmarks = new EnumMap<>(Landmark.class);
-  private final Map<Exemption, Long> exemptions = new EnumMap<>(Exemption.class);
+  private final Map<Excuse, Long> excuses = new EnumMap<>(Excuse.class);
 
   private final long[] applied = new long[Invariant.values().length];
 
@@ -48,8 +48,8 @@ public final class Findings {
     applied[invariant.ordinal()]++;
   }
 
-  void exempt(Exemption exemption) {
-    exemptions.merge(exemption, 1L, Long::sum);
+  void excuse(Excuse excuse) {
+    excuses.merge(excuse, 1L, Long::sum);
   }
 
   /** How often it was applied. */
@@ -62,15 +62,15 @@ public final class Findings {
     return landmarks.getOrDefault(landmark, 0L);
   }
 
-  /** How many connections were broken for this reason. */
-  public long count(Exemption exemption) {
-    return exemptions.getOrDefault(exemption, 0L);
+  /** How many clients failed for this reason. */
+  public long count(Excuse excuse) {
+    return excuses.getOrDefault(excuse, 0L);
   }
 
   /** Adds those of another run. */
   public void add(Findings other) {
     Arrays.setAll(applied, i -> applied[i] + other.applied[i]);
     other.landmarks.forEach((landmark, count) -> landmarks.merge(landmark, count, Long::sum));
-    other.exemptions.forEach((exemption, count) -> exemptions.merge(exemption, count, Long::sum));
+    other.excuses.forEach((excuse, count) -> excuses.merge(excuse, count, Long::sum));
   }
 }

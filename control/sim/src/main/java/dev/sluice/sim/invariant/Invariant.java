@@ -2,7 +2,9 @@ package dev.sluice.sim.invariant;
 
 /** The promises. All but {@link #RECOVERY} are about safety: one moment breaks them. */
 public enum Invariant {
-  CONNECTIONS("no connection is broken that its director knows, or could have learned"),
+  CLIENTS("no client fails, except in the window of a fault that makes it unavoidable"),
+  SERVERS(
+      "a server gets new clients if it is healthy and no order takes it out, and none otherwise"),
   HANDOVER("a planned handover goes only to a director that can serve the connections"),
   READINESS("no director preempts a living master, or begins to announce, before it is ready"),
   RECOVERY("once the faults have stopped, each address is served and the cluster comes to rest"),

@@ -4,7 +4,7 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.World;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -18,6 +18,7 @@ public final class Judge {
   private final World world;
   private final Findings findings;
   private final TruthInvariant truth;
+  private final ServerInvariant servers;
   private final RecoveryInvariant recovery;
   private final DriftInvariant drift;
   private final ChangeInvariant shared;
@@ -26,9 +27,9 @@ public final class Judge {
   /**
    * Begins to watch a world.
    *
-   * @param exempted sees each broken connection that is no violation
+   * @param excused sees each failed client that is no violation
    */
-  public Judge(World world, Findings findings, BiConsumer<Connection, Exemption> exempted) {
+  public Judge(World world, Findings findings, BiConsumer<Loss, Excuse> excused) {
     this.world = world;
     this.findings = findings;
     this.random = new SplittableRandom(world.story().seed() + 1);
@@ -37,10 +38,13 @@ public final class Judge {
     this.recovery = new RecoveryInvariant(world, orders);
     world.watch(orders);
     world.watch(recovery);
-    var masters = new Masters(world);
-    world.watch(masters);
+    var windows = new Windows(world);
+    var serverOrders = new ServerOrders(world, windows);
+    world.watch(serverOrders);
+    this.servers = new ServerInvariant(world, windows, serverOrders, findings);
+    world.watch(servers);
     var drains = new DrainInvariant(world, findings);
-    world.watch(new ConnectionInvariant(world, orders, masters, drains, findings, exempted));
+    world.watch(new ClientInvariant(world, windows, orders, serverOrders, findings, excused));
     world.watch(new HandoverInvariant(world, orders, findings));
     var quorums = new QuorumInvariant(world, findings);
     world.watch(quorums);
@@ -96,6 +100,7 @@ public final class Judge {
   }
 
   private void audit() {
+    servers.audit();
     if (recovery.calmNanos() > Time.SECOND) {
       truth.audit();
     }

@@ -102,6 +102,7 @@ final class QuorumInvariant implements Watcher {
     return fault.kind() == Kind.HOOKS_REFUSED
         || fault.kind() == Kind.TABLES_REFUSED
         || fault.kind() == Kind.PLANE_REFUSED
+        || fault.kind() == Kind.FORWARDING_OFF
         || fault.kind() == Kind.BLOCK_REMOVED;
   }
 

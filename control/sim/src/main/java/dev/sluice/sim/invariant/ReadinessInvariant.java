@@ -135,7 +135,8 @@ final class ReadinessInvariant implements Watcher {
       return; // the checks begin with the takeover
     }
     MemoryPlane plane = machine.plane();
-    ServiceTable.Service service = plane == null ? null : plane.service(Layout.service(address));
+    ServiceTable.Service service =
+        plane == null ? null : plane.service(world.layout().serviceAt(address));
     List<InetAddress> servers = story.layout().servers();
     for (int i = 0; service != null && i < servers.size(); i++) {
       InetAddress server = servers.get(i);
@@ -183,7 +184,9 @@ final class ReadinessInvariant implements Watcher {
             now,
             now,
             fault -> fault.is(Kind.HOOKS_REFUSED, director) && fault.from() > now - NOTICE);
-    if (!world.forwards(machine, Layout.service(address)) && !justNow && !isStalled(machine)) {
+    if (!world.forwards(machine, world.layout().serviceAt(address))
+        && !justNow
+        && !isStalled(machine)) {
       throw new Violation(Invariant.READINESS, deed + ", although it cannot forward");
     }
   }
@@ -226,6 +229,6 @@ final class ReadinessInvariant implements Watcher {
             ? world.now() - Time.SECOND
             : 0;
     return story.any(
-        since, world.now(), fault -> fault.kind().drainsServer() && fault.detail() == server);
+        since, world.now(), fault -> ServerOrders.isOne(fault) && fault.detail() == server);
   }
 }

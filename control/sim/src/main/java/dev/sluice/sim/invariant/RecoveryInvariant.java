@@ -1,11 +1,14 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
@@ -13,8 +16,10 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.machine.Action;
 import dev.sluice.vrrp.machine.InstanceState;
 import java.net.InetAddress;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Says whether a cluster has come to rest after its last fault, with all addresses served. */
@@ -124,9 +129,29 @@ final class RecoveryInvariant implements Watcher {
   private boolean canServe(Machine machine) {
     return machine.runs()
         && !world.has(Kind.HOOKS_REFUSED, machine)
+        && machine.routes()
         && !world.has(Kind.TRACKED_LINK, machine)
         && machine.setup().configuration().virtualServers().getFirst().realServers().stream()
             .anyMatch(server -> world.network().server(machine, server.address()));
+  }
+
+  /** Whether a director rightly leaves the clients to another one. */
+  private boolean lacksPartOf(Machine machine, Machine other) {
+    return world.layout().has(Option.CONNECTION_SYNC)
+        && !served(machine).containsAll(served(other));
+  }
+
+  /** The servers of each service in its file that a director reaches. */
+  private Set<String> served(Machine machine) {
+    Set<String> all = new HashSet<>();
+    for (VirtualServer service : machine.setup().configuration().virtualServers()) {
+      for (RealServer server : service.realServers()) {
+        if (world.network().server(machine, server.address())) {
+          all.add(service.key() + " " + server.address());
+        }
+      }
+    }
+    return all;
   }
 
   private @Nullable String election(InetAddress address, List<Machine> living) {
@@ -145,7 +170,8 @@ final class RecoveryInvariant implements Watcher {
           && state.effectivePriority() > priority
           && !world.layout().has(Layout.Option.NOPREEMPT)
           && !state.standsBack()
-          && canServe(other)) {
+          && canServe(other)
+          && !lacksPartOf(other, master)) {
         return "stays with " + master + ", although " + other + " has the higher priority";
       }
     }
@@ -162,7 +188,7 @@ final class RecoveryInvariant implements Watcher {
       // A director that is cut off misses an undrain, and keeps its last route for that server.
       boolean drains =
           world.has(Kind.CABLE, machine)
-              && world.story().any(0, world.now(), fault -> fault.kind().drainsServer());
+              && world.story().any(0, world.now(), fault -> ServerOrders.isOne(fault));
       if (!drains && canServe(machine) != machine.announced().containsKey(address)) {
         return "is " + RouteClass.word(machine.announced().get(address)) + " at " + machine;
       }

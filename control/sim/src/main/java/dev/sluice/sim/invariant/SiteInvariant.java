@@ -100,7 +100,8 @@ final class SiteInvariant implements Watcher {
 
   private void judgeBorrowing(Machine machine, DirectorView view, boolean lenderIsDrained) {
     MemoryPlane plane = machine.plane();
-    ServiceTable.Service service = plane == null ? null : plane.service(Layout.service(address));
+    ServiceTable.Service service =
+        plane == null ? null : plane.service(world.layout().serviceAt(address));
     if (plane == null || service == null || !view.inForce().equals(plane.table())) {
       return;
     }
@@ -148,7 +149,7 @@ final class SiteInvariant implements Watcher {
                 fault.failsChecks(server, director)
                     || (fault.director() == director && fault.kind() != Kind.DRAIN_SITE))
         && !story.any(
-            0, world.now(), fault -> fault.kind().drainsServer() && fault.detail() == server);
+            0, world.now(), fault -> ServerOrders.isOne(fault) && fault.detail() == server);
   }
 
   private void requireEmpty(Machine machine, String site, List<Connection> open) {

@@ -12,6 +12,7 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
@@ -49,7 +50,7 @@ final class TruthInvariant {
                 fault.director() == machine.index()
                     || fault.kind() == Kind.SERVER_DIES
                     || fault.kind() == Kind.SERVER_SHUTS_DOWN
-                    || fault.kind().drainsServer());
+                    || ServerOrders.isOne(fault));
     return now - changed > story.checksNanos()
         && !machine.frozen()
         && !machine.stopping()
@@ -57,8 +58,8 @@ final class TruthInvariant {
   }
 
   private void audit(Machine machine, DirectorView view, InetAddress address) {
-    VirtualServer.Key service = Layout.service(address);
-    boolean forwards = world.forwards(machine, service);
+    VirtualServer.Key service = world.layout().serviceAt(address);
+    boolean forwards = world.forwards(machine, service) && machine.routes();
     String unforwarded = view.unforwarded(service);
     // An old table, or the plane of a killed daemon, forwards although the director cannot change
     // it.
@@ -91,7 +92,8 @@ final class TruthInvariant {
   private void auditServers(Machine machine, DirectorView view, InetAddress address) {
     MemoryPlane plane = Objects.requireNonNull(machine.plane());
     require(machine, view.inForce().equals(plane.table()), "another table than its plane has");
-    ServiceTable.Service service = Objects.requireNonNull(plane.service(Layout.service(address)));
+    ServiceTable.Service service =
+        Objects.requireNonNull(plane.service(world.layout().serviceAt(address)));
     ServicePool pool = Objects.requireNonNull(view.pool(service.key()));
     if (pool.config().pool().haSuspend() && !machine.holds(address)) {
       return;
@@ -103,11 +105,14 @@ final class TruthInvariant {
       boolean used =
           service.reals().stream()
               .anyMatch(real -> real.weight() > 0 && real.key().address().equals(server.address()));
-      // The servers of another site are only borrowed.
-      boolean spare = answers && story.layout().kind() == Layout.Kind.SITES;
+      // The servers of another site are only borrowed, and none is used without a quorum.
+      boolean spare =
+          answers
+              && (story.layout().kind() == Layout.Kind.SITES
+                  || story.layout().has(Option.QUORUM_OF_TWO));
       require(
           machine,
-          used == (answers && server.admin() == null) || spare,
+          used == (answers && server.admin() == null && server.weight() > 0) || spare,
           "a wrong state of a server");
     }
     boolean here = machine.holds(address) || machine.announced().containsKey(address);

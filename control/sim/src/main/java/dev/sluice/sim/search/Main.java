@@ -1,6 +1,6 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.invariant.Exemption;
+import dev.sluice.sim.invariant.Excuse;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.invariant.Invariant;
@@ -116,7 +116,7 @@ public final class Main {
     Findings findings = outcome.findings();
     print(out, "states reached", Landmark.values(), findings::count);
     print(out, "invariants applied", Invariant.values(), findings::count);
-    print(out, "failed clients excused", Exemption.values(), findings::count);
+    print(out, "failed clients excused", Excuse.values(), findings::count);
     SortedMap<Long, Violation> failures = outcome.failures();
     if (!failures.isEmpty()) {
       out.println();

@@ -3,18 +3,20 @@ package dev.sluice.sim.search;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.check.CheckResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.invariant.Exemption;
+import dev.sluice.sim.invariant.Excuse;
 import dev.sluice.sim.invariant.Violation;
 import dev.sluice.sim.search.Simulator.Detail;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import dev.sluice.sync.SyncSnapshot;
@@ -83,15 +85,20 @@ final class Narrator implements Watcher {
     return lines;
   }
 
-  void exempted(Connection connection, Exemption exemption) {
+  void excused(Loss loss, Excuse excuse) {
     if (detail != Detail.NOTHING) {
-      say("  " + connection.via() + " breaks " + connection + "; exempt: " + exemption);
+      say("  " + loss + "; excused: " + excuse);
     }
   }
 
   @Override
   public void fault(Fault fault, boolean begins) {
     say(fault.text(begins, world.layout()));
+  }
+
+  @Override
+  public void changed(Machine machine, ServiceChange change, boolean local) {
+    say("  " + machine + " accepts: " + change.operation().word() + " " + change.real());
   }
 
   @Override

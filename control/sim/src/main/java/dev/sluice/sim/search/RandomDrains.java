@@ -3,119 +3,131 @@ package dev.sluice.sim.search;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.SplittableRandom;
 
-/** Adds drains of servers that have clients, and of sites, to the faults of a random story. */
+/** Draws orders about servers that have clients, and about sites. */
 final class RandomDrains {
-  /** Far from the seeds that {@code ./dev sim} plays. */
-  private static final long OTHER_SEEDS = 1L << 40;
+  private final Draft draft;
+  private final Layout layout;
 
-  private final SplittableRandom random;
-  private final Story base;
-  private final List<Fault> faults;
-
-  /** Whether the drains last until every wait has to be over. */
-  private final boolean lasting;
-
-  private RandomDrains(long seed) {
-    random = new SplittableRandom(seed);
-    base = RandomStories.of(OTHER_SEEDS + seed);
-    faults = new ArrayList<>(base.faults());
-    lasting = random.nextInt(8) == 0;
+  RandomDrains(Draft draft) {
+    this.draft = draft;
+    this.layout = draft.layout;
   }
 
-  /** Always the same story for a seed. */
-  static Story of(long seed) {
-    return new RandomDrains(seed).story(seed);
-  }
-
-  private Story story(long seed) {
-    Set<Option> options = new HashSet<>(base.layout().options());
-    boolean sites = base.layout().kind() == Layout.Kind.SITES;
-    if (sites) {
-      options.add(Option.EAGER_BORROWING);
-      drainSites();
+  /** A server is taken out and restarted, and may be back only after the order has ended. */
+  void deploy(long from) {
+    int server = draft.server();
+    Kind kind =
+        draft.chance(45)
+            ? Kind.DRAIN_SERVER
+            : draft.oneOf(
+                List.of(
+                    Kind.MAINTAIN_SERVER,
+                    Kind.DRAIN_ADDRESS,
+                    Kind.MAINTAIN_ADDRESS,
+                    Kind.REMOVE_REAL,
+                    Kind.WEIGHT_ZERO));
+    long until = kind == Kind.DRAIN_SERVER ? end(from) : from + draft.between(4, 15);
+    draft.put(kind, draft.director(), server, from, until);
+    if (draft.chance(40)) {
+      draft.put(
+          Kind.SERVER_DIES,
+          0,
+          server,
+          until - draft.between(0.1, 3),
+          until + draft.between(0.5, 6));
+    } else if (draft.chance(50)) {
+      long down = from + draft.between(0.3, 2);
+      draft.put(Kind.SERVER_SHUTS_DOWN, 0, server, down, down + draft.between(1, 14));
     }
-    if (base.layout().usesVrrp() && random.nextInt(3) == 0) {
-      options.add(Option.SITE_BY_DNS);
-      drainSiteByDns();
-    } else if (!sites || random.nextBoolean()) {
-      drainServer();
+    if (draft.chance(kind == Kind.DRAIN_ADDRESS || kind == Kind.MAINTAIN_ADDRESS ? 60 : 15)) {
+      long reload = from + draft.between(-3, 3);
+      for (int i = 0; i < layout.directors(); i++) {
+        draft.put(Kind.SERVICE_ADDED, i, 0, reload, Time.NEVER);
+      }
     }
-    faults.sort(Comparator.comparingLong(Fault::from));
-    var layout = new Layout(base.layout().kind(), base.layout().directors(), options);
-    return new Story(seed, layout, base.physics(), base.answerNanos(), faults);
   }
 
-  /** The application shuts down after the drain, and may be back only after the undrain. */
-  private void drainServer() {
-    int server = server();
-    long from = nearAFault();
-    long until = end(from);
-    faults.add(
-        new Fault(
-            random.nextInt(5) == 0 ? Kind.MAINTAIN_SERVER : Kind.DRAIN_SERVER,
-            director(),
-            server,
-            from,
-            until));
-    if (random.nextInt(3) > 0) {
-      long down = from + between(0.3, 2);
-      long up = lasting ? down + between(1, 12) : until + between(-2, 6);
-      faults.add(
-          new Fault(Kind.SERVER_SHUTS_DOWN, 0, server, down, Math.max(up, down + Time.SECOND)));
+  /** One director makes an exception to a shared order, and the next shared one ends it. */
+  void overrule(long from) {
+    int server = draft.server();
+    long local = from + draft.between(1, 3);
+    long next = local + draft.between(1, 4);
+    boolean undrains = draft.chance(50);
+    draft.put(
+        Kind.DRAIN_SERVER,
+        draft.director(),
+        server,
+        from,
+        undrains ? next : local - Time.SECOND / 2);
+    draft.put(
+        undrains ? Kind.LOCAL_UNDRAIN : Kind.LOCAL_DRAIN, draft.director(), server, local, next);
+    if (undrains) {
+      draft.put(
+          Kind.DRAIN_SERVER,
+          draft.director(),
+          server,
+          next + Time.SECOND,
+          next + draft.between(4, 10));
+    }
+  }
+
+  /** Every server is drained with {@code --keep 1}, often by directors that are cut off. */
+  void drainAll(long from) {
+    long healed = from + draft.between(5, 8);
+    if (draft.chance(70)) {
+      draft.add(Kind.SYNC_FILTERED, 0, from, healed);
+    }
+    for (int server = 0; server < layout.servers().size(); server++) {
+      draft.put(
+          Kind.DRAIN_KEEPING,
+          server % layout.directors(),
+          server,
+          from + draft.between(0, 5),
+          healed + draft.between(8, 12));
+    }
+  }
+
+  /** Several servers fail at about the same time. */
+  void failServers(long at) {
+    for (int server = draft.server(); server >= 0; server--) {
+      long from = at + draft.between(0, 4);
+      draft.put(
+          draft.chance(70) ? Kind.SERVER_DIES : Kind.SERVER_SHUTS_DOWN,
+          0,
+          server,
+          from,
+          from + draft.between(3, 20));
     }
   }
 
   /** One site or both, while servers fail. */
-  private void drainSites() {
-    for (int left = 1 + random.nextInt(2); left > 0; left--) {
-      long from = nearAFault();
-      faults.add(
-          new Fault(
-              Kind.DRAIN_SITE,
-              director(),
-              random.nextBoolean() ? Fault.FORCED : 0,
-              from,
-              from + between(3, 20)));
-      long dies = Math.max(0, from + between(-6, 4));
-      faults.add(new Fault(Kind.SERVER_DIES, 0, server(), dies, dies + between(6, 16)));
+  void drainSites(long at) {
+    for (int left = 1 + draft.random.nextInt(2); left > 0; left--) {
+      long from = at + draft.between(0, 6);
+      draft.put(
+          Kind.DRAIN_SITE,
+          draft.director(),
+          draft.chance(40) ? Fault.FORCED : 0,
+          from,
+          from + draft.between(3, 20));
+      if (draft.chance(70)) {
+        long dies = from + draft.between(-6, 4);
+        draft.put(Kind.SERVER_DIES, 0, draft.server(), dies, dies + draft.between(6, 16));
+      }
     }
   }
 
-  private void drainSiteByDns() {
-    long from = nearAFault();
-    long until = end(from) + between(0, 20);
-    faults.add(new Fault(Kind.DRAIN_SITE, director(), Fault.FORCED, from, until + Time.SECOND));
-    faults.add(new Fault(Kind.CLIENTS_LEAVE, 0, 0, from + between(0, 3), until));
+  void drainSiteByDns(long from) {
+    long until = end(from) + draft.between(0, 20);
+    draft.put(Kind.DRAIN_SITE, draft.director(), Fault.FORCED, from, until + Time.SECOND);
+    draft.put(Kind.CLIENTS_LEAVE, 0, 0, from + draft.between(0, 3), until);
   }
 
-  private long nearAFault() {
-    long at = base.faults().get(random.nextInt(base.faults().size())).from();
-    return Math.max(3 * Time.SECOND, at + between(-8, 3));
-  }
-
+  /** Some drains last until every wait has to be over. */
   private long end(long from) {
-    return lasting ? base.lastChange() + between(110, 115) : from + between(4, 30);
-  }
-
-  private int director() {
-    return random.nextInt(base.layout().directors());
-  }
-
-  private int server() {
-    return random.nextInt(base.layout().servers().size());
-  }
-
-  private long between(double seconds, double andSeconds) {
-    return random.nextLong((long) (seconds * 1000), (long) (andSeconds * 1000)) * Time.MILLI;
+    return from + (draft.chance(8) ? draft.between(115, 125) : draft.between(4, 30));
   }
 }

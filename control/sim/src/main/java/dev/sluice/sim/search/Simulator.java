@@ -67,7 +67,7 @@ public final class Simulator {
     preparation.accept(world);
     Violation violation = null;
     try {
-      new Judge(world, findings, narrator::exempted).play();
+      new Judge(world, findings, narrator::excused).play();
     } catch (Violation e) {
       violation = e;
     } catch (RuntimeException e) {

@@ -6,27 +6,12 @@ import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
-import java.util.List;
-import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Directors in front of a Kubernetes cluster, some of which lack the block or the API server. */
 class KubernetesStoriesTest {
-  private static final int RANDOM_STORIES = Integer.getInteger("sluice.stories", 40);
-
-  private static final List<Fault.Kind> FAULTS =
-      List.of(
-          Fault.Kind.API_LOST,
-          Fault.Kind.API_LOST,
-          Fault.Kind.BLOCK_REMOVED,
-          Fault.Kind.BLOCK_REMOVED,
-          Fault.Kind.POWER_CUT,
-          Fault.Kind.STOP,
-          Fault.Kind.KILL,
-          Fault.Kind.PRIORITY_RAISED,
-          Fault.Kind.PARTITION);
 
   private static Story story(long seed, Layout.Kind kind, int directors, Fault... faults) {
     return Story.of(
@@ -88,22 +73,5 @@ class KubernetesStoriesTest {
     assertThat(Stories.told(outage).stream().dropWhile(line -> !line.contains("loses the API")))
         .isNotEmpty()
         .noneMatch(line -> line.contains("web is"));
-  }
-
-  @Test
-  void randomStoriesHold() {
-    for (int seed = 1; seed <= RANDOM_STORIES; seed++) {
-      var random = new SplittableRandom(seed);
-      int directors = 2 + random.nextInt(2);
-      var faults = new Fault[1 + random.nextInt(4)];
-      for (int i = 0; i < faults.length; i++) {
-        Fault.Kind kind = FAULTS.get(random.nextInt(FAULTS.size()));
-        int director = random.nextInt(kind == Fault.Kind.PARTITION ? directors - 1 : directors);
-        double from = random.nextDouble(8, 35);
-        faults[i] = Fault.of(kind, director, from, from + random.nextDouble(1, 35));
-      }
-      Layout.Kind kind = random.nextBoolean() ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;
-      List<String> _ = Stories.told(story(seed, kind, directors, faults));
-    }
   }
 }

@@ -55,7 +55,7 @@ class SabotageTest {
         Story.of(
             1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12), split, Fault.of(Kind.RENAME, 0, 9, 11));
 
-    Story shrunk = simulator.shrink(story, Invariant.CONNECTIONS);
+    Story shrunk = simulator.shrink(story, Invariant.CLIENTS);
 
     assertThat(shrunk.faults()).containsExactly(split);
     assertThat(Search.tell(shrunk, simulator.play(shrunk, Detail.STORY)))

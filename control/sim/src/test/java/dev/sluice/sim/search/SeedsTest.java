@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import dev.sluice.sim.invariant.Excuse;
 import dev.sluice.sim.invariant.Findings;
+import dev.sluice.sim.invariant.Invariant;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.PrintStream;
@@ -29,6 +31,12 @@ class SeedsTest {
     }
     for (Findings.Landmark landmark : Findings.Landmark.values()) {
       assertThat(outcome.findings().count(landmark)).as("%s", landmark).isGreaterThan(5);
+    }
+    for (Invariant invariant : Invariant.values()) {
+      assertThat(outcome.findings().count(invariant)).as("%s", invariant).isPositive();
+    }
+    for (Excuse excuse : Excuse.values()) {
+      assertThat(outcome.findings().count(excuse)).as("%s", excuse).isPositive();
     }
   }
 

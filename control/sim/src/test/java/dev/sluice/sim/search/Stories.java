@@ -15,7 +15,9 @@ public final class Stories {
   private Stories() {}
 
   /** Plays a story with its own seed and the following ones; fails with the story in words. */
-  public static Findings assertHolds(Story story) {
+  public static Findings assertHolds(Story story) { return assertHolds(SIMULATOR, story); }
+
+static Findings assertHolds(Simulator simulator, Story story) {
     var findings = new Findings();
     for (int i = 0; i < SEEDS; i++) {
       var next =
@@ -25,7 +27,7 @@ public final class Stories {
               story.physics(),
               story.answerNanos(),
               story.faults());
-      Simulator.Result result = SIMULATOR.play(next, Detail.NOTHING);
+      Simulator.Result result = simulator.play(next, Detail.NOTHING);
       if (result.violation() != null) {
         fail(Search.tell(next, SIMULATOR.play(next, Detail.STORY)));
       }

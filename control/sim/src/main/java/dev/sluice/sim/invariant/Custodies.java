@@ -4,31 +4,28 @@ import dev.sluice.director.port.Input;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.plane.MemoryPlane;
-import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
-import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges each connection that a director breaks. That is a violation if the director knew it, if
- * sync had the time to bring it, or if it came from a living director that could still have sent
- * it.
+ * Follows which director has each connection, and says why another one may not know it. There is no
+ * reason if it had it itself, if sync had the time to bring it, or if it came from a living
+ * director.
  */
-final class ConnectionInvariant implements Watcher {
+final class Custodies implements Watcher {
   /** The time from an election to the last gateway that follows it. */
   private static final long STRAGGLERS = 20 * Time.MILLI;
 
@@ -40,9 +37,11 @@ final class ConnectionInvariant implements Watcher {
   private final Contact contact;
   private final Orders orders;
   private final Masters masters;
-  private final DrainInvariant drains;
+  private final Windows windows;
+  private final Handicaps handicaps;
+  private final Placement placement;
   private final Findings findings;
-  private final BiConsumer<Connection, Exemption> exempted;
+
   private final Map<Integer, Custody> custodies = new HashMap<>();
 
   /** The custody in which each connection began. */
@@ -76,6 +75,9 @@ final class ConnectionInvariant implements Watcher {
     /** Whether it passed between directors that were aware of each other, or by an order. */
     boolean orderly;
 
+    /** Whether an order with {@code --force} took it away. */
+    boolean forced;
+
     Custody(Connection connection, Machine keeper, long since) {
       this.keeper = keeper;
       this.plane = keeper.plane();
@@ -85,21 +87,23 @@ final class ConnectionInvariant implements Watcher {
     }
   }
 
-  ConnectionInvariant(
+  Custodies(
       World world,
+      Windows windows,
       Orders orders,
       Masters masters,
-      DrainInvariant drains,
-      Findings findings,
-      BiConsumer<Connection, Exemption> exempted) {
+      Placement placement,
+      Findings findings) {
     this.world = world;
     this.story = world.story();
     this.contact = new Contact(story);
     this.orders = orders;
     this.masters = masters;
-    this.drains = drains;
+    this.windows = windows;
+    this.handicaps = new Handicaps(world, windows);
+    this.placement = placement;
     this.findings = findings;
-    this.exempted = exempted;
+
     this.hasPlane = new boolean[world.machines().size()];
     this.stopped = new long[world.machines().size()];
     this.heard =
@@ -155,6 +159,7 @@ final class ConnectionInvariant implements Watcher {
     long now = world.now();
     boolean first = last.until == Time.NEVER;
     last.until = Math.min(last.until, now);
+    last.forced |= orders.isForcing();
     if (to == null) {
       return;
     }
@@ -203,7 +208,7 @@ final class ConnectionInvariant implements Watcher {
         fault ->
             fault.is(Kind.ONE_WAY, winner.index())
                 && fault.detail() == last.keeper.index()
-                && world.now() > fault.from() + Configurations.SYNC_WAIT);
+                && world.now() > fault.from() + windows.syncWait);
   }
 
   /** A daemon that stops hands nothing over, even if its next start has been asked for already. */
@@ -214,128 +219,124 @@ final class ConnectionInvariant implements Watcher {
   }
 
   private boolean isUndisturbed(long now) {
-    long begin = now - Configurations.SYNC_WAIT - story.checksNanos();
+    long begin = now - windows.syncWait - story.checksNanos();
     return now > Story.STARTED + Contact.RECONNECT
         && !story.any(
             begin, now, fault -> !fault.kind().isOrder() || fault.detail() == Fault.FORCED);
   }
 
-  @Override
-  public void lost(Loss loss) {
-    Connection connection = loss.connection();
-    Machine by = loss.at();
-    String how = "breaks";
-    if (by == null
-        || connection.isNew()
-        || !Set.of(Loss.Cause.RESET, Loss.Cause.OTHER_SERVER, Loss.Cause.NOT_FORWARDED)
-            .contains(loss.cause())) {
-      return;
-    }
+  /** Who had a connection last, as the end of a sentence. */
+  String history(Connection connection) {
+    Custody last = custodies.get(connection.number());
+    return last == null
+        ? ""
+        : "; "
+            + last.keeper
+            + " had it from "
+            + Time.text(last.since)
+            + (last.until == Time.NEVER ? " on" : " to " + Time.text(last.until));
+  }
+
+  /** Why a director does not know a connection; null: there is no reason. */
+  @Nullable Excuse excuse(Connection connection, Machine by) {
     Custody last = Objects.requireNonNull(custodies.get(connection.number()));
-    findings.apply(Invariant.CONNECTIONS);
-    Exemption exemption = handicap(connection, by, last);
-    String duty = exemption == null ? duty(connection, by, last) : null;
-    if (duty != null) {
-      throw new Violation(
-          Invariant.CONNECTIONS,
-          "%s %s %s, which began at %s on server %s; %s"
-              .formatted(
-                  by,
-                  how,
-                  connection,
-                  Time.text(connection.openedAt()),
-                  connection.server(),
-                  duty));
+    if (mustKnow(connection, by, last)) {
+      return null;
     }
-    if (exemption == null) {
-      exemption = shares() ? Exemption.NOT_SENT_YET : Exemption.NO_SYNC;
+    if (!shares()) {
+      return Excuse.NO_SYNC;
     }
-    findings.exempt(exemption);
-    exempted.accept(connection, exemption);
+    if (last.forced) {
+      return Excuse.FORCED;
+    }
+    long now = world.now();
+    long left = Math.min(last.until, now);
+    int keeper = last.keeper.index();
+    int origin = Objects.requireNonNull(origins.get(connection.number())).keeper.index();
+    Predicate<Fault> interrupts =
+        fault ->
+            !handicaps.isHarmless(fault)
+                && (Contact.stopsSync(fault, keeper, by.index())
+                    || Contact.stopsSync(fault, origin, by.index()));
+    if (story.any(
+        last.since,
+        now,
+        fault ->
+            interrupts.test(fault)
+                && fault.from() > last.since
+                && fault.from() - Contact.SCAN < last.established)) {
+      return Excuse.TOO_YOUNG;
+    }
+    if (story.any(last.since - Contact.RECONNECT, now, interrupts)
+        || contact.awaitsPlane(by.index(), left, now)
+        || contact.awaitsPlane(keeper, left, now)) {
+      return Excuse.SYNC_INTERRUPTED;
+    }
+    if (!story.layout().usesVrrp()) {
+      return isUndisturbed(left) ? null : Excuse.REROUTED;
+    }
+    return placement.mayBeSplit(by, last.since) ? Excuse.TWO_MASTERS : null;
   }
 
   private boolean shares() {
     return story.layout().has(Layout.Option.CONNECTION_SYNC);
   }
 
-  /** Why a director could not serve a connection even if it knew it; null: it could. */
-  private @Nullable Exemption handicap(Connection connection, Machine by, Custody last) {
-    long now = world.now();
-    int director = by.index();
-    if (!world.forwards(by, connection.service()) && hasPlaneFault(by)) {
-      return Exemption.CANNOT_FORWARD;
-    }
-    InetAddress address = Objects.requireNonNull(connection.server()).address();
-    int server = story.layout().servers().indexOf(address);
-    long lately = tableSince(director, now);
-    // A director that was cut off has to try its servers before it takes clients from another one.
-    boolean mustRecheck =
-        shares()
-            && last.orderly
-            && !story.any(
-                Math.min(last.until, last.keeper == by ? last.since : now),
-                now,
-                fault -> fault.kind().cutsOff() && fault.director() == director);
-    boolean down =
-        story.any(
-            lately,
-            now,
-            fault ->
-                fault.hides(server, director)
-                    || (fault.kind() == Kind.SERVER_SHUTS_DOWN
-                        && fault.detail() == server
-                        && !drains.isDrainedOn(by, connection))
-                    || (fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
-                    || fault.is(Kind.TABLES_REFUSED, director)
-                    || (fault.kind().cutsOff() && fault.director() == director && !mustRecheck));
-    return down ? Exemption.SERVER_DOWN : null;
-  }
-
   /**
-   * From when on a plane's table may not show what has become of a server. The plane of a killed
-   * daemon keeps its last table until the next daemon has adopted it.
+   * A director that was cut off has to try its servers before it takes clients from another one.
    */
-  private long tableSince(int director, long now) {
-    long checked = story.uncheckedSince(director, now);
-    long since = checked;
-    for (Fault fault : story.faults()) {
-      if (fault.is(Kind.KILL, director)
-          && fault.from() < now
-          && (fault.until() > checked || contact.awaitsPlane(director, checked, now))) {
-        since = Math.min(since, tableSince(director, fault.from()));
-      }
-    }
-    return since;
-  }
-
-  private boolean hasPlaneFault(Machine machine) {
+  boolean mustRecheck(Connection connection, Machine by) {
+    Custody last = Objects.requireNonNull(custodies.get(connection.number()));
     long now = world.now();
-    return world.has(Kind.HOOKS_REFUSED, machine)
-        || contact.awaitsPlane(machine.index(), now, now)
-        || story.any(now - 2 * Time.SECOND, now, f -> f.is(Kind.TABLES_REFUSED, machine.index()));
+    return shares()
+        && last.orderly
+        && !story.any(
+            Math.min(last.until, last.keeper == by ? last.since : now),
+            now,
+            fault -> fault.kind().cutsOff() && fault.director() == by.index());
   }
 
-  /** Why a director had to know a connection; null: it did not. */
-  private @Nullable String duty(Connection connection, Machine by, Custody last) {
+  private boolean mustKnow(Connection connection, Machine by, Custody last) {
     long now = world.now();
     if (last.keeper == by) {
-      return last.plane == by.plane() ? "it had the connection itself" : null;
+      return last.plane == by.plane();
     }
     if (!shares() || isStuckHandshake(connection, by, last)) {
-      return null;
+      return false;
     }
     // Its next daemon may reach one peer before it stops sending, and a master passes on only its
     // own.
     Custody origin = Objects.requireNonNull(origins.get(connection.number()));
     if (origin.unattended && origin.keeper != last.keeper && origin.keeper != by) {
-      return null;
+      return false;
     }
     if (last.orderly
         && (story.layout().usesVrrp() || isUndisturbed(now))
         && connection.isKnownAt(last.keeper)
         && areInContact(last.keeper, by, last.until)
         && !outlastedHold(by, last)) {
-      return last.keeper + " had it until " + Time.text(last.until) + ", and still has it";
+      return true;
+    }
+    // A director that returns announces only when it has the connections.
+    if (!story.layout().usesVrrp()
+        && last.established < last.until - Contact.SCAN
+        && story.any(
+            last.until - Contact.RECONNECT,
+            now,
+            fault ->
+                fault.kind().restarts()
+                    && fault.director() == by.index()
+                    && fault.until() < last.until)
+        && !story.any(
+            last.until, now, fault -> Contact.stopsSync(fault, last.keeper.index(), by.index()))
+        && origin.keeper == last.keeper
+        && placement.tookKnowingly(
+            by,
+            connection.service().address(),
+            last.until - windows.margin,
+            false,
+            other -> other == last.keeper.index())) {
+      return true;
     }
     // Without VRRP there is no takeover, so a director passes on the connections of others only to
     // a daemon that starts. The rest has to come from where it began.
@@ -343,9 +344,7 @@ final class ConnectionInvariant implements Watcher {
         story.layout().usesVrrp()
             || hadTime(connection, origin, by)
             || story.any(last.since, now, f -> f.kind().restarts() && f.director() == by.index());
-    return passedOn && hadTime(connection, last, by)
-        ? last.keeper + " had it from " + Time.text(last.since) + " on, and the time to send it"
-        : null;
+    return passedOn && hadTime(connection, last, by);
   }
 
   /**

@@ -1,0 +1,187 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Loss;
+import dev.sluice.sim.world.Loss.Cause;
+import dev.sluice.sim.world.Watcher;
+import dev.sluice.sim.world.World;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Wants an {@link Excuse} for each failed client: a fault that explains where its packet died. */
+final class ClientInvariant implements Watcher {
+  private final World world;
+  private final Story story;
+  private final Windows windows;
+  private final Handicaps handicaps;
+  private final Placement placement;
+  private final Custodies custodies;
+  private final ServerExcuses servers;
+  private final Findings findings;
+  private final BiConsumer<Loss, Excuse> excused;
+
+  /** The clients that retransmit with an excuse. One that gives up would not have without it. */
+  private final Map<Connection, Excuse> delayed = new HashMap<>();
+
+  ClientInvariant(
+      World world,
+      Windows windows,
+      Orders orders,
+      ServerOrders serverOrders,
+      Findings findings,
+      BiConsumer<Loss, Excuse> excused) {
+    this.world = world;
+    this.story = world.story();
+    this.windows = windows;
+    this.findings = findings;
+    this.excused = excused;
+    this.handicaps = new Handicaps(world, windows);
+    this.placement = new Placement(world, windows, handicaps, orders);
+    var masters = new Masters(world);
+    this.custodies = new Custodies(world, windows, orders, masters, placement, findings);
+    this.servers = new ServerExcuses(world, windows, handicaps, serverOrders, placement);
+    List.of(placement, masters, custodies).forEach(world::watch);
+  }
+
+  @Override
+  public void forwarded(Connection connection, Machine by) {
+    delayed.remove(connection);
+  }
+
+  @Override
+  public void lost(Loss loss) {
+    if (!loss.fatal()) {
+      delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
+      return;
+    }
+    findings.apply(Invariant.CLIENTS);
+    Excuse earlier = delayed.remove(loss.connection());
+    Excuse excuse = earlier != null && isTimeout(loss.cause()) ? earlier : excuse(loss);
+    if (excuse == null) {
+      throw new Violation(
+          Invariant.CLIENTS, loss.cause().text(), loss + custodies.history(loss.connection()));
+    }
+    findings.excuse(excuse);
+    excused.accept(loss, excuse);
+  }
+
+  private static boolean isTimeout(Cause cause) {
+    return switch (cause) {
+      case NO_DIRECTOR, DIRECTOR_UNREACHABLE, DROPPED, REPLY_LOST -> true;
+      default -> false;
+    };
+  }
+
+  private @Nullable Excuse excuse(Loss loss) {
+    Connection client = loss.connection();
+    Machine at = loss.at();
+    if (loss.cause() == Cause.SERVER_STOPPED) {
+      return Excuse.SERVER_DOWN;
+    }
+    if (at == null) {
+      return ofUnreached(client, null);
+    }
+    return switch (loss.cause()) {
+      case NO_DIRECTOR -> either(ofUnreached(client, at), () -> ofUnforwarded(client, at));
+      case DIRECTOR_UNREACHABLE -> ofUnreached(client, at);
+      case NOT_FORWARDED -> ofUnforwarded(client, at);
+      case NOT_ROUTED -> ofUnable(client, at, fault -> fault.kind() == Kind.FORWARDING_OFF);
+      case NO_SERVER -> servers.ofShortage(client, at, 0);
+      case RESET, DROPPED, OTHER_SERVER -> ofBroken(client, at);
+      case SERVER_UNREACHABLE, SERVER_STOPPED ->
+          servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
+      case REPLY_LOST ->
+          placement.mayBeSplit(at, world.now()) ? Excuse.TWO_MASTERS : ofUnreached(client, at);
+    };
+  }
+
+  private @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
+    Excuse excuse = placement.ofUnreached(client, at);
+    if (excuse != null || story.layout().usesVrrp() || at != null) {
+      return excuse;
+    }
+    // A director without servers withdraws its route.
+    for (Machine machine : world.machines()) {
+      if (handicaps.isFit(machine.index(), world.now(), world.now())) {
+        excuse = servers.ofShortage(client, machine, windows.join);
+        if (excuse == null) {
+          return null;
+        }
+      }
+    }
+    return excuse;
+  }
+
+  private @Nullable Excuse ofBroken(Connection client, Machine at) {
+    if (!world.forwards(at, client.service())) {
+      return ofUnforwarded(client, at);
+    }
+    if (client.isNew() || client.isUdp()) {
+      return null;
+    }
+    if (lacksService(client, at.index(), client.openedAt())) {
+      return Excuse.GIVEN_UP;
+    }
+    return either(
+        servers.ofDropped(client, at, custodies.mustRecheck(client, at)),
+        () -> custodies.excuse(client, at));
+  }
+
+  private @Nullable Excuse ofUnforwarded(Connection client, Machine at) {
+    if (lacksService(client, at.index(), world.now())) {
+      long changed = story.lastChange(world.now(), fault -> fault.kind() == Kind.SERVICE_ADDED);
+      return placement.tookKnowingly(
+              at,
+              client.service().address(),
+              changed + windows.rise,
+              false,
+              other -> !lacksService(client, other, changed + windows.rise))
+          ? null
+          : Excuse.GIVEN_UP;
+    }
+    return ofUnable(
+        client,
+        at,
+        fault ->
+            fault.kind() == Kind.HOOKS_REFUSED
+                || fault.kind() == Kind.TABLES_REFUSED
+                || fault.kind() == Kind.PLANE_REFUSED);
+  }
+
+  /** Whether a director's file has lacked a client's service at some time since then. */
+  private boolean lacksService(Connection client, int director, long since) {
+    return client.service().equals(story.layout().addedService())
+        && !story.throughout(
+            Math.min(since, handicaps.tableSince(director, windows.margin)),
+            world.now(),
+            fault -> fault.is(Kind.SERVICE_ADDED, director));
+  }
+
+  private @Nullable Excuse ofUnable(Connection client, Machine at, Predicate<Fault> explains) {
+    for (Fault fault : handicaps.of(at.index(), handicaps.tableSince(at.index(), 0), explains)) {
+      if (!placement.tookKnowingly(
+          at, client.service().address(), fault.from() + windows.notice, true, _ -> true)) {
+        Excuse excuse = placement.ofUnfit(client, at, fault.from(), windows.giveWay);
+        if (excuse != null) {
+          return excuse;
+        }
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable Excuse either(
+      @Nullable Excuse first, Supplier<@Nullable Excuse> second) {
+    return first != null ? first : second.get();
+  }
+}

@@ -1,0 +1,113 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.world.World;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Says from a story's faults what a director cannot do, or cannot know yet. */
+final class Handicaps {
+  private final World world;
+  private final Story story;
+  private final Windows windows;
+  private final Contact contact;
+
+  Handicaps(World world, Windows windows) {
+    this.world = world;
+    this.story = world.story();
+    this.windows = windows;
+    this.contact = new Contact(story);
+  }
+
+  /** The faults of a director, of these kinds, that it may not have got over at {@code since}. */
+  List<Fault> of(int director, long since, Predicate<Fault> which) {
+    return story.faults().stream()
+        .filter(fault ->
+            fault.director() == director && which.test(fault) && lasts(fault, since, world.now()))
+        .toList();
+  }
+
+  /** Whether no fault or start kept a director from serving any client in this time. */
+  boolean isFit(int director, long begin, long end) {
+    // An announcement waits for a peer that is missing.
+boolean waits = !story.layout().usesVrrp() && story.any(0, end, fault -> fault.from() < windows.join || fault.director() == director);
+long join = windows.join + (waits ? windows.syncWait : 0);
+if (begin < Story.STARTED + windows.start + join) {
+      return false;
+    }
+    for (Fault fault : story.faults()) {
+      if (fault.director() == director && lasts(fault, begin - join, end)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean lasts(Fault fault, long begin, long end) {
+    long recovery =
+        switch (fault.kind()) {
+          case POWER_CUT, KILL, STOP -> windows.start;
+          case FREEZE, SLOW_DIRECTOR, TRACKED_LINK -> windows.margin;
+          case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF -> windows.notice;
+          case PLANE_REFUSED -> Contact.PLANE_RETRY;
+          case CABLE, ISOLATION, BLIND, SERVER_REMOVED -> windows.rise;
+          default -> -1;
+        };
+    return recovery >= 0 && fault.overlaps(begin - recovery, end);
+  }
+
+  /** Whether a fault keeps a director from changing its plane's table. */
+  static boolean stalls(Fault fault) {
+    return switch (fault.kind()) {
+      case KILL, FREEZE, SLOW_DIRECTOR, TABLES_REFUSED, PLANE_REFUSED -> true;
+      default -> false;
+    };
+  }
+
+  /** From when on a plane's table may lack news that takes this long; stalls prolong that. */
+  long tableSince(int director, long nanos) {
+    return tableSince(director, nanos, world.now());
+  }
+
+  private long tableSince(int director, long nanos, long now) {
+    long since = now - nanos;
+    for (Fault fault : story.faults()) {
+      if (fault.director() == director
+          && stalls(fault)
+          && fault.from() < now
+          && lasts(fault, now - nanos, now)) {
+        since = Math.min(since, tableSince(director, nanos, fault.from()));
+      }
+    }
+    return since;
+  }
+
+  /** Whether a fault is an upgrade before which nothing stood in the way of a handover. */
+  boolean isHarmless(Fault fault) {
+    if (!fault.isUpgrade() || !story.layout().has(Option.CONNECTION_SYNC)) {
+      return false;
+    }
+    long ordered = fault.from() - Fault.HANDOVER_NANOS;
+    return ordered > Story.STARTED + Contact.RECONNECT + story.answerNanos()
+        && !story.any(
+            0,
+            world.now() + Fault.HANDOVER_NANOS,
+            other ->
+                !other.equals(fault)
+                    && (other.kind().isOrder() || other.until() > ordered - Contact.PLANE_RETRY));
+  }
+
+  /** Whether one director could have asked another for its services since its last start. */
+  boolean couldAsk(int director, int other, long at) {
+    return story.layout().has(Option.CONNECTION_SYNC)
+        && !contact.awaitsPlane(other, at, at)
+        && !story.any(
+            at - Contact.RECONNECT,
+            at,
+            fault ->
+                Contact.separates(fault, other, director)
+                    && !(fault.director() == director && fault.kind().restarts()));
+  }
+}

@@ -1,0 +1,242 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.announce.RouteClass;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Network;
+import dev.sluice.sim.world.Watcher;
+import dev.sluice.sim.world.World;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.Action;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Says why a client was sent to no director, or to one that a fault keeps from serving it. */
+final class Placement implements Watcher {
+  private final World world;
+  private final Story story;
+  private final Layout layout;
+  private final Windows windows;
+  private final Handicaps handicaps;
+  private final Orders orders;
+  private final Contact contact;
+  private final Map<Seat, Arrival> arrivals = new HashMap<>();
+
+  /** By gateway, the directors whose last gratuitous ARP it has missed. */
+  private final List<Set<Seat>> unheard = new ArrayList<>();
+
+  private record Seat(int director, InetAddress address) {}
+
+  /** How a director got its clients; {@code displaced}: who served them and would have gone on. */
+  private record Arrival(long at, boolean forced, List<Machine> displaced) {}
+
+  Placement(World world, Windows windows, Handicaps handicaps, Orders orders) {
+    this.world = world;
+    this.story = world.story();
+    this.layout = world.layout();
+    this.windows = windows;
+    this.handicaps = handicaps;
+    this.orders = orders;
+    this.contact = new Contact(story);
+    for (int i = 0; i < Network.GATEWAYS; i++) {
+      unheard.add(new HashSet<>());
+    }
+  }
+
+  @Override
+  public void vrrp(Machine machine, String instance, Action action) {
+    if (action instanceof Action.StateChanged change && change.to() == VrrpState.MASTER) {
+      machine.addresses(instance).forEach(address -> arrive(machine, address));
+    }
+  }
+
+  @Override
+  public void routesChanged(Machine machine) {
+    for (InetAddress address : machine.announced().keySet()) {
+      if (serves(machine, address)) {
+        arrive(machine, address);
+      }
+    }
+  }
+
+  @Override
+  public void gratuitousArp(Machine machine, InetAddress address) {
+    var seat = new Seat(machine.index(), address);
+    for (int gateway = 0; gateway < unheard.size(); gateway++) {
+      if (world.network().gateway(gateway, machine)) {
+        unheard.get(gateway).remove(seat);
+      } else {
+        unheard.get(gateway).add(seat);
+      }
+    }
+  }
+
+  private void arrive(Machine machine, InetAddress address) {
+    long now = world.now();
+    List<Machine> displaced =
+        world.machines().stream()
+            .filter(other ->
+                other != machine
+                    && serves(other, address)
+                    && !story.any(
+                        now - windows.failover,
+                        now,
+                        fault -> fault.dropsAdverts(other.index(), machine.index())))
+            .toList();
+    arrivals.put(
+        new Seat(machine.index(), address), new Arrival(now, orders.isForcing(), displaced));
+  }
+
+  private boolean serves(Machine machine, InetAddress address) {
+    return world.isMaster(machine, address) || machine.announced().get(address) == RouteClass.UP;
+  }
+
+  private Arrival arrival(Machine machine, InetAddress address) {
+    return arrivals.getOrDefault(
+        new Seat(machine.index(), address), new Arrival(0, false, List.of()));
+  }
+
+  /**
+   * Whether a director took an address from a fit one of its own accord, when it could know better.
+   *
+   * @param known from when on it could know of its handicap
+   * @param alone whether it needs no peer for that
+   * @param better whether another director was free of that handicap
+   */
+  boolean tookKnowingly(
+      Machine machine, InetAddress address, long known, boolean alone, IntPredicate better) {
+    Arrival arrival = arrival(machine, address);
+    int director = machine.index();
+    return arrival.at > known
+        && !arrival.forced
+        && serves(machine, address)
+        && !story.any(
+            arrival.at - windows.fall,
+            arrival.at,
+            fault -> fault.is(Kind.FREEZE, director) || fault.is(Kind.SLOW_DIRECTOR, director))
+        && arrival.displaced.stream()
+            .mapToInt(Machine::index)
+            .anyMatch(other ->
+                better.test(other)
+                    && handicaps.isFit(other, arrival.at, world.now())
+                    && (alone || handicaps.couldAsk(director, other, arrival.at)));
+  }
+
+  /**
+   * Why a client is still sent to a director that has to give way; null: there is no reason.
+   *
+   * @param since when its handicap began
+   * @param window the time that it needs to notice and give way
+   */
+  @Nullable Excuse ofUnfit(Connection client, Machine at, long since, long window) {
+    long now = world.now();
+    InetAddress address = client.service().address();
+    if (layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC)) {
+      return Excuse.NO_FAILOVER_CONFIGURED;
+    }
+    if (now < Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window) {
+      return Excuse.GIVING_WAY;
+    }
+    if (isStale(client, at)) {
+      return Excuse.STALE_ARP;
+    }
+    boolean successor =
+        world.machines().stream()
+            .anyMatch(other -> other != at && couldTakeOver(other, at, address, now - window));
+    return successor ? null : Excuse.NO_FIT_DIRECTOR;
+  }
+
+  private boolean couldTakeOver(Machine other, Machine from, InetAddress address, long since) {
+    long now = world.now();
+    if (!handicaps.isFit(other.index(), since, now)) {
+      return false;
+    }
+    if (layout.usesVrrp()) {
+      return contact.isUp(from.index(), other.index(), since, now);
+    }
+    return serves(other, address)
+        && arrival(other, address).at < now - windows.margin
+        && handicaps
+            .of(
+                from.index(),
+                since,
+                fault -> Handicaps.stalls(fault) && fault.kind() != Kind.TABLES_REFUSED)
+            .isEmpty();
+  }
+
+  /** Why a client reaches no director that has its address; null: there is no reason. */
+  @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
+    long now = world.now();
+    long since = now - windows.failover;
+    // The failure of a successor begins the window anew.
+    if (story.any(since, now, fault -> fault.from() > since && silences(fault))
+        && (at == null
+            || story.any(
+                since - windows.failover,
+                now,
+                fault ->
+                    silences(fault)
+                        && (fault.kind() == Kind.SPLIT || fault.director() == at.index())))) {
+      return Excuse.FAILOVER;
+    }
+    if (at != null && isStale(client, at)) {
+      return Excuse.STALE_ARP;
+    }
+    boolean fit =
+        world.machines().stream()
+            .anyMatch(one ->
+                handicaps.isFit(one.index(), now, now)
+                    && world.network().gateway(client.gateway(), one));
+    return fit ? null : Excuse.NO_FIT_DIRECTOR;
+  }
+
+  private boolean silences(Fault fault) {
+    return switch (fault.kind()) {
+      case POWER_CUT, CABLE, ISOLATION, SPLIT, FREEZE, TRACKED_LINK, STOP -> true;
+      case KILL -> !handicaps.isHarmless(fault);
+      default -> false;
+    };
+  }
+
+  /** With sync, a master repeats its gratuitous ARP when it hears a peer again. */
+  boolean isStale(Connection client, Machine at) {
+    InetAddress address = client.service().address();
+    long now = world.now();
+    return world.machines().stream()
+        .anyMatch(master ->
+            master != at
+                && master.holds(address)
+                && unheard.get(client.gateway()).contains(new Seat(master.index(), address))
+                && !(layout.has(Option.CONNECTION_SYNC)
+                    && contact.isUp(master.index(), at.index(), now, now)));
+  }
+
+  /** Whether a fault may have left an address on two directors since then. */
+  boolean mayBeSplit(Machine at, long since) {
+    long now = world.now();
+    return story.any(
+        since - windows.failover,
+        now,
+        fault ->
+            !handicaps.isHarmless(fault)
+                && (fault.kind() == Kind.FREEZE
+                    || fault.kind() == Kind.KILL
+                    || world.machines().stream()
+                        .anyMatch(other ->
+                            other != at
+                                && (fault.dropsAdverts(at.index(), other.index())
+                                    || fault.dropsAdverts(other.index(), at.index())))));
+  }
+}

@@ -1,0 +1,201 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.World;
+import java.net.InetAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Says why a director's table has a server that is dead, or lacks one that a client needs. */
+final class ServerExcuses {
+  private final World world;
+  private final Story story;
+  private final Layout layout;
+  private final Windows windows;
+  private final Handicaps handicaps;
+  private final ServerOrders orders;
+  private final Placement placement;
+
+  ServerExcuses(
+      World world, Windows windows, Handicaps handicaps, ServerOrders orders, Placement placement) {
+    this.world = world;
+    this.story = world.story();
+    this.layout = world.layout();
+    this.windows = windows;
+    this.handicaps = handicaps;
+    this.orders = orders;
+    this.placement = placement;
+  }
+
+  /** Why a client was sent to a server that does not answer; null: there is no reason. */
+  @Nullable Excuse ofDead(Connection client, Machine at, InetAddress address) {
+    long now = world.now();
+    int director = at.index();
+    int server = layout.servers().indexOf(address);
+    Fault death = first(now, fault -> fault.hides(server, director));
+    if (death == null) {
+      return null;
+    }
+    if (server < 0 || (!client.isNew() && !client.isUdp())) {
+      return Excuse.SERVER_DOWN;
+    }
+    // An order that ends later needs a check that begins later.
+    if (isDrained(client, at, address, death.from(), death.from())
+        && handicaps.of(director, death.from() - windows.margin, Handicaps::stalls).isEmpty()
+        && !story.any(
+            death.from(), now, fault -> fault.kind().restarts() && fault.director() == director)) {
+      return null;
+    }
+    long since = handicaps.tableSince(director, windows.fall);
+    if (death.from() > since) {
+      return Excuse.CHECKS_PENDING;
+    }
+    boolean told =
+        placement.tookKnowingly(
+            at, client.service().address(), death.from() + windows.fall, false, _ -> true);
+    return !layout.has(Option.ALPHA)
+            && (isNewInFile(client, director, server, since)
+                || (hasStarted(director, since) && !told))
+        ? Excuse.FIRST_CHECK
+        : null;
+  }
+
+  private boolean isDrained(
+      Connection client, Machine at, InetAddress server, long begin, long end) {
+    ServerOrders.Standing standing = orders.of(at.index(), client.service(), server, begin, end);
+    return !standing.mayBeIn() && !standing.mayBe(Operation.SET);
+  }
+
+  private boolean hasStarted(int director, long since) {
+    return since < Story.STARTED + windows.start
+        || !handicaps.of(director, since, fault -> fault.kind().restarts()).isEmpty();
+  }
+
+  private boolean isNewInFile(Connection client, int director, int server, long since) {
+    return story.any(
+        since,
+        world.now(),
+        fault ->
+            (fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
+                || (fault.is(Kind.SERVICE_ADDED, director)
+                    && fault.from() > since
+                    && client.service().equals(layout.addedService())));
+  }
+
+  /** Why a director has dropped the server of a connection; null: there is no reason. */
+  @Nullable Excuse ofDropped(Connection client, Machine at, boolean mustRecheck) {
+    int director = at.index();
+    InetAddress address = Objects.requireNonNull(client.server()).address();
+    int server = layout.servers().indexOf(address);
+    long now = world.now();
+    long since = handicaps.tableSince(director, windows.rise);
+    if (server < 0) {
+      return Excuse.SERVER_DOWN; // the sorry server leaves when the others are back
+    }
+    if (orders.of(director, client.service(), address, since, now).mayBe(Operation.REMOVE)) {
+      return Excuse.GIVEN_UP;
+    }
+    for (Fault fault : story.faults()) {
+      boolean removes = fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server;
+      boolean fails =
+          fault.failsChecks(server, director)
+              && !(fault.kind().cutsOff() && mustRecheck)
+              && !(fault.kind() == Kind.SERVER_SHUTS_DOWN
+                  && isDrained(client, at, address, fault.from(), now));
+      boolean own = removes || fault.kind() == Kind.BLIND;
+      if ((removes || fails)
+          && fault.overlaps(since, now)
+          && !(own
+              && placement.tookKnowingly(
+                  at,
+                  client.service().address(),
+                  fault.from() + (removes ? windows.notice : windows.fall),
+                  false,
+                  _ -> true))) {
+        return removes ? Excuse.GIVEN_UP : Excuse.SERVER_DOWN;
+      }
+    }
+    return null;
+  }
+
+  /** Why a director has too few servers for a new client; null: there is no reason. */
+  @Nullable Excuse ofShortage(Connection client, Machine at, long afterwards) {
+    int director = at.index();
+    long now = world.now();
+    long since = handicaps.tableSince(director, windows.rise + afterwards);
+    int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
+    int down = 0;
+    int ordered = 0;
+    int promised = 0;
+    int hidden = 0;
+    int usable = 0;
+    long hiddenSince = 0;
+    for (int i = 0; i < layout.servers().size(); i++) {
+      int server = i;
+      List<ServiceChange> out =
+          orders.of(director, client.service(), layout.servers().get(i), since, now).out();
+      Fault failure = first(since, fault -> fault.failsChecks(server, director));
+      if (story.any(since, now, fault -> fault.failsChecks(server, -1))) {
+        down++;
+      } else if (out.stream().anyMatch(change -> change.keep() == null)
+          || story.any(
+              since,
+              now,
+              fault -> fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
+          || (layout.has(Option.ALPHA) && isNewInFile(client, director, server, since))) {
+        ordered++;
+      } else if (failure != null) {
+        hidden++;
+        hiddenSince =
+            Math.max(
+                hiddenSince, story.lastChange(now, fault -> fault.failsChecks(server, director)));
+      } else if (!out.isEmpty()) {
+        promised++;
+      } else {
+        usable++;
+      }
+    }
+    // Orders with --keep alone never take the last server.
+    usable += promised == layout.servers().size() ? 1 : 0;
+    InetAddress address = client.service().address();
+    if (usable + hidden < quorum) {
+      return down > 0 ? Excuse.SERVER_DOWN : Excuse.GIVEN_UP;
+    }
+    if (layout.has(Option.ALPHA)
+        && hasStarted(director, since)
+        && !placement.tookKnowingly(at, address, since, false, _ -> true)) {
+      return Excuse.FIRST_CHECK;
+    }
+    if (usable >= quorum
+        || placement.tookKnowingly(at, address, hiddenSince + windows.fall, false, _ -> true)) {
+      return null;
+    }
+    if (layout.usesVrrp() && !layout.has(Option.TRACK_QUORUM)) {
+      return Excuse.NO_FAILOVER_CONFIGURED;
+    }
+    return placement.ofUnfit(
+        client,
+        at,
+        hiddenSince,
+        windows.fall + (layout.usesVrrp() ? windows.rise + windows.giveWay : 0));
+  }
+
+  /** The earliest of such faults that has been the case since then; null: none. */
+  private @Nullable Fault first(long since, Predicate<Fault> which) {
+    return story.faults().stream()
+        .filter(fault -> fault.overlaps(since, world.now()) && which.test(fault))
+        .min(Comparator.comparingLong(Fault::from))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,120 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Watcher;
+import dev.sluice.sim.world.World;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+
+/** Compares the servers that get new clients with the operators' commands. */
+final class ServerInvariant implements Watcher {
+  private final World world;
+  private final Windows windows;
+  private final Handicaps handicaps;
+  private final ServerOrders orders;
+  private final Findings findings;
+
+  ServerInvariant(World world, Windows windows, ServerOrders orders, Findings findings) {
+    this.world = world;
+    this.windows = windows;
+    this.handicaps = new Handicaps(world, windows);
+    this.orders = orders;
+    this.findings = findings;
+  }
+
+  @Override
+  public void forwarded(Connection connection, Machine by) {
+    if (connection.openedAt() == world.now()) {
+      InetAddress server = Objects.requireNonNull(connection.server()).address();
+      ServerOrders.Standing standing = standing(by, connection.service(), server, windows.margin);
+      // Persistent clients stay with a server of weight 0.
+      require(
+          standing.mayBeIn() || standing.mayBe(Operation.SET),
+          by,
+          server,
+          "sends a new client to %s, which an order takes out");
+    }
+  }
+
+  /** Judges the tables of all directors: a backup's is one fault away from clients. */
+  void audit() {
+    Layout layout = world.layout();
+    for (Machine machine : world.machines()) {
+      MemoryPlane plane = machine.plane();
+      if (plane != null && !machine.stopping()) {
+        plane.table().services().stream()
+            .filter(service -> layout.virtualAddresses().contains(service.key().address()))
+            .forEach(service -> audit(machine, service));
+      }
+    }
+  }
+
+  private void audit(Machine machine, ServiceTable.Service service) {
+    Layout layout = world.layout();
+    int director = machine.index();
+    long now = world.now();
+    findings.apply(Invariant.SERVERS);
+    List<InetAddress> used =
+        service.reals().stream()
+            .filter(real -> real.weight() > 0)
+            .map(real -> real.key().address())
+            .toList();
+    for (InetAddress server : used) {
+      require(
+          standing(machine, service.key(), server, windows.margin).mayBeIn(),
+          machine,
+          server,
+          "uses %s, which an order takes out");
+    }
+    if (!handicaps.isFit(director, now - windows.rise, now)
+        || layout.has(Option.HA_SUSPEND)
+        || world.story().lastChange(now, fault -> fault.is(Kind.SERVICE_ADDED, director))
+            > now - windows.rise) {
+      return;
+    }
+    List<InetAddress> due =
+        IntStream.range(0, layout.servers().size())
+            .filter(i ->
+                layout.kind() != Layout.Kind.SITES || Layout.site(i).equals(Layout.site(director)))
+            .filter(i ->
+                !world
+                    .story()
+                    .any(now - windows.rise, now, fault -> fault.failsChecks(i, director)))
+            .mapToObj(layout.servers()::get)
+            .filter(
+                server -> standing(machine, service.key(), server, windows.rise).out().isEmpty())
+            .toList();
+    if (due.size() > 1 || !layout.has(Option.QUORUM_OF_TWO)) {
+      due.forEach(server ->
+          require(used.contains(server), machine, server, "does not use %s, which is healthy"));
+    }
+  }
+
+  private ServerOrders.Standing standing(
+      Machine machine, VirtualServer.Key service, InetAddress server, long nanos) {
+    return orders.of(
+        machine.index(),
+        service,
+        server,
+        handicaps.tableSince(machine.index(), nanos),
+        world.now());
+  }
+
+  private static void require(boolean holds, Machine machine, InetAddress server, String deed) {
+    if (!holds) {
+      throw new Violation(
+          Invariant.SERVERS, machine + " " + deed.replace("%s", Addresses.text(server)));
+    }
+  }
+}

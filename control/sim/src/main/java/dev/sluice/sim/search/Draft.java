@@ -1,0 +1,90 @@
+package dev.sluice.sim.search;
+
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Time;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** A story while it is drawn: its layout, its faults so far, and its random numbers. */
+final class Draft {
+  final SplittableRandom random;
+  final Layout layout;
+  final List<Fault> faults = new ArrayList<>();
+
+  Draft(SplittableRandom random, Layout layout) {
+    this.random = random;
+    this.layout = layout;
+  }
+
+  /** Adds exactly this fault. */
+  void put(Kind kind, int director, int detail, long from, long until) {
+    faults.add(new Fault(kind, director, detail, from, until));
+  }
+
+  int server() {
+    return random.nextInt(layout.servers().size());
+  }
+
+  /** Adds a fault with a random detail; now and then it stays for good. */
+  Fault add(Kind kind, int wanted, long from, long until) {
+    boolean sides =
+        switch (kind) {
+          case PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED -> true;
+          default -> false;
+        };
+    int director = sides ? Math.min(wanted, layout.directors() - 2) : wanted;
+    int servers = layout.servers().size();
+    int detail =
+        switch (kind) {
+          case ONE_WAY ->
+              (director + 1 + random.nextInt(layout.directors() - 1)) % layout.directors();
+          case SERVER_REMOVED, SERVER_DIES, SERVER_SHUTS_DOWN -> random.nextInt(servers);
+          case BLIND -> chance(50) ? Fault.ALL_SERVERS : random.nextInt(servers);
+          case CLOCK_STEP -> random.nextInt(-3600, 3600);
+          case SWITCHOVER, DRAIN, DRAIN_SITE -> chance(15) ? Fault.FORCED : 0;
+          default -> 0;
+        };
+    boolean forGood = !kind.restarts() ? chance(15) : chance(5);
+    var fault = new Fault(kind, director, detail, from, until);
+    faults.add(
+        forGood && mayStay(fault) ? new Fault(kind, director, detail, from, Time.NEVER) : fault);
+    return fault;
+  }
+
+  /**
+   * Whether the cluster has to get over a fault that stays. VRRP does not follow the servers, and a
+   * master learns only by connection sync that its backup can forward.
+   */
+  private boolean mayStay(Fault fault) {
+    return switch (fault.kind()) {
+      case POWER_CUT, KILL, STOP, CABLE, TRACKED_LINK, SERVER_DIES, DISK_FULL, CLOCK_STEP -> true;
+      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED -> true;
+      case SWITCHOVER, DRAIN, DRAIN_SITE -> true;
+      case HOOKS_REFUSED, FORWARDING_OFF ->
+          !layout.usesVrrp() || layout.has(Option.CONNECTION_SYNC);
+      case BLIND -> !layout.usesVrrp();
+      default -> false;
+    };
+  }
+
+  /** The first one, which usually serves, more often than the others. */
+  int director() {
+    return chance(35) ? 0 : random.nextInt(layout.directors());
+  }
+
+  boolean chance(int percent) {
+    return random.nextInt(100) < percent;
+  }
+
+  <T> T oneOf(List<T> all) {
+    return all.get(random.nextInt(all.size()));
+  }
+
+  long between(double seconds, double andSeconds) {
+    return random.nextLong((long) (seconds * 1000), (long) (andSeconds * 1000)) * Time.MILLI;
+  }
+}

@@ -1,0 +1,217 @@
+package dev.sluice.sim.search;
+
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Time;
+import java.util.List;
+
+/**
+ * Draws faults of directors and their network, in episodes in which they are likely to interact.
+ */
+final class RandomFaults {
+  private static final List<Kind> COMMON =
+      List.of(
+          Kind.POWER_CUT,
+          Kind.KILL,
+          Kind.STOP,
+          Kind.FREEZE,
+          Kind.SLOW_DIRECTOR,
+          Kind.CABLE,
+          Kind.ISOLATION,
+          Kind.PARTITION,
+          Kind.SYNC_FILTERED,
+          Kind.ONE_WAY,
+          Kind.SERVER_REMOVED,
+          Kind.SERVICE_ADDED,
+          Kind.HOOKS_REFUSED,
+          Kind.TABLES_REFUSED,
+          Kind.DISK_FULL,
+          Kind.SERVER_DIES,
+          Kind.BLIND,
+          Kind.CLOCK_STEP,
+          Kind.DRAIN);
+  private static final List<Kind> OF_VRRP =
+      List.of(
+          Kind.SPLIT,
+          Kind.SPLIT,
+          Kind.ISOLATION,
+          Kind.CABLE,
+          Kind.FREEZE,
+          Kind.TRACKED_LINK,
+          Kind.TRACKED_LINK,
+          Kind.ADVERTS_FILTERED,
+          Kind.RENAME,
+          Kind.PRIORITY_RAISED,
+          Kind.SWITCHOVER,
+          Kind.SWITCHOVER);
+  private static final List<Kind> RESTARTS = List.of(Kind.POWER_CUT, Kind.KILL, Kind.STOP);
+  private static final List<Kind> HANDICAPS =
+      List.of(Kind.HOOKS_REFUSED, Kind.TABLES_REFUSED, Kind.PLANE_REFUSED, Kind.BLIND, Kind.BLIND);
+
+  private final Draft draft;
+  private final Layout layout;
+
+  RandomFaults(Draft draft) {
+    this.draft = draft;
+    this.layout = draft.layout;
+  }
+
+  void episodes(int count, long from) {
+    long at = from;
+    for (int left = count; left > 0; left--) {
+      episode(at);
+      at += draft.chance(50) ? draft.between(0, 1.5) : draft.between(1, 9);
+    }
+  }
+
+  /** A director is handicapped for longer than it needs to give way. */
+  void lastingHandicap(long at) {
+    draft.add(handicap(), draft.director(), at, at + draft.between(8, 20));
+  }
+
+  void loseQuorum(long at) {
+    draft.put(
+        Kind.BLIND,
+        draft.director(),
+        Fault.ALL_SERVERS,
+        at,
+        draft.chance(40) ? Time.NEVER : at + draft.between(6, 20));
+  }
+
+  /** Something changes while a director is away. */
+  void comeBack(long at) {
+    int director = draft.chance(70) ? 0 : draft.director();
+    long back = at + draft.between(3, layout.has(Option.RETRIES) ? 20 : 10);
+    long meanwhile = at + draft.between(0.5, 2);
+    long until = back + draft.between(8, 20);
+    draft.put(draft.chance(15) ? Kind.CABLE : draft.oneOf(RESTARTS), director, 0, at, back);
+    switch (draft.random.nextInt(7)) {
+      case 0 -> {
+        for (int i = 0; i < layout.directors(); i++) {
+          draft.put(Kind.SERVICE_ADDED, i, 0, i == director ? until : meanwhile, Time.NEVER);
+        }
+      }
+      case 1 -> draft.add(Kind.SERVER_REMOVED, director, meanwhile, until);
+      case 2, 3 -> draft.add(Kind.SERVER_DIES, 0, meanwhile, until);
+      case 4 -> draft.put(Kind.DRAIN_SERVER, director, draft.server(), meanwhile, until);
+      default -> draft.add(handicap(), director, meanwhile, until);
+    }
+  }
+
+  void upgrade(long at) {
+    long kill = at + Fault.HANDOVER_NANOS;
+    draft.put(
+        Kind.KILL,
+        draft.director(),
+        Fault.UPGRADE,
+        kill,
+        kill + (draft.chance(50) ? draft.between(0.1, 2) : draft.between(2, 14)));
+  }
+
+  /** Operators move addresses, one after the other or at cross purposes. */
+  void orders(long from) {
+    long at = from;
+    for (int left = 1 + draft.random.nextInt(3); left > 0; left--) {
+      draft.add(order(), draft.director(), at, at + draft.between(2, 10));
+      at += draft.between(1, 8);
+    }
+  }
+
+  void kubernetes() {
+    for (int left = 1 + draft.random.nextInt(4); left > 0; left--) {
+      long from = draft.between(8, 35);
+      Kind kind =
+          draft.oneOf(
+              draft.chance(45)
+                  ? List.of(Kind.API_LOST, Kind.BLOCK_REMOVED)
+                  : draft.chance(60) ? RESTARTS : List.of(Kind.PRIORITY_RAISED, Kind.PARTITION));
+      draft.put(
+          kind,
+          draft.random.nextInt(layout.directors() - (kind == Kind.PARTITION ? 1 : 0)),
+          0,
+          from,
+          from + draft.between(1, 35));
+    }
+  }
+
+  private Kind handicap() {
+    boolean routes = layout.has(Option.NAT) || layout.has(Option.FULL_NAT);
+    return routes && draft.chance(50) ? Kind.FORWARDING_OFF : draft.oneOf(HANDICAPS);
+  }
+
+  private void episode(long at) {
+    int director = draft.director();
+    int choice = draft.random.nextInt(100);
+    if (choice < 15) {
+      // A director comes back with a handicap.
+      Fault restart = draft.add(draft.oneOf(RESTARTS), director, at, at + draft.between(0.1, 6));
+      draft.add(handicap(), director, at, restart.until() + draft.between(3, 14));
+    } else if (choice < 27) {
+      // An operator hands over to a director that has had a handicap for a while.
+      long order = at + draft.between(4, 9);
+      int successor = (director + 1) % layout.directors();
+      draft.add(
+          draft.chance(25) ? Kind.SERVER_REMOVED : handicap(),
+          successor,
+          at,
+          order + draft.between(1, 5));
+      draft.add(order(), director, order, order + draft.between(1, 8));
+    } else {
+      Kind kind =
+          layout.usesVrrp() && draft.chance(45)
+              ? draft.oneOf(OF_VRRP)
+              : !layout.usesVrrp() && draft.chance(15) ? order() : draft.oneOf(COMMON);
+      long lasts = draft.chance(30) ? draft.between(0.02, 2) : draft.between(2, 12);
+      draft.add(kind, director, at, at + lasts);
+    }
+  }
+
+  /** Operators change few servers, during the other faults and with wrong clocks. */
+  void changes() {
+    List<Fault> others = List.copyOf(draft.faults);
+    for (int left = 2 + draft.random.nextInt(5); left > 0; left--) {
+      long from = Math.max(0, draft.oneOf(others).from() + draft.between(-3, 5));
+      long until = draft.chance(35) ? Time.NEVER : from + draft.between(0.02, 8);
+      Kind kind =
+          draft.oneOf(
+              List.of(
+                  Kind.SHARED_DRAIN,
+                  Kind.SHARED_DRAIN,
+                  Kind.WEIGHT_SET,
+                  Kind.WEIGHT_SET,
+                  Kind.SERVER_TAKEN_OUT));
+      draft.faults.add(
+          new Fault(
+              kind,
+              draft.random.nextInt(layout.directors()),
+              draft.chance(75) ? 0 : 1,
+              from,
+              until));
+    }
+    long at = draft.oneOf(others).from();
+    if (draft.chance(60)) {
+      draft.add(
+          Kind.CLOCK_STEP,
+          draft.director(),
+          Math.max(0, at - draft.between(0, 4)),
+          at + draft.between(1, 8));
+    }
+    if (draft.chance(20)) {
+      draft.add(Kind.SHARING_OFF, draft.director(), at, at + draft.between(1, 8));
+    }
+    draft.faults.replaceAll(f ->
+        f.kind() == Kind.POWER_CUT && draft.chance(50)
+            ? new Fault(f.kind(), f.director(), Fault.NEW_DISK, f.from(), f.until())
+            : f);
+  }
+
+  private Kind order() {
+    return switch (layout.kind()) {
+      case VRRP -> draft.chance(50) ? Kind.SWITCHOVER : Kind.DRAIN;
+      case ANNOUNCE -> Kind.DRAIN;
+      case SITES -> draft.chance(70) ? Kind.DRAIN_SITE : Kind.DRAIN;
+    };
+  }
+}
