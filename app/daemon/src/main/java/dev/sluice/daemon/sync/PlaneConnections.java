@@ -9,11 +9,8 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.ConnectionAccess;
-import java.util.HashMap;
-import java.util.HashSet;
+import dev.sluice.sync.machine.MissingServers;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -23,22 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives synchronisation access to the connections of the present plane. */
 final class PlaneConnections implements ConnectionAccess {
-  /**
-   * How long a missing server is remembered: living connections are sent again within this time.
-   */
-  private static final long REMEMBERED_NANOS = 900_000_000_000L;
-
-  /** Limit of missing servers to remember: one is enough for a warning. */
-  private static final int MOST_MISSING = 1_000;
 
   private final ExecutorService core;
-  private final BiPredicate<VirtualServer.Key, RealKey> lacks;
-
-  /**
-   * Servers that connections of other directors use and that are not configured here, with the
-   * time.
-   */
-  private final Map<Server, Long> missing = new HashMap<>();
+  private final MissingServers missing;
 
   private final Supplier<@Nullable Plane> plane;
   private final ConnectionStore none = new NoConnections();
@@ -56,7 +40,7 @@ final class PlaneConnections implements ConnectionAccess {
       BiPredicate<VirtualServer.Key, RealKey> lacks) {
     this.core = core;
     this.plane = plane;
-    this.lacks = lacks;
+    this.missing = new MissingServers(lacks);
   }
 
   /** Sets which connections the peers get. */
@@ -76,31 +60,9 @@ final class PlaneConnections implements ConnectionAccess {
     return all == null ? null : sharing.of(all);
   }
 
-  /**
-   * Remembers missing servers. One that both directors have removed is no difference, and only has
-   * its last connections.
-   */
-  private void noteMissing(List<SharedConnection> connections) {
-    Set<Server> servers = new HashSet<>();
-    connections.forEach(c -> servers.add(c.server()));
-    long now = System.nanoTime();
-    for (Server s : servers) {
-      if (s.removed()) {
-        forget(s);
-      } else if ((missing.size() < MOST_MISSING || missing.containsKey(s))
-          && lacks.test(s.service(), s.real())) {
-        missing.put(s, now);
-      }
-    }
-  }
-
-  private void forget(Server removed) {
-    missing.remove(new Server(removed.service(), removed.real(), removed.method()));
-  }
-
   @Override
   public void removed(Server server) {
-    onCore(() -> forget(server));
+    onCore(() -> missing.forget(server));
   }
 
   @Override
@@ -118,13 +80,7 @@ final class PlaneConnections implements ConnectionAccess {
 
   /** Servers that connections need and that are not configured here. On the core thread. */
   List<Server> missing() {
-    long now = System.nanoTime();
-    missing
-        .entrySet()
-        .removeIf(e ->
-            now - e.getValue() > REMEMBERED_NANOS
-                || !lacks.test(e.getKey().service(), e.getKey().real()));
-    return List.copyOf(missing.keySet());
+    return missing.list(System.nanoTime());
   }
 
   /**
@@ -160,7 +116,7 @@ final class PlaneConnections implements ConnectionAccess {
               () -> {
                 ConnectionStore store = store();
                 if (compares) {
-                  noteMissing(connections);
+                  missing.note(connections, System.nanoTime());
                 }
                 return store == null ? null : store.enter(connections);
               })

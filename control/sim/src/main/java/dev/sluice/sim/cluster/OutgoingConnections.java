@@ -1,56 +1,51 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.sync.SyncSnapshot.Way;
 import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.machine.SyncSender;
+import dev.sluice.sync.machine.SendingLink;
+import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.io.IOException;
+import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a daemon's connections to one peer that has connected, by the real {@link SyncSender}. */
+/** The socket and the timer of a {@link SendingLink}. */
 final class OutgoingConnections {
-  static final Way NOBODY = new Way(Stage.APART, "it does not receive our connections", 0, null);
-
-  final Machine to;
   private final SyncThread sync;
   private final Machine machine;
   private final SyncSocket socket;
-  private final SyncSender sender = new SyncSender();
+  private final Machine to;
+  private final InetAddress address;
   private final Scheduler.Timer patience;
-  private Stage stage = Stage.APART;
-  private String reason = "";
-  private boolean ended;
-  private @Nullable DirectorSummary told;
-  private long seen;
-  private long sent;
 
-  /** The true time at which it wrote last. */
+  /** Null until the peer has said hello. */
+  private @Nullable SendingLink link;
+
+  private boolean ended;
+
+  /** The true time of the last sign of life. */
   private long spoke;
 
-  OutgoingConnections(SyncThread sync, SyncSocket socket, Machine to) {
+  OutgoingConnections(SyncThread sync, SyncSocket socket, Machine to, InetAddress address) {
     this.sync = sync;
     this.machine = sync.machine;
     this.socket = socket;
     this.to = to;
+    this.address = address;
     this.patience = sync.thread.timer(this::timeOut);
     Runnable read = this::read;
     socket.onReadable(() -> sync.thread.run(read));
+    socket.onWrite(this::onWrite);
+    socket.onAbort(this::end);
     patience.set(machine.cluster.now() + Timing.SILENCE);
   }
 
-  Way way() {
-    Long known = sender.knownAt();
-    return new Way(
-        stage,
-        reason,
-        sent,
-        known == null ? null : Duration.ofNanos(machine.clock.nanos() - known));
+  private void onWrite(Message message) {
+    if (message instanceof Message.Connections(var connections)) {
+      connections.forEach(one -> machine.cluster.observer.sent(machine, to, one));
+    } else if (!(message instanceof Message.Summary)) {
+      spoke = machine.cluster.now();
+    }
   }
 
   private void timeOut() {
@@ -62,68 +57,74 @@ final class OutgoingConnections {
   /** It reads only while it has nothing to answer. Returns whether there was something. */
   private boolean read() {
     boolean any = false;
-    while (!ended && !sender.asked()) {
-      Message message = socket.read();
-      if (message == null) {
-        break;
+    try {
+      while (!ended && (link == null || !link.isAsked())) {
+        Message message = socket.read();
+        if (message == null) {
+          break;
+        }
+        any = true;
+        onMessage(message);
       }
-      any = true;
-      hear(message);
+    } catch (IOException e) {
+      end(String.valueOf(e.getMessage()));
     }
     return any;
   }
 
-  private void hear(Message message) {
+  private void onMessage(Message message) throws IOException {
     patience.set(machine.cluster.now() + Timing.PATIENCE);
-    Stage before = stage;
-    SyncThread.Scan last = sync.lastScan();
-    if (stage == Stage.APART && message instanceof Message.Hello) {
-      socket.say(sync.hello);
-      stage = Stage.SNAPSHOT;
-      seen = last == null ? 0 : last.number();
-      spoke = machine.cluster.now();
-      sync.greeted(this);
-    } else {
-      String refusal = sender.receive(message);
-      if (refusal != null) {
-        end(refusal);
-        return;
-      }
-      stage = sender.stage();
+    if (link == null) {
+      greet(message);
+      return;
     }
-    if (stage == before) {
-      sync.progressed();
-    } else {
-      sync.changed();
-    }
-    if (sender.asked()) {
+    link.onMessage(message);
+    if (link.isAsked()) {
       patience.cancel();
-      if (stage != Stage.IN_STEP) {
+      if (link.stage() != Stage.IN_STEP) {
         sync.scanSoon();
       }
       answer();
     }
   }
 
-  /** After a scan, or a question. */
+  private void greet(Message first) throws IOException {
+    link = sync.receivers().accept(address, first, socket);
+    if (link == null) {
+      end("");
+      return;
+    }
+    Scan last = sync.lastScan();
+    link.start(last == null ? 0 : last.number());
+    sync.scanSoon();
+  }
+
+  boolean hasUrgentChanges() {
+    return link != null && link.hasUrgentChanges();
+  }
+
+  /** After a scan, a question or an urgent change. */
   void answer() {
-    if (ended || !sender.asked()) {
+    if (ended || link == null || !link.isAsked()) {
       return;
     }
     long now = machine.cluster.now();
-    SyncThread.Scan scan = sync.lastScan();
-    ConnectionStore store = sync.store();
-    if (scan != null && store != null && scan.number() > seen) {
-      seen = scan.number();
-      tell();
-      send(store, scan);
-    } else if (store == null && now - spoke >= Timing.SIGN_OF_LIFE) {
-      tell();
-      socket.write(new Message.NotYet());
-      spoke = now;
+    Scan scan = sync.lastScan();
+    try {
+      if (scan != null && scan.number() > link.lastScan()) {
+        link.answer(scan);
+      } else if (link.hasUrgentChanges()
+          || (now - spoke >= Timing.SIGN_OF_LIFE && sync.store() == null)) {
+        link.answer(null);
+      }
+      while (link.isSending()) {
+        link.sendPage();
+      }
+    } catch (IOException e) {
+      end(String.valueOf(e.getMessage()));
+      return;
     }
-    socket.flush();
-    if (sender.asked()) {
+    if (link.isAsked()) {
       sync.scanFrom(Math.max(now + 1, spoke + Timing.SIGN_OF_LIFE));
     } else {
       patience.set(now + Timing.PATIENCE);
@@ -131,52 +132,15 @@ final class OutgoingConnections {
     }
   }
 
-  private void tell() {
-    DirectorSummary summary = sync.summary();
-    if (summary != null && !summary.equals(told)) {
-      socket.write(new Message.Summary(summary));
-      told = summary;
-    }
-  }
-
-  private void send(ConnectionStore store, SyncThread.Scan scan) {
-    Message.Round round = sender.begins(scan.table(), scan.look(), scan.atNanos());
-    if (store.table() != round.table()) {
-      sender.lost();
-      return;
-    }
-    List<SharedConnection.Server> removed = store.removed(round.after());
-    List<SharedConnection> connections = new ArrayList<>();
-    while (sender.from() >= 0) {
-      ConnectionStore.Page page = store.changed(round.after(), sender.from());
-      connections.addAll(page.connections());
-      sender.read(page.next());
-    }
-    sent += connections.size();
-    connections.addAll(store.halfOpen());
-    if (!sender.ends(removed.isEmpty() && connections.isEmpty(), machine.clock.nanos())) {
-      sync.progressed();
-      return;
-    }
-    socket.write(round);
-    removed.forEach(server -> socket.write(new Message.Removed(server)));
-    if (!connections.isEmpty()) {
-      connections.forEach(one -> machine.cluster.observer.sent(machine, to, one));
-      socket.write(new Message.Connections(connections));
-    }
-    socket.write(new Message.End());
-    spoke = machine.cluster.now();
-  }
-
-  void end(String why) {
+  void end(String reason) {
     if (!ended) {
       ended = true;
-      stage = Stage.APART;
-      reason = why;
       patience.cancel();
       socket.close();
       sync.ended(this);
-      sync.changed();
+      if (link != null) {
+        link.onClosed(reason);
+      }
     }
   }
 }

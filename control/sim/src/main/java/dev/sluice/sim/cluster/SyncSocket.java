@@ -1,27 +1,33 @@
 package dev.sluice.sim.cluster;
 
 import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.machine.Transport;
+import java.io.EOFException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a TCP connection between two directors. What the network loses is sent again. */
-final class SyncSocket {
+final class SyncSocket implements Transport {
   private static final long FIRST_RETRANSMISSION = 200 * Scheduler.MILLI;
 
   /** After this the kernel gives up, later than any of sync's own limits. */
   private static final long LONGEST_RETRANSMISSION = 30 * Scheduler.SECOND;
 
   /** The end of the stream. */
-  static final Message CLOSED = new Message.Bye("it closed the connection");
+  private static final Message.Bye CLOSED = new Message.Bye("it closed the connection");
 
   final Machine machine;
   private final Queue<Message> received = new ArrayDeque<>();
   private final List<Message> unsent = new ArrayList<>();
   private Runnable readable = () -> {};
+  private Consumer<Message> written = _ -> {};
+  private Consumer<String> aborted = _ -> {};
   private @Nullable SyncSocket other;
   private boolean stalled;
   private boolean closed;
@@ -42,20 +48,46 @@ final class SyncSocket {
     readable = task;
   }
 
-  @Nullable Message read() {
-    return received.poll();
+  void onWrite(Consumer<Message> listener) {
+    written = listener;
   }
 
-  void write(Message message) {
-    unsent.add(message);
+  /** {@code listener} gets the reason when another link closes this socket. */
+  void onAbort(Consumer<String> listener) {
+    aborted = listener;
   }
 
-  void say(Message message) {
+  /** The next message; null: none has come yet. */
+  @Nullable Message read() throws EOFException {
+    Message message = received.poll();
+    if (CLOSED.equals(message)) {
+      throw new EOFException(CLOSED.reason());
+    }
+    return message;
+  }
+
+  @Override
+  public void write(Message message) {
+    written.accept(message);
+    if (message instanceof Message.Connections(var more)
+        && !unsent.isEmpty()
+        && unsent.getLast() instanceof Message.Connections(var first)) {
+      // The codec gathers them in one frame.
+      unsent.removeLast();
+      unsent.add(new Message.Connections(Stream.concat(first.stream(), more.stream()).toList()));
+    } else {
+      unsent.add(message);
+    }
+  }
+
+  @Override
+  public void say(Message message) {
     write(message);
     flush();
   }
 
-  void flush() {
+  @Override
+  public void flush() {
     if (!stalled && !unsent.isEmpty()) {
       transmit(FIRST_RETRANSMISSION);
     }
@@ -84,6 +116,12 @@ final class SyncSocket {
       unsent.clear();
       say(CLOSED);
     }
+  }
+
+  @Override
+  public void close(String reason) {
+    close();
+    aborted.accept(reason);
   }
 
   void close() {

@@ -5,53 +5,64 @@ import dev.sluice.director.peer.NoConnections;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Sharing;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.machine.ConnectedReceivers;
 import dev.sluice.sync.machine.Greeting;
+import dev.sluice.sync.machine.LinkHost;
+import dev.sluice.sync.machine.MissingServers;
+import dev.sluice.sync.machine.PeerTable;
+import dev.sluice.sync.machine.ReceivingLink;
+import dev.sluice.sync.machine.StoreReader;
+import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What connection sync's driver does for all links: peers, scans and the snapshot. A scan is made
- * at the pace of {@link Timing}, but only if it could find something or a sign of life is due.
+ * Runs the links of connection sync. A scan is made at the pace of {@link Timing}, but only if it
+ * could find something or a sign of life is due.
  */
-final class SyncThread {
+final class SyncThread implements LinkHost {
   private static final long BETWEEN_SCANS = Timing.betweenScans(0);
 
   final SimulatedThread thread;
   final Daemon daemon;
   final Machine machine;
-  final Message.Hello hello;
+
   private final Scheduler.Timer scanner;
   private final long phase;
-  private final Map<InetAddress, IncomingConnections> incoming = new LinkedHashMap<>();
-
-  /** By the index of the machine that takes them. */
-  private final Map<Integer, OutgoingConnections> outgoing = new TreeMap<>();
+  private final StoreReader reader = new StoreReader(this::store, this::nanos);
+  private final MissingServers missing;
+  private final PeerTable<IncomingConnections> incoming =
+      new PeerTable<>(IncomingConnections::close);
 
   private final List<OutgoingConnections> accepted = new ArrayList<>();
+  private List<ReceivingLink> links = List.of();
+  private ConnectedReceivers<SyncSocket> receivers = new ConnectedReceivers<>(this);
+  private Message.Hello hello;
   private Sharing sharing = Sharing.ALL;
   private @Nullable ConnectionStore none;
   private @Nullable DirectorSummary summary;
   private @Nullable Scan scan;
-  private long scans;
-  private boolean listens;
 
-  /** {@code number} counts the scans of all tables, {@code look} those of this one. */
-  record Scan(long number, long table, long look, long atNanos) {}
+  private boolean listens;
 
   SyncThread(Daemon daemon, Machine machine) {
     this.daemon = daemon;
     this.machine = machine;
     this.thread = new SimulatedThread(machine.cluster, machine.random.split(), () -> {});
     this.hello = Greeting.of(machine.random.nextLong() | 1);
+    this.missing =
+        new MissingServers((service, server) -> daemon.director.view().lacks(service, server));
     this.scanner = thread.timer(this::scan);
     this.phase = machine.random.nextLong(BETWEEN_SCANS);
   }
@@ -65,15 +76,12 @@ final class SyncThread {
       return;
     }
     listens = true;
-    var before = new LinkedHashMap<>(incoming);
-    incoming.clear();
-    for (InetAddress peer : settings.peers()) {
-      if (machine.cluster.machineAt(peer) != machine && !incoming.containsKey(peer)) {
-        IncomingConnections link = before.remove(peer);
-        incoming.put(peer, link == null ? new IncomingConnections(this, peer) : link);
-      }
-    }
-    before.values().forEach(IncomingConnections::close);
+    incoming.apply(
+        settings.peers().stream()
+            .filter(peer -> machine.cluster.machineAt(peer) != machine)
+            .toList(),
+        peer -> new IncomingConnections(this, peer));
+    links = incoming.all().stream().map(peer -> peer.link).toList();
   }
 
   void share(Sharing next) {
@@ -87,39 +95,36 @@ final class SyncThread {
 
   void tell(DirectorSummary next) {
     summary = next;
+    if (accepted.stream().anyMatch(OutgoingConnections::hasUrgentChanges)) {
+      thread.post(this::answerAll);
+    }
     scanSoon();
   }
 
   void storeChanged() {
-    incoming.values().forEach(IncomingConnections::storeChanged);
+    incoming.all().forEach(IncomingConnections::storeChanged);
     scanSoon();
   }
 
   Input.Peers snapshot() {
-    List<SyncSnapshot.Peer> peers = new ArrayList<>(incoming.size());
-    int named = 0;
-    for (IncomingConnections link : incoming.values()) {
-      OutgoingConnections back = link.from == null ? null : outgoing.get(link.from.index());
-      named += back == null ? 0 : 1;
-      peers.add(link.snapshot(back == null ? OutgoingConnections.NOBODY : back.way()));
-    }
-    return new Input.Peers(peers, named == outgoing.size() ? List.of() : unnamed());
+    List<SyncSnapshot.Peer> peers = new ArrayList<>(links.size());
+    links.forEach(link -> peers.add(link.snapshot(receivers)));
+    return new Input.Peers(peers, receivers.others(links));
   }
 
-  private List<InetAddress> unnamed() {
-    return outgoing.values().stream()
-        .filter(link -> link.way().stage() != SyncSnapshot.Stage.APART)
-        .filter(link -> incoming.values().stream().noneMatch(peer -> peer.from == link.to))
-        .flatMap(link -> link.to.spec().addresses().stream().limit(1))
-        .toList();
+  /** The servers that the peers' connections use and this director lacks. */
+  List<SharedConnection.Server> missingServers() {
+    return missing.list(nanos());
   }
 
   void close() {
     listens = false;
-    incoming.values().forEach(IncomingConnections::close);
+    links = List.of();
     incoming.clear();
     List.copyOf(accepted).forEach(link -> link.end("synchronisation has stopped here"));
-    outgoing.clear();
+    // Sync that is configured again starts as a new process would.
+    receivers = new ConnectedReceivers<>(this);
+    hello = Greeting.of(hello.director() + 2);
   }
 
   // --- for the links
@@ -132,7 +137,55 @@ final class SyncThread {
     return all == null ? null : sharing.of(all);
   }
 
-  @Nullable DirectorSummary summary() {
+  /** Null: nothing forwards here. */
+  @Nullable Entered enter(List<SharedConnection> connections) {
+    ConnectionStore store = store();
+    if (store == null) {
+      return null;
+    }
+    missing.note(connections, nanos());
+    return store.enter(connections);
+  }
+
+  ConnectedReceivers<SyncSocket> receivers() {
+    return receivers;
+  }
+
+  @Override
+  public Message.Hello hello() {
+    return hello;
+  }
+
+  @Override
+  public StoreReader reader() {
+    return reader;
+  }
+
+  @Override
+  public long nanos() {
+    return machine.clock.nanos();
+  }
+
+  @Override
+  public Instant instant() {
+    return machine.clock.moment().instant();
+  }
+
+  @Override
+  public void onEvent(SyncEvent event) {}
+
+  @Override
+  public void onSnapshot() {
+    missing.clear();
+  }
+
+  @Override
+  public void onServerRemoved(SharedConnection.Server server) {
+    missing.forget(server);
+  }
+
+  @Override
+  public @Nullable DirectorSummary summary() {
     return summary;
   }
 
@@ -140,7 +193,8 @@ final class SyncThread {
     return scan;
   }
 
-  void changed() {
+  @Override
+  public void onChange() {
     daemon.director.peersChanged();
   }
 
@@ -148,9 +202,10 @@ final class SyncThread {
    * A peer has got further, and nothing else has changed. The director waits for that only while
    * addresses change hands; leaving it out at other times saves most of its turns.
    */
-  void progressed() {
+  @Override
+  public void onProgress() {
     if (sharing.changing() || daemon.isStopping() || daemon.director.plane().holdsResets()) {
-      changed();
+      onChange();
     }
   }
 
@@ -159,17 +214,14 @@ final class SyncThread {
   }
 
   /** The kernel accepts it, whether or not the daemon stands still. */
-  void accept(SyncSocket socket, Machine from) {
-    accepted.add(new OutgoingConnections(this, socket, from));
-  }
-
-  /** A director that connects again has lost its old connection. */
-  void greeted(OutgoingConnections link) {
-    OutgoingConnections before = outgoing.put(link.to.index(), link);
-    if (before != null) {
-      before.end("it has connected again");
-    }
-    scanSoon();
+  void accept(SyncSocket socket, Machine from, InetAddress own) {
+    // Routes are not modelled: a peer connects from the address by which it is configured here.
+    InetAddress source =
+        Stream.concat(links.stream().map(ReceivingLink::address), from.spec().addresses().stream())
+            .filter(address -> machine.cluster.machineAt(address) == from)
+            .findFirst()
+            .orElseGet(() -> from.portTowards(own, null).source());
+    accepted.add(new OutgoingConnections(this, socket, from, source));
   }
 
   void ended(OutgoingConnections link) {
@@ -186,14 +238,18 @@ final class SyncThread {
     }
   }
 
-  private void scan() {
-    ConnectionStore store = store();
-    if (store != null) {
-      scan = new Scan(++scans, store.table(), store.look(), machine.clock.nanos());
-    }
+  private void answerAll() {
     for (int i = accepted.size() - 1; i >= 0; i--) {
       accepted.get(i).answer();
     }
+  }
+
+  private void scan() {
+    Scan next = reader.scan();
+    if (next != null) {
+      scan = next;
+    }
+    answerAll();
     // Directors that change addresses watch how far their peers have come.
     if (sharing.changing() || daemon.isStopping()) {
       scanSoon();

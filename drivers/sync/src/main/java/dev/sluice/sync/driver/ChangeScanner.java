@@ -1,37 +1,26 @@
 package dev.sluice.sync.driver;
 
-import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.ConnectionStore.Page;
-import dev.sluice.lvs.connection.SharedConnection;
-import dev.sluice.sync.ConnectionAccess;
-import dev.sluice.sync.codec.Message.Round;
+import dev.sluice.sync.machine.StoreReader;
+import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Scans this director's connections for changes, for all threads that send them; and lets these
- * threads read the connections, one at a time. Without receivers there are no scans. A store
- * numbers its scans ({@link ConnectionStore#look}).
- */
+/** The thread that scans for changes, and wakes the senders. Without receivers it rests. */
 final class ChangeScanner implements Runnable {
-  private final ConnectionAccess access;
+  private final StoreReader reader;
   private final Runnable eachTurn;
   private final Consumer<RuntimeException> broken;
-
-  /** Fair: the scan must not wait until a whole snapshot is sent. */
-  private final ReentrantLock reading = new ReentrantLock(true);
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition change = lock.newCondition();
   private int receivers;
   private boolean closed;
-  private long number;
+
   private @Nullable Scan last;
 
   /**
@@ -40,98 +29,20 @@ final class ChangeScanner implements Runnable {
    * @param eachTurn runs after each scan
    * @param broken gets the exception of a scan that failed
    */
-  ChangeScanner(ConnectionAccess access, Runnable eachTurn, Consumer<RuntimeException> broken) {
-    this.access = access;
+  ChangeScanner(StoreReader reader, Runnable eachTurn, Consumer<RuntimeException> broken) {
+    this.reader = reader;
     this.eachTurn = eachTurn;
     this.broken = broken;
   }
 
-  /**
-   * A scan.
-   *
-   * @param number the scan's number among all scans of all tables
-   * @param scan the scan's number in this table
-   */
-  record Scan(long number, long table, long scan, long atNanos) {}
-
-  // --- reading ----------------------------------------------------------------------------------
-
-  /** The number of the table that holds what was entered here; null: nothing forwards here. */
-  @Nullable Long holding() {
-    reading.lock();
-    try {
-      ConnectionStore store = access.store();
-      return store == null ? null : store.holding();
-    } finally {
-      reading.unlock();
-    }
-  }
-
-  /** A page of a round; null: our tables are others. */
-  @Nullable Page page(Round round, long from) {
-    reading.lock();
-    try {
-      ConnectionStore store = access.store();
-      if (store == null || store.table() != round.table()) {
-        return null;
-      }
-      Page page = store.changed(round.after(), from);
-      return isStill(round.table()) ? page : null;
-    } finally {
-      reading.unlock();
-    }
-  }
-
-  /** Servers that were removed since the last round of this receiver. */
-  List<SharedConnection.Server> removed(Round round) {
-    reading.lock();
-    try {
-      ConnectionStore store = access.store();
-      return store == null || store.table() != round.table()
-          ? List.of()
-          : store.removed(round.after());
-    } finally {
-      reading.unlock();
-    }
-  }
-
-  /** Connections that are only beginning, while addresses change hands. */
-  List<SharedConnection> halfOpen(Round round) {
-    reading.lock();
-    try {
-      ConnectionStore store = access.store();
-      return store == null || store.table() != round.table() ? List.of() : store.halfOpen();
-    } finally {
-      reading.unlock();
-    }
-  }
-
-  /** Whether a table was not replaced while it was read. */
-  private boolean isStill(long table) {
-    ConnectionStore store = access.store();
-    return store != null && store.table() == table;
-  }
-
   private @Nullable Scan scan() {
-    reading.lock();
     try {
-      ConnectionStore store = access.store();
-      if (store == null) {
-        return null;
-      }
-      long table = store.table();
-      long at = System.nanoTime();
-      long scan = store.look();
-      return isStill(table) ? new Scan(++number, table, scan, at) : null;
+      return reader.scan();
     } catch (RuntimeException e) {
       broken.accept(e);
       return null;
-    } finally {
-      reading.unlock();
     }
   }
-
-  // --- scanning ----------------------------------------------------------------------------------
 
   /** Adds a receiver. Returns the number of the last scan. */
   long join() {

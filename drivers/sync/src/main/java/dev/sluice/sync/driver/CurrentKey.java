@@ -85,7 +85,7 @@ final class CurrentKey {
   }
 
   /**
-   * Ends a connection whose key has been dropped since its handshake began. Call it when {@link
+   * Ends a connection whose key has been dropped since its handshake began. Call it when {@code
    * ConnectedReceivers} or {@link ReceiverDriver} already knows the connection.
    */
   void check(PeerLink link) {

@@ -1,17 +1,23 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.codec.Message.Hello;
+import dev.sluice.sync.machine.ConnectedReceivers;
+import dev.sluice.sync.machine.LinkHost;
+import dev.sluice.sync.machine.StoreReader;
+import dev.sluice.sync.machine.Timing;
 import java.net.InetAddress;
+import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The objects that all threads of a driver share. */
-final class DriverContext {
+final class DriverContext implements LinkHost {
   private static final int MOST_FAULTS = 10;
 
   final ConnectionAccess access;
@@ -20,11 +26,12 @@ final class DriverContext {
   /** Called after each change of what the driver shows. */
   final Runnable changed;
 
-  final Hello ours;
+  private final Hello ours;
+  private final StoreReader reader;
   final CurrentKey keys;
   final RefusalReporter refusals;
   final ChangeScanner scanner;
-  final ConnectedReceivers receivers;
+  final ConnectedReceivers<PeerLink> receivers;
   volatile Set<InetAddress> peers = Set.of();
 
   /** What we tell the others of ourselves; null: nothing yet. */
@@ -45,8 +52,71 @@ final class DriverContext {
     this.ours = ours;
     this.keys = new CurrentKey(source, events, changed);
     this.refusals = new RefusalReporter(events);
-    this.receivers = new ConnectedReceivers(changed);
-    this.scanner = new ChangeScanner(access, receivers::dropStalled, this::broken);
+    this.receivers = new ConnectedReceivers<>(this);
+    this.reader = new StoreReader(access::store, System::nanoTime);
+    this.scanner = new ChangeScanner(reader, this::dropStalled, this::broken);
+  }
+
+  @Override
+  public Hello hello() {
+    return ours;
+  }
+
+  @Override
+  public StoreReader reader() {
+    return reader;
+  }
+
+  @Override
+  public @Nullable DirectorSummary summary() {
+    return summary;
+  }
+
+  @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public Instant instant() {
+    return Instant.now();
+  }
+
+  @Override
+  public void onChange() {
+    changed.run();
+  }
+
+  @Override
+  public void onProgress() {
+    changed.run();
+  }
+
+  @Override
+  public void onEvent(SyncEvent event) {
+    if (event instanceof SyncEvent.InStep inStep) {
+      refusals.forget(inStep.peer());
+    }
+    events.accept(event);
+  }
+
+  @Override
+  public void onSnapshot() {
+    access.afresh();
+  }
+
+  @Override
+  public void onServerRemoved(SharedConnection.Server server) {
+    access.removed(server);
+  }
+
+  /** Ends connections of directors that have stopped reading: their threads wait in a write. */
+  private void dropStalled() {
+    for (PeerLink link : receivers.links()) {
+      if (link.stalled(Timing.PATIENCE)) {
+        link.close("it read nothing for " + Timing.seconds(Timing.PATIENCE) + " s");
+      }
+    }
   }
 
   /** Reports a fault in sluice, which ends only the one connection. */

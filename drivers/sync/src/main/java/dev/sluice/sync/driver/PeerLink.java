@@ -3,6 +3,7 @@ package dev.sluice.sync.driver;
 import dev.sluice.sync.codec.FrameReader;
 import dev.sluice.sync.codec.FrameWriter;
 import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.machine.Transport;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,7 +13,7 @@ import java.net.SocketTimeoutException;
 /**
  * A connection to another director. One thread reads and writes; any other may watch and close it.
  */
-final class PeerLink implements AutoCloseable {
+final class PeerLink implements Transport, AutoCloseable {
   private static final long MILLI = 1_000_000;
 
   private final Socket plain;
@@ -43,13 +44,13 @@ final class PeerLink implements AutoCloseable {
     return secured;
   }
 
-  /** For writing several messages before a flush. */
-  FrameWriter writer() {
-    return writer;
+  @Override
+  public void write(Message message) throws IOException {
+    writer.write(message);
   }
 
-  void say(Message message) throws IOException {
-    writer.write(message);
+  @Override
+  public void flush() throws IOException {
     writer.flush();
   }
 
@@ -75,7 +76,8 @@ final class PeerLink implements AutoCloseable {
   }
 
   /** Says why it ends, and gives the other side a moment to hear it. */
-  void end(String reason) throws IOException {
+  @Override
+  public void end(String reason) throws IOException {
     say(new Message.Bye(reason));
     long until = System.nanoTime() + 1_000 * MILLI;
     while (System.nanoTime() - until < 0) {
@@ -89,8 +91,8 @@ final class PeerLink implements AutoCloseable {
     return since != 0 && System.nanoTime() - since > nanos;
   }
 
-  /** Closes it from outside. */
-  void close(String reason) {
+  @Override
+  public void close(String reason) {
     ended = reason;
     close();
   }

@@ -7,14 +7,13 @@ import dev.sluice.sync.SyncDesired;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.machine.Greeting;
+import dev.sluice.sync.machine.PeerTable;
+import dev.sluice.sync.machine.ReceivingLink;
 import java.net.InetAddress;
 import java.security.SecureRandom;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +26,7 @@ public final class SyncDriver implements AutoCloseable {
   private final Runnable changed;
   private final PeerTls.Source source;
   private final @Nullable InetAddress own;
-  private final Map<InetAddress, ReceiverDriver> peers = new LinkedHashMap<>();
+  private final PeerTable<ReceiverDriver> peers = new PeerTable<>(ReceiverDriver::close);
   private @Nullable DriverContext shared;
   private @Nullable PeerAcceptor acceptor;
   private @Nullable DirectorSummary told;
@@ -36,7 +35,7 @@ public final class SyncDriver implements AutoCloseable {
   /** For readers, who take no lock of the driver; null: nothing runs. */
   private volatile @Nullable Running running;
 
-  private record Running(DriverContext shared, PeerAcceptor acceptor, List<ReceiverDriver> peers) {}
+  private record Running(DriverContext shared, PeerAcceptor acceptor, List<ReceivingLink> peers) {}
 
   /**
    * Creates a driver.
@@ -93,8 +92,8 @@ public final class SyncDriver implements AutoCloseable {
     with.keys.name(desired.key());
     with.peers = Set.copyOf(desired.peers());
     PeerAcceptor open = open(with, desired.port());
-    take(with, desired);
-    running = new Running(with, open, peers());
+    peers.apply(desired.peers(), peer -> connect(with, peer, desired.port()));
+    running = new Running(with, open, peers().stream().map(driver -> driver.receiving).toList());
     DriverContext.start("key", () -> readKey(with));
   }
 
@@ -110,19 +109,18 @@ public final class SyncDriver implements AutoCloseable {
 
   private void readKey(DriverContext with) {
     PeerTls _ = with.keys.latest();
-    with.receivers.check(with.keys);
+    with.receivers.links().forEach(with.keys::check);
     peers().forEach(ReceiverDriver::checkKey);
   }
 
   private synchronized List<ReceiverDriver> peers() {
-    return List.copyOf(peers.values());
+    return peers.all();
   }
 
   private PeerAcceptor open(DriverContext with, int port) {
     if (acceptor != null && acceptor.port != port) {
       acceptor.close();
       acceptor = null;
-      peers.values().forEach(ReceiverDriver::close);
       peers.clear();
     }
     if (acceptor == null) {
@@ -132,21 +130,10 @@ public final class SyncDriver implements AutoCloseable {
     return acceptor;
   }
 
-  private void take(DriverContext with, SyncDesired desired) {
-    var before = new LinkedHashMap<>(peers);
-    peers.clear();
-    for (InetAddress peer : desired.peers()) {
-      if (peers.containsKey(peer)) {
-        continue;
-      }
-      ReceiverDriver taking = before.remove(peer);
-      if (taking == null) {
-        taking = new ReceiverDriver(with, peer, desired.port());
-        DriverContext.start("receiver", taking);
-      }
-      peers.put(peer, taking);
-    }
-    before.values().forEach(ReceiverDriver::close);
+  private static ReceiverDriver connect(DriverContext with, InetAddress peer, int port) {
+    var driver = new ReceiverDriver(with, peer, port);
+    DriverContext.start("receiver", driver);
+    return driver;
   }
 
   /** Tells all directors that take our connections this of ourselves, within a moment. */
@@ -164,11 +151,7 @@ public final class SyncDriver implements AutoCloseable {
    */
   public List<InetAddress> unnamed() {
     Running now = running;
-    return now == null
-        ? List.of()
-        : now.shared.receivers.others(
-            now.peers.stream().map(driver -> driver.peer).collect(Collectors.toSet()),
-            now.peers.stream().map(ReceiverDriver::director).collect(Collectors.toSet()));
+    return now == null ? List.of() : now.shared.receivers.others(now.peers);
   }
 
   /** The state of all peers. It is cheap, and waits for no socket or file. */
@@ -183,19 +166,18 @@ public final class SyncDriver implements AutoCloseable {
         fault.isEmpty()
             ? now.acceptor.fault()
             : new Diagnosis(fault, "give every director a readable copy of the same key file"),
-        now.peers.stream().map(ReceiverDriver::snapshot).toList());
+        now.peers.stream().map(peer -> peer.snapshot(now.shared.receivers)).toList());
   }
 
   private void stop() {
     running = null;
-    peers.values().forEach(ReceiverDriver::close);
     peers.clear();
     if (acceptor != null) {
       acceptor.close();
       acceptor = null;
     }
     if (shared != null) {
-      shared.receivers.close();
+      shared.receivers.links().forEach(PeerLink::close);
       shared.scanner.close();
       shared = null;
     }

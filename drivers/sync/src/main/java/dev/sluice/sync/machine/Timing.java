@@ -4,6 +4,9 @@ package dev.sluice.sync.machine;
 public final class Timing {
   private static final long MILLI = 1_000_000;
 
+  /** Longest wait for a TCP connection. */
+  public static final long CONNECT = 3_000 * MILLI;
+
   /** A peer that is silent for so long is lost. A sender speaks at least every second. */
   public static final long SILENCE = 3_000 * MILLI;
 

@@ -15,6 +15,7 @@ import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.machine.ConnectedReceivers;
 import dev.sluice.sync.machine.Greeting;
 import dev.sluice.sync.machine.Timing;
 import dev.sluice.sync.simulation.MemoryStore;

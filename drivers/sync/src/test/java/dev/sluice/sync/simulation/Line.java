@@ -6,14 +6,17 @@ import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.FrameReader;
 import dev.sluice.sync.codec.FrameWriter;
 import dev.sluice.sync.codec.Message;
-import dev.sluice.sync.machine.Greeting;
-import dev.sluice.sync.machine.SyncReceiver;
-import dev.sluice.sync.machine.SyncSender;
+import dev.sluice.sync.machine.ReceivingLink;
+import dev.sluice.sync.machine.ReceivingLink.Step;
+import dev.sluice.sync.machine.SendingLink;
+import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
+import dev.sluice.sync.machine.Transport;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -24,9 +27,9 @@ final class Line {
   private final Random random;
   private final SimulatedPeer taking;
   private SimulatedPeer giving;
-  private final SyncReceiver receiver;
+  private final ReceivingLink receiver;
   private @Nullable Open open;
-  private int failures;
+
   private long notBefore;
 
   /** The time until which no byte passes. */
@@ -35,35 +38,58 @@ final class Line {
   /** The connections that the last snapshot or update had to contain. */
   private Map<Long, Integer> promised = Map.of();
 
-  int snapshots;
-  int catchUps;
-
   Line(Random random, SimulatedPeer taking, SimulatedPeer giving) {
     this.random = random;
     this.taking = taking;
     this.giving = giving;
-    this.receiver = new SyncReceiver(Greeting.of(taking.id));
+    this.receiver = new ReceivingLink(taking, giving.address);
   }
 
   /** The objects that live as long as the TCP connection. */
-  private static final class Open {
-    final ByteArrayOutputStream toSender = new ByteArrayOutputStream();
-    final ByteArrayOutputStream toReceiver = new ByteArrayOutputStream();
-    final FrameWriter receiverSays = new FrameWriter(toSender);
-    final FrameWriter senderSays = new FrameWriter(toReceiver);
-    final FrameReader receiverHears = new FrameReader();
-    final FrameReader senderHears = new FrameReader();
-    final SyncSender sender = new SyncSender();
-    boolean greeted;
+  private final class Open {
+    final Pipe toSender = new Pipe();
+    final Pipe toReceiver = new Pipe();
+    @Nullable SendingLink sender;
     boolean waits;
-    boolean empty;
-    long seen;
     long heardAt;
-    long round;
+  }
+
+  /** Encoded messages, which arrive in pieces of random length. */
+  private final class Pipe implements Transport {
+    final ByteArrayOutputStream underWay = new ByteArrayOutputStream();
+    final FrameWriter writer = new FrameWriter(underWay);
+    final FrameReader reader = new FrameReader();
+
+    @Override
+    public void write(Message message) throws IOException {
+      writer.write(message);
+    }
+
+    @Override
+    public void flush() throws IOException {
+      writer.flush();
+    }
+
+    @Override
+    public void close(String reason) {
+      throw new AssertionError(reason);
+    }
+
+    /** Returns whether any bytes arrived. */
+    boolean deliver() throws IOException {
+      byte[] bytes = underWay.toByteArray();
+      int count = Math.min(bytes.length, 1 + random.nextInt(400));
+      if (count > 0) {
+        reader.fill(new ByteArrayInputStream(bytes, 0, count));
+        underWay.reset();
+        underWay.write(bytes, count, bytes.length - count);
+      }
+      return count > 0;
+    }
   }
 
   boolean inStep() {
-    return receiver.stage() == Stage.IN_STEP;
+    return receiver.snapshot(taking.receivers).taking().stage() == Stage.IN_STEP;
   }
 
   SimulatedPeer taking() {
@@ -81,10 +107,11 @@ final class Line {
 
   void breaks(long now) {
     if (open != null) {
+      if (open.sender != null) {
+        open.sender.onClosed("it broke");
+      }
       open = null;
-      failures = inStep() ? 0 : failures + 1;
-      receiver.broke();
-      notBefore = now + Timing.beforeAttempt(failures, random.nextDouble());
+      notBefore = now + receiver.onClosed("it broke", random.nextDouble());
     }
   }
 
@@ -95,8 +122,8 @@ final class Line {
       if (now >= notBefore && now >= cutUntil) {
         open = new Open();
         open.heardAt = now;
-        open.receiverSays.write(Greeting.of(taking.id));
-        open.receiverSays.flush();
+        receiver.onConnecting();
+        open.toSender.say(taking.hello());
       }
     } else if (now - o.heardAt > Timing.SILENCE) {
       breaks(now);
@@ -104,127 +131,63 @@ final class Line {
       if (random.nextBoolean()) {
         receiverActs(o, now);
       } else {
-        senderActs(o, now);
+        senderActs(o);
       }
     }
-  }
-
-  private void some(ByteArrayOutputStream from, FrameReader to) throws IOException {
-    byte[] bytes = from.toByteArray();
-    int count = Math.min(bytes.length, 1 + random.nextInt(400));
-    if (count > 0) {
-      to.fill(new ByteArrayInputStream(bytes, 0, count));
-      from.reset();
-      from.write(bytes, count, bytes.length - count);
-    }
-  }
-
-  // --- the receiver -----------------------------------------------------------------------------
-
-  private @Nullable Long own(SimulatedPeer director) {
-    return director.store.access().store() == null ? null : director.store.table();
   }
 
   private void receiverActs(Open o, long now) throws IOException {
     if (o.waits) {
-      Long own = own(taking);
       o.heardAt = now;
-      if (own != null) {
-        o.waits = false;
-        follow(o, receiver.forwards(own));
-      }
+      follow(o, receiver.pollPlane(o.toSender));
       return;
     }
-    if (o.toReceiver.size() > 0) {
+    if (o.toReceiver.deliver()) {
       o.heardAt = now;
     }
-    some(o.toReceiver, o.receiverHears);
-    for (Message m = o.receiverHears.next(); m != null; m = o.receiverHears.next()) {
-      Stage before = receiver.stage();
-      follow(o, receiver.on(m, own(taking)));
-      if (m instanceof Message.End && inStep()) {
-        assertThat(taking.store.all())
-            .as("in step, %s", receiver.snapshot() ? "snapshot" : "changes")
-            .satisfies(all ->
-                promised.forEach(
-                    (c, n) -> assertThat(all.get(c)).isNotNull().isGreaterThanOrEqualTo(n)));
-        if (before != Stage.IN_STEP) {
-          snapshots += receiver.snapshot() ? 1 : 0;
-          catchUps += receiver.snapshot() ? 0 : 1;
-        }
+    while (!o.waits && o.toReceiver.reader.next() instanceof Message message) {
+      follow(o, receiver.onMessage(message, o.toSender));
+      if (message instanceof Message.End && inStep()) {
+        Map<Long, Integer> all = taking.store.all();
+        promised.forEach((c, n) -> assertThat(all.get(c)).isNotNull().isGreaterThanOrEqualTo(n));
       }
     }
   }
 
-  private void follow(Open o, SyncReceiver.Next next) throws IOException {
-    switch (next) {
-      // Only words for people depend on which servers were removed.
-      case SyncReceiver.Next.Listen _, SyncReceiver.Next.Removed _ -> {}
-      case SyncReceiver.Next.Enter(var connections) -> {
-        if (taking.store.access().enter(connections) == null) {
-          receiver.notEntered();
-        }
-      }
-      case SyncReceiver.Next.Say(var have) -> {
-        o.receiverSays.write(have);
-        o.receiverSays.flush();
-      }
-      case SyncReceiver.Next.Wait _ -> o.waits = true;
-      case SyncReceiver.Next.Leave(String reason) -> throw new AssertionError(reason);
+  private void follow(Open o, Step step) {
+    switch (step) {
+      case Step.Read _ -> o.waits = false;
+      case Step.AwaitPlane _ -> o.waits = true;
+      case Step.Enter enter ->
+          receiver.onEntered(enter, taking.store.access().enter(enter.connections()));
+      case Step.Close close -> throw new AssertionError(close.reason());
     }
   }
 
-  // --- the sender -------------------------------------------------------------------------------
-
-  private void senderActs(Open o, long now) throws IOException {
-    some(o.toSender, o.senderHears);
-    for (Message m = o.senderHears.next(); m != null; m = o.senderHears.next()) {
-      if (!o.greeted) {
-        assertThat(m).isInstanceOf(Message.Hello.class);
-        o.greeted = true;
-        o.senderSays.write(Greeting.of(giving.id));
+  private void senderActs(Open o) throws IOException {
+    o.toSender.deliver();
+    Scan scan = giving.scan;
+    while (o.toSender.reader.next() instanceof Message message) {
+      if (o.sender == null) {
+        o.sender =
+            Objects.requireNonNull(giving.receivers.accept(taking.address, message, o.toReceiver));
+        o.sender.start(scan == null ? 0 : scan.number());
       } else {
-        assertThat(o.sender.receive(m)).isNull();
+        o.sender.onMessage(message);
       }
     }
-    Long own = own(giving);
+    if (o.sender == null || !o.sender.isAsked()) {
+      return;
+    }
     if (o.sender.isSending()) {
-      if (own == null || own != o.round) {
-        o.sender.lost();
-      } else {
-        page(o, now);
-      }
-    } else if (o.sender.asked()) {
-      if (own == null) {
-        o.senderSays.write(new Message.NotYet());
-      } else if (giving.scan != null && giving.scan.number() != o.seen) {
-        SimulatedPeer.Scan scan = giving.scan;
-        if (scan.table() == own) {
-          o.seen = scan.number();
-          o.round = own;
-          promised = scan.ours();
-          o.sender.begins(own, scan.scan(), now);
-          o.empty = true;
-        }
-      }
-    }
-    o.senderSays.flush();
-  }
-
-  private void page(Open o, long now) throws IOException {
-    if (o.sender.from() >= 0) {
-      var page = giving.store.changed(o.sender.round().after(), o.sender.from());
-      if (o.empty && !page.connections().isEmpty()) {
-        o.senderSays.write(o.sender.round());
-        o.empty = false;
-      }
-      o.senderSays.write(new Message.Connections(page.connections()));
-      o.sender.read(page.next());
-    } else if (o.sender.ends(o.empty, now)) {
-      if (o.empty) {
-        o.senderSays.write(o.sender.round());
-      }
-      o.senderSays.write(new Message.End());
+      o.sender.sendPage();
+      // As a full buffer would, so that faults meet rounds that have partly arrived.
+      o.toReceiver.flush();
+    } else if (scan != null && scan.number() > o.sender.lastScan()) {
+      promised = giving.scanned;
+      o.sender.answer(scan);
+    } else if (giving.store.access().store() == null) {
+      o.sender.answer(null);
     }
   }
 }

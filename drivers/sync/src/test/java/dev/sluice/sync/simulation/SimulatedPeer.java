@@ -1,31 +1,93 @@
 package dev.sluice.sync.simulation;
 
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.machine.ConnectedReceivers;
+import dev.sluice.sync.machine.Greeting;
+import dev.sluice.sync.machine.LinkHost;
+import dev.sluice.sync.machine.StoreReader;
+import dev.sluice.sync.machine.StoreReader.Scan;
+import dev.sluice.sync.machine.Transport;
+import java.net.InetAddress;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The process of a director. */
-final class SimulatedPeer {
-  final long id;
+final class SimulatedPeer implements LinkHost {
+  final InetAddress address;
   final MemoryStore store;
-  private long scans;
+  final ConnectedReceivers<Transport> receivers = new ConnectedReceivers<>(this);
+  private final Message.Hello hello;
+  private final StoreReader reader;
+  private final LongSupplier clock;
+  private final Consumer<SyncEvent> events;
+
   @Nullable Scan scan;
 
-  SimulatedPeer(Random random) {
-    id = random.nextLong();
+  /** The changes up to that scan. */
+  Map<Long, Integer> scanned = Map.of();
+
+  SimulatedPeer(
+      Random random, InetAddress address, LongSupplier clock, Consumer<SyncEvent> events) {
+    this.address = address;
+    this.clock = clock;
+    this.events = events;
+    hello = Greeting.of(random.nextLong());
     // Few numbers, so that a table of another process often has the same one.
     store = new MemoryStore(random.nextInt(3), 1 + random.nextInt(10));
+    reader = new StoreReader(store.access()::store, clock);
   }
-
-  /**
-   * A scan of the store.
-   *
-   * @param number the scan's number in this process
-   * @param ours the changes up to it
-   */
-  record Scan(long number, long table, long scan, Map<Long, Integer> ours) {}
 
   void scan() {
-    scan = new Scan(++scans, store.table(), store.look(), store.ours());
+    scan = reader.scan();
+    scanned = store.ours();
   }
+
+  @Override
+  public Message.Hello hello() {
+    return hello;
+  }
+
+  @Override
+  public StoreReader reader() {
+    return reader;
+  }
+
+  @Override
+  public @Nullable DirectorSummary summary() {
+    return null;
+  }
+
+  @Override
+  public long nanos() {
+    return clock.getAsLong();
+  }
+
+  @Override
+  public Instant instant() {
+    return Instant.EPOCH.plusNanos(nanos());
+  }
+
+  @Override
+  public void onEvent(SyncEvent event) {
+    events.accept(event);
+  }
+
+  @Override
+  public void onChange() {}
+
+  @Override
+  public void onProgress() {}
+
+  @Override
+  public void onSnapshot() {}
+
+  @Override
+  public void onServerRemoved(SharedConnection.Server server) {}
 }

@@ -2,7 +2,9 @@ package dev.sluice.sync.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.sync.SyncEvent;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -13,18 +15,18 @@ import org.junit.jupiter.api.Test;
  */
 class SimulationTest {
   private static final int RUNS = 2_000;
-  private static final int DISTURBED = 600;
+  private static final int DISTURBED = 1_000;
   private static final long MILLI = 1_000_000;
 
   private static int snapshots;
   private static int catchUps;
 
   @Test
-  void inTheEndEachKnowsAll() throws IOException {
+  void inTheEndEachKnowsAll() {
     for (int seed = 0; seed < RUNS; seed++) {
       try {
         new Run(seed).run();
-      } catch (AssertionError | RuntimeException e) {
+      } catch (AssertionError | IOException | RuntimeException e) {
         throw new AssertionError("seed " + seed, e);
       }
     }
@@ -47,7 +49,7 @@ class SimulationTest {
       int count = 2 + random.nextInt(2);
       loses = random.nextBoolean();
       for (int i = 0; i < count; i++) {
-        directors.add(new SimulatedPeer(random));
+        directors.add(start(InetAddress.ofLiteral("10.0.0." + (i + 1))));
       }
       for (SimulatedPeer one : directors) {
         for (SimulatedPeer other : directors) {
@@ -55,6 +57,17 @@ class SimulationTest {
             lines.add(new Line(random, one, other));
           }
         }
+      }
+    }
+
+    SimulatedPeer start(InetAddress address) {
+      return new SimulatedPeer(random, address, () -> now, Run::count);
+    }
+
+    static void count(SyncEvent event) {
+      if (event instanceof SyncEvent.InStep inStep) {
+        snapshots += inStep.snapshot() ? 1 : 0;
+        catchUps += inStep.snapshot() ? 0 : 1;
       }
     }
 
@@ -71,8 +84,6 @@ class SimulationTest {
         assertThat(now).as("it never comes into step").isLessThan(10_000_000 * MILLI);
       }
       for (Line line : lines) {
-        snapshots += line.snapshots;
-        catchUps += line.catchUps;
         var known = line.taking().store.all();
         line.giving()
             .store
@@ -119,15 +130,12 @@ class SimulationTest {
     }
 
     void restarts(SimulatedPeer old) {
-      var next = new SimulatedPeer(random);
+      var next = start(old.address);
       directors.set(directors.indexOf(old), next);
       for (int i = 0; i < lines.size(); i++) {
         Line line = lines.get(i);
-        snapshots += line.snapshots;
-        catchUps += line.catchUps;
-        line.snapshots = 0;
-        line.catchUps = 0;
         if (line.taking() == old) {
+          line.breaks(now);
           lines.set(i, new Line(random, next, line.giving()));
         } else if (line.giving() == old) {
           line.breaks(now);

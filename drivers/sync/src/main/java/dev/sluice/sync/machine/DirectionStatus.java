@@ -1,4 +1,4 @@
-package dev.sluice.sync.driver;
+package dev.sluice.sync.machine;
 
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.SyncSnapshot.Way;
@@ -8,15 +8,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of one direction, to be read from any thread. */
 final class DirectionStatus {
-  private final Runnable changed;
+  private final LinkHost host;
   private Stage stage = Stage.APART;
   private String reason;
   private long connections;
   private @Nullable Long knownAt;
 
-  /** {@code changed} is called after each change, without a lock. */
-  DirectionStatus(String reason, Runnable changed) {
-    this.changed = changed;
+  DirectionStatus(String reason, LinkHost host) {
+    this.host = host;
     this.reason = reason;
   }
 
@@ -29,7 +28,7 @@ final class DirectionStatus {
       stage = now;
       reason = why;
     }
-    changed.run();
+    host.onChange();
   }
 
   /** There is no connection; what was known remains. */
@@ -42,12 +41,12 @@ final class DirectionStatus {
       synchronized (this) {
         connections += more;
       }
-      changed.run();
+      host.onProgress();
     }
   }
 
   /**
-   * Sets until when the receiver knows everything, by {@link System#nanoTime}; null: it does not.
+   * Sets until when the receiver knows everything, by {@link LinkHost#nanos}; null: it does not.
    */
   void known(@Nullable Long until) {
     synchronized (this) {
@@ -56,11 +55,7 @@ final class DirectionStatus {
       }
       knownAt = until;
     }
-    changed.run();
-  }
-
-  synchronized Stage stage() {
-    return stage;
+    host.onProgress();
   }
 
   synchronized Way way() {
@@ -69,6 +64,6 @@ final class DirectionStatus {
         stage,
         reason,
         connections,
-        until == null ? null : Duration.ofNanos(Math.max(0, System.nanoTime() - until)));
+        until == null ? null : Duration.ofNanos(Math.max(0, host.nanos() - until)));
   }
 }

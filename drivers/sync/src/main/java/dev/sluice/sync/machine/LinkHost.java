@@ -1,0 +1,41 @@
+package dev.sluice.sync.machine;
+
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.codec.Message;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/** What the links need from the process that runs them. Each link calls it on its own thread. */
+public interface LinkHost {
+  /** Our first message. */
+  Message.Hello hello();
+
+  /** Our connections. */
+  StoreReader reader();
+
+  /** What we tell the others of ourselves; null: nothing yet. */
+  @Nullable DirectorSummary summary();
+
+  /** The monotonic clock. */
+  long nanos();
+
+  /** The wall clock. */
+  Instant instant();
+
+  /** A link's stage, reason or peer has changed. Called without a lock. */
+  void onChange();
+
+  /** Only a link's counters or lag have changed. Called without a lock. */
+  void onProgress();
+
+  /** An event for the log. */
+  void onEvent(SyncEvent event);
+
+  /** A peer begins to send everything that it has. */
+  void onSnapshot();
+
+  /** A peer no longer uses a server. */
+  void onServerRemoved(SharedConnection.Server server);
+}
