@@ -1,0 +1,15 @@
+package dev.sluice.sim.cluster;
+
+import dev.sluice.lvs.connection.SharedConnection;
+import java.util.List;
+import java.util.Objects;
+
+/** What a daemon's status shows of sync, and its director does not know. */
+public final class SyncProbe {
+  private SyncProbe() {}
+
+  /** The servers that the peers' connections use and this machine lacks. */
+  public static List<SharedConnection.Server> missingServers(Machine machine) {
+    return Objects.requireNonNull(machine.daemon()).sync.missingServers();
+  }
+}
