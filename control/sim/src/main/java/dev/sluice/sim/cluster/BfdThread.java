@@ -2,84 +2,122 @@ package dev.sluice.sim.cluster;
 
 import dev.sluice.bfd.BfdDesired;
 import dev.sluice.bfd.BfdDiagnostic;
+import dev.sluice.bfd.BfdEvent;
+import dev.sluice.bfd.BfdEvent.Party;
 import dev.sluice.bfd.BfdSettings;
+import dev.sluice.bfd.BfdSettings.Ends;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.ControlPacket;
 import dev.sluice.bfd.machine.BfdMachine;
+import dev.sluice.bfd.machine.ManagedSession;
 import dev.sluice.bfd.machine.Session;
 import dev.sluice.bfd.machine.SessionAction;
 import dev.sluice.bfd.machine.SessionEvent;
-import dev.sluice.bfd.machine.StateChangeCause;
+import dev.sluice.bfd.machine.SessionHost;
+import dev.sluice.bfd.machine.SessionTable;
 import dev.sluice.director.port.Input;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the real {@link BfdMachine}. A session with a host that is no machine of the cluster, such
- * as a real server, has its other end here, too.
- */
-final class BfdThread {
+/** The sockets and timers of a {@link SessionTable}. Packets are not encoded or authenticated. */
+final class BfdThread implements SessionHost<BfdThread.End> {
+  private static final SessionEvent TICK = new SessionEvent.TimerExpired();
+
   final SimulatedThread thread;
   private final Daemon daemon;
   private final Machine machine;
-  private final Map<InetAddress, End> ends = new LinkedHashMap<>();
+  private final SessionTable<End> table = new SessionTable<>(this, this::onEvent);
+  private final Scheduler.Timer adminDownTimer;
   private final Queue<Runnable> socket = new ArrayDeque<>();
-  private BfdDesired.Callers callers = BfdDesired.Callers.none();
+
+  /** The sessions of {@code bfd_instance}: only these concern the director. */
+  private Set<String> tracked = Set.of();
+
+  private boolean stopped;
+
+  /** A packet on its way; {@code link} is empty if it may arrive by any interface. */
+  private record Datagram(
+      InetAddress from,
+      InetAddress to,
+      String link,
+      boolean multihop,
+      int ttl,
+      ControlPacket packet) {}
 
   BfdThread(Daemon daemon, Machine machine) {
     this.daemon = daemon;
     this.machine = machine;
     this.thread = new SimulatedThread(machine.cluster, machine.random.split(), () -> {});
+    this.adminDownTimer = thread.timer(table::repeatAdminDown);
   }
 
   void apply(BfdDesired desired) {
     thread.post(() -> {
-      callers = desired.callers();
-      Set<InetAddress> wanted = new HashSet<>();
-      for (BfdSettings settings : desired.sessions()) {
-        InetAddress peer = settings.ends().peer();
-        if (wanted.add(peer)) {
-          configure(peer, settings);
-        }
-      }
-      for (End end : List.copyOf(ends.values())) {
-        if (!end.caller && !wanted.contains(end.peer)) {
-          end.close();
-        }
+      if (!stopped) {
+        table.apply(desired);
+        reportNewSessions();
       }
     });
   }
 
-  private void configure(InetAddress peer, BfdSettings settings) {
-    End end = ends.get(peer);
-    if (end == null) {
-      end = new End(settings, false);
-      ends.put(peer, end);
-      end.report(false, "not up yet");
-    }
-    end.caller = false;
-    end.on(new SessionEvent.SettingsReplaced(settings), machine.clock.nanos());
-  }
-
   void stop() {
-    callers = BfdDesired.Callers.none();
-    List.copyOf(ends.values()).forEach(End::close);
+    stopped = true;
+    table.stopAll(() -> {});
   }
 
-  private void arrive(InetAddress from, ControlPacket packet) {
-    long at = machine.clock.nanos();
-    socket.add(() -> hear(from, packet, at));
+  private void reportNewSessions() {
+    Set<String> before = tracked;
+    tracked = new HashSet<>();
+    for (End end : table.sessions()) {
+      String name = end.party().name();
+      if (machine.setup().configuration().trackers().bfdInstances().stream()
+          .anyMatch(instance -> instance.name().equals(name))) {
+        tracked.add(name);
+      }
+      if (!before.contains(name)) {
+        boolean up = end.session.state() == BfdState.UP;
+        report(end.party(), up, up ? "up" : "not up yet");
+      }
+    }
+  }
+
+  private void onEvent(BfdEvent event) {
+    switch (event) {
+      case BfdEvent.Up(Party party) -> report(party, true, "up");
+      case BfdEvent.PeerSaidDown(Party party, _) -> report(party, false, "the peer says Down");
+      case BfdEvent.TimedOut(Party party, Duration silence, _) -> {
+        Machine neighbour = machine.cluster.machineAt(party.peer());
+        if (neighbour != null) {
+          machine.cluster.observer.bfdTimedOut(machine, neighbour);
+        }
+        daemon.vrrp.neighbourLost(party.name(), party.peer(), silence.toNanos());
+        report(party, false, "timed out");
+      }
+      case BfdEvent _ -> {}
+    }
+  }
+
+  private void report(Party party, boolean up, String evidence) {
+    if (tracked.contains(party.name())) {
+      daemon.director.send(new Input.BfdSession(party.name(), up, evidence));
+    }
+  }
+
+  private void arrive(Datagram datagram) {
+    long at = nowNanos();
+    socket.add(() -> receive(datagram, at));
     thread.run(this::read);
+    ControlPacket packet = datagram.packet();
     if (packet.state() == BfdState.DOWN && packet.diagnostic() == BfdDiagnostic.TIMED_OUT.wire()) {
-      daemon.vrrp.neighbourAsks(from);
+      daemon.vrrp.neighbourAsks(datagram.from());
     }
   }
 
@@ -89,139 +127,171 @@ final class BfdThread {
     }
   }
 
-  private void hear(InetAddress from, ControlPacket packet, long at) {
-    End end = ends.get(from);
-    if (end == null && packet.yours() == 0 && !callers.devices().isEmpty()) {
-      BfdSettings passive =
-          BfdSettings.of("caller", BfdSettings.Ends.to(from), callers.pace()).passive(true);
-      end = new End(passive, false);
-      end.caller = true;
-      ends.put(from, end);
-    }
+  private void receive(Datagram datagram, long at) {
+    End end = sessionOf(datagram);
     if (end != null) {
-      end.hear(packet, at);
+      table.dispatch(end, new SessionEvent.Heard(datagram.packet()), at, nowNanos());
     }
   }
 
-  /** One end of a session. */
-  private final class End {
-    private final InetAddress peer;
-    private final Session session;
-    private final Scheduler.Timer timer;
-    private final @Nullable Machine neighbour;
-
-    /** Whether this is the end at a host that is no director: it never stands still. */
-    private final boolean remote;
-
-    /** The other end, if that is here. */
-    private @Nullable End mirror;
-
-    private boolean caller;
-    private boolean closed;
-
-    End(BfdSettings settings, boolean remote) {
-      this.peer = settings.ends().peer();
-      this.remote = remote;
-      this.neighbour = machine.cluster.machineAt(peer);
-      this.session =
-          new Session(
-              settings,
-              machine.random.nextInt() | 1,
-              machine.random.nextLong(),
-              machine.clock.nanos());
-      this.timer =
-          remote ? machine.cluster.scheduler.new Timer(this::tick) : thread.timer(this::tick);
-      if (neighbour == null && !remote) {
-        mirror = new End(settings.passive(true), true);
-        mirror.mirror = this;
+  private @Nullable End sessionOf(Datagram datagram) {
+    ControlPacket packet = datagram.packet();
+    for (End end : table.sessions()) {
+      if (packet.yours() == 0
+          ? matches(datagram, end.settings().ends())
+          : packet.yours() == end.session.discriminator()) {
+        return end;
       }
+    }
+    if (packet.yours() != 0
+        || table.callerRefusal(packet.state(), datagram.multihop(), false, datagram.ttl())
+            != null) {
+      return null;
+    }
+    return table.callers().devices().stream()
+        .filter(device -> arrivesBy(datagram, device))
+        .min(String::compareTo)
+        .map(device -> table.addCaller(datagram.from(), datagram.to(), device))
+        .orElse(null);
+  }
+
+  private boolean matches(Datagram datagram, Ends ends) {
+    return ends.peer().equals(datagram.from())
+        && ends.multihop() == datagram.multihop()
+        && (ends.device() == null || arrivesBy(datagram, ends.device()));
+  }
+
+  /** Only VRRP instances say which link a device is on: one without any may be on all. */
+  private boolean arrivesBy(Datagram datagram, String device) {
+    List<String> links =
+        machine.setup().configuration().vrrpInstances().stream()
+            .filter(instance -> device.equals(instance.interfaceName()))
+            .map(instance -> machine.spec().ports().apply(instance).link())
+            .toList();
+    return datagram.link().isEmpty() || links.isEmpty() || links.contains(datagram.link());
+  }
+
+  @Override
+  public long nowNanos() {
+    return machine.clock.nanos();
+  }
+
+  @Override
+  public End create(BfdSettings settings, boolean caller) {
+    return new End(settings, caller);
+  }
+
+  private Session newSession(BfdSettings settings) {
+    return new Session(
+        settings, machine.random.nextInt() | 1, machine.random.nextLong(), nowNanos());
+  }
+
+  @Override
+  public void arm(End end) {
+    end.timer.set(machine.clock.when(end.session.deadlineNanos()));
+  }
+
+  @Override
+  public void detach(End end) {
+    end.detached = true;
+  }
+
+  @Override
+  public void scheduleAdminDown(long nanos) {
+    adminDownTimer.set(machine.cluster.now() + nanos);
+  }
+
+  @Override
+  public void send(End end, SessionAction.Send as) {
+    ControlPacket packet = end.session.packet(as);
+    Machine to = end.neighbour;
+    if (to == null) {
+      OtherHost host = Objects.requireNonNull(end.host);
+      host.carry(() -> host.on(new SessionEvent.Heard(packet)));
+      return;
+    }
+    Ends ends = end.settings().ends();
+    MachineSpec.Port port = machine.portTowards(ends.peer(), ends.device());
+    if (machine.kernel.isUp(ends.device()) && machine.cluster.carries(machine, to, port.link())) {
+      var datagram =
+          new Datagram(
+              port.source(),
+              ends.peer(),
+              port.link(),
+              ends.multihop(),
+              end.settings().hops().sent(),
+              packet);
+      machine.cluster.transmit(
+          machine,
+          to,
+          () -> {
+            Daemon theirs = to.daemon();
+            if (theirs != null) {
+              theirs.bfd.arrive(datagram);
+            }
+          });
+    }
+  }
+
+  /** Our end of a session. The other one is at a neighbour, or else at another host. */
+  final class End extends ManagedSession {
+    private final Scheduler.Timer timer = thread.timer(this::tick);
+    private final @Nullable Machine neighbour;
+    private final @Nullable OtherHost host;
+    private boolean detached;
+
+    End(BfdSettings settings, boolean caller) {
+      super(newSession(settings), caller);
+      neighbour = machine.cluster.machineAt(settings.ends().peer());
+      host = neighbour == null ? new OtherHost(this) : null;
     }
 
     private void tick() {
-      if (!remote) {
-        read();
-      }
-      on(new SessionEvent.TimerExpired(), machine.clock.nanos());
-    }
-
-    void hear(ControlPacket packet, long at) {
-      if (packet.yours() == 0 || packet.yours() == session.discriminator()) {
-        on(new SessionEvent.Heard(packet), at);
+      read();
+      if (!detached) {
+        long now = nowNanos();
+        table.dispatch(this, TICK, now, now);
       }
     }
+  }
 
-    void close() {
-      on(
-          new SessionEvent.SettingsReplaced(session.settings().adminDown(true)),
-          machine.clock.nanos());
-      closed = true;
-      ends.remove(peer);
+  /** The passive end at a host that is no director, such as a server. It never stands still. */
+  private final class OtherHost {
+    private final End ours;
+    private final Session session;
+    private final Scheduler.Timer timer = machine.cluster.scheduler.new Timer(() -> on(TICK));
+
+    OtherHost(End ours) {
+      this.ours = ours;
+      this.session = newSession(ours.settings().passive(true));
     }
 
-    void on(SessionEvent event, long at) {
-      if (closed) {
-        return;
-      }
+    void on(SessionEvent event) {
       List<SessionAction> actions = new ArrayList<>(2);
-      BfdMachine.on(session, event, at, machine.clock.nanos(), actions);
+      BfdMachine.on(session, event, nowNanos(), nowNanos(), actions);
       for (SessionAction action : actions) {
-        switch (action) {
-          case SessionAction.Send as -> send(session.packet(as));
-          case SessionAction.StateChanged change when !remote -> changed(change);
-          case SessionAction _ -> {}
+        if (action instanceof SessionAction.Send as) {
+          var heard = new SessionEvent.Heard(session.packet(as));
+          carry(() -> deliver(heard));
         }
       }
       timer.set(machine.clock.when(session.deadlineNanos()));
     }
 
-    private void changed(SessionAction.StateChanged change) {
-      if (change.to() == BfdState.UP) {
-        report(true, "up");
-      } else if (change.from() == BfdState.UP && change.cause() == StateChangeCause.TIMED_OUT) {
-        long silence = machine.clock.nanos() - session.heardNanos();
-        if (neighbour != null) {
-          machine.cluster.observer.bfdTimedOut(machine, neighbour);
+    private void deliver(SessionEvent.Heard heard) {
+      long at = nowNanos();
+      socket.add(() -> {
+        if (!ours.detached) {
+          table.dispatch(ours, heard, at, nowNanos());
         }
-        daemon.vrrp.neighbourLost(session.settings().name(), peer, silence);
-        report(false, "timed out");
-      } else if (change.from() == BfdState.UP && change.cause() == StateChangeCause.PEER_DOWN) {
-        report(false, "the peer says Down");
-      }
+      });
+      thread.run(BfdThread.this::read);
     }
 
-    /** Only the sessions of {@code bfd_instance} concern the director. */
-    void report(boolean up, String evidence) {
-      String name = session.settings().name();
-      if (machine.setup().configuration().trackers().bfdInstances().stream()
-          .anyMatch(instance -> instance.name().equals(name))) {
-        daemon.director.send(new Input.BfdSession(name, up, evidence));
-      }
-    }
-
-    private void send(ControlPacket packet) {
+    void carry(Runnable arrival) {
       Cluster cluster = machine.cluster;
-      End other = mirror;
-      if (other != null && cluster.answers(machine, peer)) {
-        cluster.scheduler.after(
-            cluster.physics.wireNanos(),
-            remote ? () -> arrive(peer, packet) : () -> other.hear(packet, machine.clock.nanos()));
-      }
-      Machine to = neighbour;
-      if (to == null) {
-        return;
-      }
-      MachineSpec.Port port = machine.portTowards(peer, session.settings().ends().device());
-      if (machine.kernel.isUp(session.settings().ends().device())
-          && cluster.carries(machine, to, port.link())) {
-        cluster.transmit(
-            machine,
-            to,
-            () -> {
-              Daemon theirs = to.daemon();
-              if (theirs != null) {
-                theirs.bfd.arrive(port.source(), packet);
-              }
-            });
+      if (cluster.answers(machine, ours.party().peer())) {
+        cluster.scheduler.after(cluster.physics.wireNanos(), arrival);
       }
     }
   }

@@ -1,10 +1,7 @@
 package dev.sluice.bfd.driver;
 
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdDesired.Callers;
 import dev.sluice.bfd.BfdEvent;
-import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.ControlDecoder;
 import dev.sluice.linux.socket.PacketBuffer;
 import java.lang.foreign.Arena;
@@ -27,8 +24,6 @@ final class PacketReceiver {
 
   /** Packets looked at before a peer counts as lost: all that a socket's buffer holds. */
   private static final int PACKETS_BEFORE_TIMER = 4096;
-
-  private static final int LINK_ONLY = 255;
 
   private final BfdEngine engine;
   private final PacketBuffer in;
@@ -78,7 +73,8 @@ final class PacketReceiver {
     running.counters.add(BfdCounter.RECEIVED);
     running.dropped = in.dropped();
     long at = in.receivedNanos();
-    engine.dispatch(running, running.heard(decoder), at, Math.max(at, engine.loop.nowNanos()));
+    engine.table.dispatch(
+        running, running.heard(decoder), at, Math.max(at, engine.loop.nowNanos()));
   }
 
   /** The session that a packet belongs to; null: it is dropped. */
@@ -102,7 +98,7 @@ final class PacketReceiver {
   }
 
   private @Nullable BfdCounter judge(RunningSession running) {
-    if (in.hopLimit() < running.settings.hops().least()) {
+    if (in.hopLimit() < running.settings().hops().least()) {
       return BfdCounter.TTL;
     }
     BfdCounter fault =
@@ -128,8 +124,8 @@ final class PacketReceiver {
 
   /** The first packets of a session do not know our discriminator yet. */
   private @Nullable RunningSession byAddress(ControlPort port) {
-    for (int i = 0; i < engine.sessions.size(); i++) {
-      RunningSession running = engine.sessions.get(i);
+    for (int i = 0; i < engine.table.sessions().size(); i++) {
+      RunningSession running = engine.table.sessions().get(i);
       if (running.port == port
           && running.by(in.ifindex())
           && running.between(
@@ -146,20 +142,11 @@ final class PacketReceiver {
 
   /** Somebody who is not configured wants a session. */
   private @Nullable RunningSession called(ControlPort port) {
-    Callers callers = engine.callers();
-    if (callers.devices().isEmpty()
-        || port.key.multihop()
-        || decoder.state() != BfdState.DOWN
-        || decoder.authenticated()) {
-      reject(null, BfdCounter.UNKNOWN_PEER);
-      return null;
-    }
-    if (in.hopLimit() != LINK_ONLY) {
-      reject(null, BfdCounter.TTL);
-      return null;
-    }
-    if (engine.calling() >= Callers.MOST) {
-      reject(null, BfdCounter.TOO_MANY_CALLERS);
+    BfdCounter refusal =
+        engine.table.callerRefusal(
+            decoder.state(), port.key.multihop(), decoder.authenticated(), in.hopLimit());
+    if (refusal != null) {
+      reject(null, refusal);
       return null;
     }
     InetAddress source = in.source();
@@ -169,8 +156,7 @@ final class PacketReceiver {
       reject(null, BfdCounter.STRANGER);
       return null;
     }
-    Ends ends = new Ends(source, destination, device, null, false);
-    RunningSession running = engine.add(engine.callerSettings(ends), true);
+    RunningSession running = engine.table.addCaller(source, destination, device);
     return running.waitsFor.isEmpty() ? running : null;
   }
 
@@ -182,9 +168,9 @@ final class PacketReceiver {
       return;
     }
     if (running != null && reason.authentication()) {
-      engine.listener.on(new BfdEvent.AuthenticationFailed(running.party, reason));
+      engine.listener.on(new BfdEvent.AuthenticationFailed(running.party(), reason));
     } else {
-      BfdEvent.Party party = running == null ? null : running.party;
+      BfdEvent.Party party = running == null ? null : running.party();
       engine.listener.on(new BfdEvent.PacketRejected(party, reason, in.source()));
     }
   }

@@ -1,7 +1,6 @@
 package dev.sluice.bfd.driver;
 
 import dev.sluice.bfd.BfdCounter;
-import dev.sluice.bfd.BfdEvent.Party;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.bfd.BfdState;
@@ -9,7 +8,9 @@ import dev.sluice.bfd.codec.Association;
 import dev.sluice.bfd.codec.ControlDecoder;
 import dev.sluice.bfd.codec.ControlPacket;
 import dev.sluice.bfd.codec.LastPacket;
+import dev.sluice.bfd.machine.ManagedSession;
 import dev.sluice.bfd.machine.Session;
+import dev.sluice.bfd.machine.SessionAction;
 import dev.sluice.bfd.machine.SessionEvent;
 import dev.sluice.linux.loop.EventLoop;
 import java.net.InetAddress;
@@ -21,8 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A session's data in the driver, besides the state machine's; owned by one thread. */
-final class RunningSession {
-  final Session session;
+final class RunningSession extends ManagedSession {
   final EventLoop.Timer timer;
 
   /** A peer that is not Up speaks once a second, or as seldom as its idle interval says. */
@@ -31,10 +31,6 @@ final class RunningSession {
   /** So many of its packets may be lost before it counts as silent. */
   private static final int PATIENCE = 3;
 
-  /** The wanted settings; those of the state machine may differ in the echo interval. */
-  BfdSettings settings;
-
-  Party party;
   Association association;
   private final LastPacket last = new LastPacket();
   private SessionEvent.@Nullable Heard heard;
@@ -74,15 +70,13 @@ final class RunningSession {
 
   RunningSession(
       Session session,
-      BfdSettings settings,
       boolean caller,
       int firstSequence,
       EventLoop loop,
       Consumer<RunningSession> onTimer) {
-    this.session = session;
+    super(session, caller);
+    BfdSettings settings = session.settings();
     this.timer = loop.timer(() -> onTimer.accept(this));
-    this.settings = settings;
-    this.party = new Party(settings.name(), settings.ends().peer(), caller);
     this.association = new Association(settings.authentication(), firstSequence);
     this.peerInterfaces = NeighbourInterfaces.unknown(loop.nowNanos());
     this.peer = Halves.of(settings.ends().peer());
@@ -115,8 +109,20 @@ final class RunningSession {
     }
   }
 
-  boolean caller() {
-    return party.caller();
+  @Override
+  protected boolean canSend() {
+    return waitsFor.isEmpty();
+  }
+
+  @Override
+  protected void count(BfdCounter counter) {
+    counters.add(counter);
+  }
+
+  @Override
+  protected void onStateChange(SessionAction.StateChanged change) {
+    since = Instant.now();
+    reported.clear();
   }
 
   /** Whether a packet between these addresses, as their halves, is meant for it. */
@@ -147,22 +153,21 @@ final class RunningSession {
   }
 
   private @Nullable BfdCounter dropping(long now) {
-    Duration idle = settings.pace().idleTx();
+    Duration idle = settings().pace().idleTx();
     long recent = (idle.compareTo(SLOWEST) > 0 ? idle : SLOWEST).toNanos() * PATIENCE;
     return session.state() == BfdState.DOWN && now - faultNanos <= recent ? fault : null;
   }
 
-  /** Takes another name or other settings; the caller passes them to the state machine. */
-  void resettle(BfdSettings next, boolean caller) {
-    if (!next.authentication().equals(settings.authentication())) {
+  @Override
+  protected void resettle(BfdSettings next, boolean caller) {
+    if (!next.authentication().equals(settings().authentication())) {
       association = new Association(next.authentication(), association.nextSequence());
     }
-    if (sender != null && next.hops().sent() != settings.hops().sent()) {
+    if (sender != null && next.hops().sent() != settings().hops().sent()) {
       sender.ttl(next.hops().sent());
     }
-    settings = next;
+    super.resettle(next, caller);
     local = Halves.orNull(next.ends().local());
-    party = new Party(next.name(), next.ends().peer(), caller);
     reported.clear();
   }
 
@@ -178,8 +183,8 @@ final class RunningSession {
   BfdSnapshot.Session snapshot(long now) {
     boolean everHeard = counters.get(BfdCounter.RECEIVED) > 0;
     return new BfdSnapshot.Session(
-        party,
-        settings,
+        party(),
+        settings(),
         session.state(),
         since,
         session.diagnostic(),

@@ -54,7 +54,7 @@ final class SessionSockets implements AutoCloseable {
   }
 
   @Nullable String near(InetAddress address, int ifindex) {
-    return links.near(address, ifindex, engine.callers().devices());
+    return links.near(address, ifindex, engine.table.callers().devices());
   }
 
   /**
@@ -63,14 +63,14 @@ final class SessionSockets implements AutoCloseable {
    * when it speaks from there.
    */
   boolean leadsTo(RunningSession running, int ifindex) {
-    if (running.ifindex != 0 || running.settings.ends().multihop()) {
+    if (running.ifindex != 0 || running.settings().ends().multihop()) {
       return true;
     }
     NeighbourInterfaces known = running.peerInterfaces;
     long now = engine.loop.nowNanos();
     if (known.old(ifindex, now)) {
       try {
-        known = new NeighbourInterfaces(links.towards(running.settings.ends().peer()), now);
+        known = new NeighbourInterfaces(links.towards(running.settings().ends().peer()), now);
         running.peerInterfaces = known;
       } catch (SyscallException _) {
         // No descriptor or memory was left to look; it most likely is where it was.
@@ -89,14 +89,15 @@ final class SessionSockets implements AutoCloseable {
     String reason = attempt(running);
     if (!reason.isEmpty()) {
       lookAgain();
-      if (!reason.equals(running.waitsFor) && !held.containsKey(number(running.settings.ends()))) {
-        engine.listener.on(new BfdEvent.SessionWaits(running.party, reason));
+      if (!reason.equals(running.waitsFor)
+          && !held.containsKey(number(running.settings().ends()))) {
+        engine.listener.on(new BfdEvent.SessionWaits(running.party(), reason));
       }
     }
     open();
     running.waitsFor = reason;
     if (reason.isEmpty()) {
-      engine.tell(running);
+      engine.table.updateSettings(running);
       engine.arm(running);
     }
   }
@@ -106,7 +107,7 @@ final class SessionSockets implements AutoCloseable {
   }
 
   private String attempt(RunningSession running) {
-    Ends ends = running.settings.ends();
+    Ends ends = running.settings().ends();
     try {
       String vrf = ends.vrf() == null ? "" : ends.vrf();
       String device = ends.device();
@@ -125,7 +126,7 @@ final class SessionSockets implements AutoCloseable {
       }
       PacketSender sender =
           PacketSender.open(
-              running.settings,
+              running.settings(),
               device == null ? vrf : device,
               ifindex,
               number(ends),
@@ -192,10 +193,10 @@ final class SessionSockets implements AutoCloseable {
   void guard(ControlPort port, InetAddress sender) {
     List<InetAddress> neighbours = new ArrayList<>();
     int leastTtl = FARTHEST;
-    for (RunningSession running : engine.sessions) {
+    for (RunningSession running : engine.table.sessions()) {
       if (running.port == port) {
-        neighbours.add(running.settings.ends().peer());
-        leastTtl = Math.min(leastTtl, running.settings.hops().least());
+        neighbours.add(running.settings().ends().peer());
+        leastTtl = Math.min(leastTtl, running.settings().hops().least());
       }
     }
     if (callerPorts.contains(port.key)) {
@@ -230,12 +231,15 @@ final class SessionSockets implements AutoCloseable {
     Set<ControlPort> used = new HashSet<>();
     Set<Integer> wanted = new HashSet<>();
     callerPorts.forEach(key -> wanted.add(key.number()));
-    engine.sessions.forEach(running -> {
-      wanted.add(number(running.settings.ends()));
-      if (running.port != null) {
-        used.add(running.port);
-      }
-    });
+    engine
+        .table
+        .sessions()
+        .forEach(running -> {
+          wanted.add(number(running.settings().ends()));
+          if (running.port != null) {
+            used.add(running.port);
+          }
+        });
     held.keySet().retainAll(wanted);
     ports.removeIf(port -> {
       boolean unused = !used.contains(port) && !callerPorts.contains(port.key);
@@ -248,7 +252,7 @@ final class SessionSockets implements AutoCloseable {
 
   private void openForCallers() {
     callerPorts.clear();
-    for (String device : engine.callers().devices()) {
+    for (String device : engine.table.callers().devices()) {
       InterfaceLookup.Place place = links.find(device);
       if (place == null) {
         lookAgain();
@@ -278,8 +282,8 @@ final class SessionSockets implements AutoCloseable {
   }
 
   private void look() {
-    for (int i = 0; i < engine.sessions.size(); i++) {
-      RunningSession running = engine.sessions.get(i);
+    for (int i = 0; i < engine.table.sessions().size(); i++) {
+      RunningSession running = engine.table.sessions().get(i);
       if (!running.waitsFor.isEmpty() || (running.sendFailed && moved(running))) {
         give(running);
       }
@@ -292,7 +296,7 @@ final class SessionSockets implements AutoCloseable {
    * Whether the interface was deleted and created again: the socket still belongs to the old one.
    */
   private boolean moved(RunningSession running) {
-    String device = running.settings.ends().device();
+    String device = running.settings().ends().device();
     InterfaceLookup.Place place = device == null ? null : links.find(device);
     return place != null && place.ifindex() != running.ifindex;
   }

@@ -1,15 +1,18 @@
 package dev.sluice.bfd.simulation;
 
+import dev.sluice.bfd.BfdDesired;
 import dev.sluice.bfd.BfdSettings;
 import dev.sluice.bfd.BfdState;
 import dev.sluice.bfd.codec.Association;
 import dev.sluice.bfd.codec.ControlDecoder;
 import dev.sluice.bfd.codec.ControlPacket;
 import dev.sluice.bfd.codec.LastPacket;
-import dev.sluice.bfd.machine.BfdMachine;
+import dev.sluice.bfd.machine.ManagedSession;
 import dev.sluice.bfd.machine.Session;
 import dev.sluice.bfd.machine.SessionAction;
 import dev.sluice.bfd.machine.SessionEvent;
+import dev.sluice.bfd.machine.SessionHost;
+import dev.sluice.bfd.machine.SessionTable;
 import dev.sluice.bfd.machine.StateChangeCause;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
@@ -19,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a session, with its socket, on a machine that may stand still. */
-final class SimulatedPeer {
+final class SimulatedPeer implements SessionHost<ManagedSession> {
   /** A change of a session's state. */
   record Change(long at, BfdState to, StateChangeCause cause) {}
 
@@ -29,7 +32,7 @@ final class SimulatedPeer {
   private final SimulatedWire out;
   private @Nullable SimulatedPeer peer;
   private BfdSettings settings;
-  private Session session;
+  private SessionTable<ManagedSession> table;
   private Association association;
   private final ArrayDeque<Arrival> socket = new ArrayDeque<>();
   private final ControlDecoder decoder = new ControlDecoder();
@@ -49,8 +52,7 @@ final class SimulatedPeer {
     this.world = world;
     this.out = out;
     this.settings = settings;
-    this.session = fresh();
-    this.association = new Association(settings.authentication(), world.random.nextInt());
+    boot();
   }
 
   void start(SimulatedPeer other) {
@@ -58,17 +60,49 @@ final class SimulatedPeer {
     wake();
   }
 
-  private Session fresh() {
-    int discriminator = world.random.nextInt() | 1;
-    return new Session(settings, discriminator, world.random.nextLong(), world.now());
+  private void boot() {
+    table = new SessionTable<>(this, _ -> {});
+    table.apply(BfdDesired.of(List.of(settings)));
+  }
+
+  @Override
+  public long nowNanos() {
+    return world.now();
+  }
+
+  @Override
+  public ManagedSession create(BfdSettings wanted, boolean caller) {
+    var fresh =
+        new Session(wanted, world.random.nextInt() | 1, world.random.nextLong(), world.now());
+    association = new Association(wanted.authentication(), world.random.nextInt());
+    return new ManagedSession(fresh, caller) {
+      @Override
+      protected void onStateChange(SessionAction.StateChanged change) {
+        changes.add(new Change(world.now(), change.to(), change.cause()));
+      }
+    };
+  }
+
+  /** Each turn of {@link #wake} ends by setting the timer. */
+  @Override
+  public void arm(ManagedSession running) {}
+
+  @Override
+  public void detach(ManagedSession running) {
+    throw new AssertionError("a session between the same ends has ended");
+  }
+
+  @Override
+  public void scheduleAdminDown(long nanos) {
+    world.at(world.now() + nanos, table::repeatAdminDown);
   }
 
   Session session() {
-    return session;
+    return table.sessions().getFirst().session;
   }
 
   boolean up() {
-    return session.state() == BfdState.UP;
+    return session().state() == BfdState.UP;
   }
 
   /** The daemon is killed, and a new one begins, once the machine moves. */
@@ -78,9 +112,8 @@ final class SimulatedPeer {
       return;
     }
     socket.clear();
-    session = fresh();
-    association = new Association(settings.authentication(), world.random.nextInt());
-    changes.add(new Change(world.now(), session.state(), StateChangeCause.ENABLED));
+    boot();
+    changes.add(new Change(world.now(), session().state(), StateChangeCause.ENABLED));
     wake();
   }
 
@@ -89,7 +122,7 @@ final class SimulatedPeer {
     world.at(
         frozenUntil,
         () -> {
-          on(new SessionEvent.SettingsReplaced(other), world.now());
+          table.apply(BfdDesired.of(List.of(other)));
           wake();
         });
   }
@@ -135,13 +168,13 @@ final class SimulatedPeer {
       reads(next);
     }
     on(new SessionEvent.TimerExpired(), world.now());
-    if (session.deadlineNanos() != Session.NONE) {
-      world.at(session.deadlineNanos(), this::wakeIfDue);
+    if (session().deadlineNanos() != Session.NONE) {
+      world.at(session().deadlineNanos(), this::wakeIfDue);
     }
   }
 
   private void wakeIfDue() {
-    if (session.deadlineNanos() <= world.now()) {
+    if (session().deadlineNanos() <= world.now()) {
       wake();
     }
   }
@@ -150,8 +183,8 @@ final class SimulatedPeer {
     MemorySegment packet = arrival.packet();
     boolean ours =
         decoder.load(packet, (int) packet.byteSize()) == null
-            && (decoder.yours() == 0 || decoder.yours() == session.discriminator())
-            && association.verify(decoder, arrival.at(), session.detectionNanos()) == null;
+            && (decoder.yours() == 0 || decoder.yours() == session().discriminator())
+            && association.verify(decoder, arrival.at(), session().detectionNanos()) == null;
     if (ours) {
       received = arrival.at();
       standstills.clear();
@@ -160,32 +193,27 @@ final class SimulatedPeer {
   }
 
   private void on(SessionEvent event, long at) {
-    long detection = session.detectionNanos();
+    long detection = session().detectionNanos();
     // It cannot notice this standstill: until its next deadline it would have slept anyway.
-    long slept = session.txInterval() + session.rxInterval();
+    long slept = session().txInterval() + session().rxInterval();
     long excused = standstills.stream().mapToLong(still -> Math.max(0, still - slept)).sum();
-    List<SessionAction> actions = new ArrayList<>();
-    BfdMachine.on(session, event, at, world.now(), actions);
-    for (SessionAction action : actions) {
-      switch (action) {
-        case SessionAction.Send send -> sends(send);
-        case SessionAction.StateChanged(BfdState _, BfdState to, StateChangeCause cause) -> {
-          changes.add(new Change(world.now(), to, cause));
-          if (cause == StateChangeCause.TIMED_OUT && world.now() - received - excused < detection) {
-            throw new AssertionError(
-                "after %d us of silence, %d of them our own, the peer counts as lost; %d are due"
-                    .formatted((world.now() - received) / 1000, excused / 1000, detection / 1000));
-          }
-        }
-        case SessionAction.PeerForgotten _, SessionAction.Count _ -> {}
+    int before = changes.size();
+    table.dispatch(table.sessions().getFirst(), event, at, world.now());
+    for (Change change : changes.subList(before, changes.size())) {
+      if (change.cause() == StateChangeCause.TIMED_OUT
+          && world.now() - received - excused < detection) {
+        throw new AssertionError(
+            "after %d us of silence, %d of them our own, the peer counts as lost; %d are due"
+                .formatted((world.now() - received) / 1000, excused / 1000, detection / 1000));
       }
     }
   }
 
-  private void sends(SessionAction.Send send) {
+  @Override
+  public void send(ManagedSession running, SessionAction.Send send) {
     byte[] bytes = new byte[ControlPacket.MOST];
     MemorySegment packet = MemorySegment.ofArray(bytes);
-    int _ = session.packet(send).write(packet);
+    int _ = session().packet(send).write(packet);
     int length = association.seal(packet);
     if (peer != null) {
       out.carry(Arrays.copyOf(bytes, length), peer);

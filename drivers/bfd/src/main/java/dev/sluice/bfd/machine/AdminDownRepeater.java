@@ -1,40 +1,40 @@
-package dev.sluice.bfd.driver;
+package dev.sluice.bfd.machine;
 
 import dev.sluice.bfd.BfdSettings.Ends;
-import dev.sluice.bfd.machine.SessionAction;
-import dev.sluice.linux.loop.EventLoop;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
  * Repeats AdminDown for sessions that have ended: if the first packet is lost, our end must not
  * look like a failure.
  */
-final class AdminDownRepeater implements AutoCloseable {
+final class AdminDownRepeater<S extends ManagedSession> {
   private static final int REPEATS = 2;
 
   /** Short, as a peer may wait for no more than some 30 ms, and a stop waits for us. */
   private static final long PAUSE_NANOS = 10_000_000L;
 
-  private final BfdEngine engine;
-  private final EventLoop.Timer timer;
+  private final SessionHost<S> host;
+  private final List<S> sessions;
 
   /** The number of packets that each session still sends. */
-  private final Map<RunningSession, Integer> left = new LinkedHashMap<>();
+  private final Map<S, Integer> left = new LinkedHashMap<>();
 
   private Runnable then = () -> {};
 
-  AdminDownRepeater(BfdEngine engine) {
-    this.engine = engine;
-    this.timer = engine.loop.timer(this::tell);
+  /** {@code sessions} are those that run at each moment. */
+  AdminDownRepeater(SessionHost<S> host, List<S> sessions) {
+    this.host = host;
+    this.sessions = sessions;
   }
 
   /** Takes over a session that is in AdminDown and no longer wanted. */
-  void add(RunningSession running) {
-    left.put(running, REPEATS);
-    if (!timer.armed()) {
-      timer.after(PAUSE_NANOS);
+  void add(S running) {
+    if (left.isEmpty()) {
+      host.scheduleAdminDown(PAUSE_NANOS);
     }
+    left.put(running, REPEATS);
   }
 
   /** Runs something when all packets are sent. */
@@ -46,39 +46,37 @@ final class AdminDownRepeater implements AutoCloseable {
     }
   }
 
-  private void tell() {
+  void repeat() {
     left.replaceAll((running, times) -> {
-      if (isSucceeded(running.settings.ends())) {
+      if (isSucceeded(running.settings().ends())) {
         return 0;
       }
-      engine.send(running, SessionAction.Send.PLAIN);
+      host.send(running, SessionAction.Send.PLAIN);
       return times - 1;
     });
     left.entrySet()
         .removeIf(entry -> {
           boolean done = entry.getValue() == 0;
           if (done) {
-            entry.getKey().close();
+            host.close(entry.getKey());
           }
           return done;
         });
     if (left.isEmpty()) {
       then.run();
     } else {
-      timer.after(PAUSE_NANOS);
+      host.scheduleAdminDown(PAUSE_NANOS);
     }
   }
 
   /** Whether the peer has another session with us by now, which it would take down. */
   private boolean isSucceeded(Ends ends) {
-    return engine.sessions.stream()
-        .map(running -> running.settings.ends())
+    return sessions.stream()
+        .map(running -> running.settings().ends())
         .anyMatch(o -> o.peer().equals(ends.peer()) && o.multihop() == ends.multihop());
   }
 
-  @Override
-  public void close() {
-    timer.cancel();
-    left.keySet().forEach(RunningSession::close);
+  void close() {
+    left.keySet().forEach(host::close);
   }
 }
