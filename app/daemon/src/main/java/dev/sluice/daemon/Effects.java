@@ -46,10 +46,9 @@ final class Effects {
       case Effect.StoreSiteOrders e -> to.orders.storeSites(e.orders());
       case Effect.StoreSwitchovers e -> to.orders.storeSwitchovers(e.since());
       case Effect.PublishHealth e -> to.healthFile.publish(e.addresses());
-      case Effect.OverridesExpired e -> to.configuration.servicesChanged("a deadline", e.changes());
-      case Effect.OverridesShared e -> to.configuration.sharedChange(e.by(), e.changes());
       case Effect.StoreOverrides e -> to.overrides.store(e);
-      case Effect.ChangeShared e -> to.sharing.answer(e);
+      case Effect.ChangeAccepted _ -> {}
+      case Effect.ChangeAnswered e -> to.changes.answer(e);
       case Effect.Answer e -> to.orders.answer(e.number(), e.outcome());
       case Effect.Event e -> record(e.event());
       case Effect.Note e ->
@@ -99,6 +98,8 @@ final class Effects {
     to.journal.append(event);
     if (event instanceof JournalEvent.Pool) {
       to.discovery.onHealthChange();
+    } else if (event instanceof JournalEvent.ServicesChanged) {
+      to.core.soon(to.ipvs::configured);
     }
   }
 }

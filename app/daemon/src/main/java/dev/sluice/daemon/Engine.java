@@ -262,8 +262,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
       ServicePlan plan =
           parts.kubernetes.over(file.configuration(), configuration.plan(file.configuration()));
       return options.checkers()
-          ? core.take(() ->
-              parts.overrides.against(parts.discovery.over(plan, view.planWithoutOverrides())))
+          ? core.take(
+              () -> configuration.against(parts.discovery.over(plan, view.planWithoutOverrides())))
           : List.of();
     }
 

@@ -165,7 +165,7 @@ final class EngineAnswers implements CommandTexts.Subject {
   /** Makes changes over the configuration file. */
   ServiceChangesAnswer change(ServiceChanges changes) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    return running.changeServices(changes);
+    return parts.changes.carryOut(changes);
   }
 
   /** The fate of the packets that somebody watches, or the reason why it is not known. */
@@ -262,7 +262,7 @@ final class EngineAnswers implements CommandTexts.Subject {
     return new OverviewReports(
         report(""),
         parts.vrrp.snapshot(),
-        parts.overrides.all().size(),
+        view.overrides().all().size(),
         sync != null && sync.shareChanges(),
         parts.sync.snapshot(),
         readings,
@@ -325,7 +325,7 @@ final class EngineAnswers implements CommandTexts.Subject {
             faultsOfFile(),
             parts.notifier.longRuns(),
             new DaemonProblems(parts, options.runtimeDir(), edited).all(),
-            parts.overrides.all(),
+            view.overrides().withoutBlocks(),
             view.announced(),
             parts.discovery.reports(),
             view.site(),

@@ -1,22 +1,14 @@
 package dev.sluice.daemon;
 
-import dev.sluice.api.config.ReloadAnswer;
-import dev.sluice.api.override.ServiceChanges;
-import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.daemon.loop.CoreThread;
-import dev.sluice.daemon.override.AddedBlocks;
-import dev.sluice.daemon.override.ChangeSharing;
-import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.KeyFiles;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.drain.LastServers;
-import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.OverrideText;
+import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
@@ -24,15 +16,15 @@ import dev.sluice.hooks.script.ScriptUsers;
 import dev.sluice.linux.HostName;
 import dev.sluice.linux.netlink.SourceAddress;
 import dev.sluice.linux.process.Processes;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration in force, and the ways to change it: a reload, runtime overrides, servers that
- * are discovered, SNMP. On the core thread, where nothing else is said.
+ * The configuration in force, and the ways to change it: a reload, servers that are discovered,
+ * SNMP. On the core thread, where nothing else is said.
  */
 final class RunningConfiguration {
   private final RunOptions options;
@@ -41,7 +33,6 @@ final class RunningConfiguration {
   private ServicePlan written = ServicePlan.of(Configuration.empty(), false, false);
   private @Nullable LoadResult loaded;
   private KeyFiles keys = KeyFiles.NONE;
-  private long generation;
 
   RunningConfiguration(RunOptions options, Subsystems parts) {
     this.options = options;
@@ -64,7 +55,7 @@ final class RunningConfiguration {
 
   /** Counts accepted configurations and changes. */
   long generation() {
-    return generation;
+    return parts.director.view().generation();
   }
 
   /** Gives the director what the daemon before has stored. */
@@ -73,8 +64,7 @@ final class RunningConfiguration {
     parts.director.run(parts.orders.restore());
     parts.ipvs.start();
     if (options.checkers()) {
-      parts.overrides.load();
-      parts.director.run(new Input.ChangesRestored(parts.overrides.shared()));
+      parts.director.run(new Input.ChangesRestored(parts.overrides.load()));
     }
   }
 
@@ -101,10 +91,7 @@ final class RunningConfiguration {
     if (processName != null) {
       Processes.rename(processName);
     }
-    generation++;
-    parts.journal.append(
-        new JournalEvent.ConfigurationAccepted(
-            generation, name, file.diagnostics().size(), changes));
+    parts.director.run(new Input.FileAccepted(name, file.diagnostics().size(), changes));
     if (options.bfd()) {
       parts.bfd.configure(next);
     } else {
@@ -161,91 +148,43 @@ final class RunningConfiguration {
     direct(next);
   }
 
-  /** Makes runtime overrides, and waits for the peers and the disk; from any other thread. */
-  ServiceChangesAnswer changeServices(ServiceChanges wanted) {
-    AddedBlocks blocks = AddedBlocks.parse(wanted);
-    ChangeSharing.Command command = parts.sharing.begin(wanted);
-    ServiceChangesAnswer answer =
-        command.await(
-            parts.core.ask(CoreThread.CHANGE_MILLIS, () -> change(wanted, blocks, command)));
-    return answer.dryRun() || answer.refused() != null
-        ? answer
-        : answer.with(parts.overrides.await());
-  }
-
-  private ServiceChangesAnswer change(
-      ServiceChanges wanted, AddedBlocks blocks, ChangeSharing.Command command) {
-    if (!options.checkers()) {
-      return OverrideKeeper.refused(
-          generation, false, "this daemon runs VRRP only (--vrrp): it has no services");
-    }
-    DirectorView view = parts.director.view();
-    LastServers left = LastServers.of(wanted.changes(), view.plan(), view::pool);
-    if (left.refusal() != null) {
-      return OverrideKeeper.refused(generation, false, left.refusal());
-    }
-    ServicePlan file = parts.director.view().planWithoutOverrides();
-    ServiceChangesAnswer made = parts.overrides.change(wanted, blocks, file, generation, command);
-    String by = Objects.requireNonNullElse(wanted.by(), "the control socket");
-    boolean changed = made.generation() != generation;
-    if (changed) {
-      servicesChanged(by, made.changes());
-    }
-    command.end(made, by);
-    if (changed) {
-      parts.ipvs.configured();
-    }
-    return made.refused() == null ? made.with(left.warning()) : made;
-  }
-
-  /** The director has applied shared changes; it is in the middle of a turn. */
-  void sharedChange(String by, List<String> changes) {
-    servicesChanged(by, changes);
-    parts.core.soon(parts.ipvs::configured);
-  }
-
   /** Ends the overrides of objects that a new file lacks, if {@code forget}; says what stays. */
   List<String> reloaded(boolean forget) {
-    List<String> lines =
-        parts.overrides.reloaded(parts.director.view().planWithoutOverrides(), forget);
+    DirectorView view = parts.director.view();
+    Map<VirtualServer.Key, VirtualServer> file = view.planWithoutOverrides().pools();
+    var lines = new ArrayList<String>();
     if (forget) {
+      OverrideText.absent(view.overrides(), file)
+          .forEach(
+              name -> lines.add(name + " is no longer in the file, so its override was dropped"));
       parts.director.run(new Input.FileComplete());
     }
+    lines.addAll(OverrideText.overridden(view.overrides(), file));
     return lines;
+  }
+
+  /** What the overrides would do to another file, a sentence each. */
+  List<String> against(ServicePlan file) {
+    Overrides overrides = parts.director.view().overrides();
+    return Stream.concat(
+            OverrideText.absent(overrides, file.pools())
+                .map(name -> name + " is not in the file, so its override would be dropped"),
+            OverrideText.overridden(overrides, file.pools()).stream())
+        .toList();
   }
 
   /** A source of servers has news. */
   void serversFound() {
-    DirectorView view = parts.director.view();
-    Map<VirtualServer.Key, VirtualServer> found = discovered();
-    var pools = new LinkedHashMap<>(view.planWithoutOverrides().pools());
-    pools.putAll(found);
-    List<String> changes =
-        OverrideText.differences(view.plan().pools(), parts.overrides.over(pools));
-    // Before what the pools say of their new servers.
-    if (!changes.isEmpty()) {
-      servicesChanged("discovery", changes);
-    }
-    parts.director.run(new Input.Discovered(found));
+    parts.director.run(new Input.Discovered(discovered()));
   }
 
   /** The Kubernetes cluster has other services. */
   void clusterChanged() {
-    DirectorView view = parts.director.view();
-    ServicePlan before = view.plan();
+    long before = generation();
     parts.director.run(parts.kubernetes.input());
-    SourceAddress.avoid(view.plan().owners().shared());
-    List<String> changes = OverrideText.differences(before.pools(), view.plan().pools());
-    if (!changes.isEmpty()) {
-      servicesChanged("Kubernetes", changes);
+    SourceAddress.avoid(parts.director.view().plan().owners().shared());
+    if (generation() != before) {
       parts.heap.changed(running, System.nanoTime());
     }
-  }
-
-  /** Begins the next generation, for a change of services without a reload. */
-  void servicesChanged(String by, List<String> changes) {
-    generation++;
-    parts.journal.append(
-        new JournalEvent.ServicesChanged(generation, by, ReloadAnswer.words(changes)));
   }
 }

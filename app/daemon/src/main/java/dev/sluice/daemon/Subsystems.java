@@ -24,7 +24,7 @@ import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.order.HandoverOrders;
 import dev.sluice.daemon.order.HealthFile;
-import dev.sluice.daemon.override.ChangeSharing;
+import dev.sluice.daemon.override.ChangeOrders;
 import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.HeapReclaimer;
@@ -89,7 +89,7 @@ final class Subsystems {
   final SyncDaemons daemons;
   final Ipvs ipvs;
   final OverrideKeeper overrides;
-  final ChangeSharing sharing;
+  final ChangeOrders changes;
   final RunningConfiguration configuration;
   final DiscoveryService discovery;
   final KubernetesService kubernetes;
@@ -145,10 +145,8 @@ final class Subsystems {
             core,
             daemons,
             choice::isIpvs);
-    overrides =
-        new OverrideKeeper(
-            runtime.state(), choice::isIpvs, all -> director.change(new Input.Overridden(all)));
-    sharing = new ChangeSharing(director);
+    overrides = new OverrideKeeper(runtime.state());
+    changes = new ChangeOrders(director, core, overrides, choice::isIpvs);
     configuration = new RunningConfiguration(options, this);
     discovery =
         new DiscoveryService(
@@ -171,7 +169,7 @@ final class Subsystems {
                     services,
                     ipvs,
                     options.snmp(),
-                    configuration::changeServices,
+                    changes::carryOut,
                     configuration::changeInstances));
     dbus = new BusService(vrrp, signals);
   }

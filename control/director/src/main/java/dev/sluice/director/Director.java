@@ -57,7 +57,7 @@ public final class Director {
             _ -> parts.instances().configureBfd(),
             this::callProviders,
             _ -> parts.peers().reconcile(),
-            parts.shared()::apply,
+            parts.changes()::apply,
             this::resolveServices,
             _ -> parts.kubernetes().compare(),
             this::startWithoutPlane,
@@ -70,7 +70,7 @@ public final class Director {
             _ -> parts.services().readHandshakes(),
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
-            parts.shared()::confirm,
+            parts.changes()::confirm,
             this::protectConnections,
             parts.quorums()::reconcile,
             now -> parts.fitness().reconcile(parts.handover().question(), now),
@@ -102,20 +102,12 @@ public final class Director {
         parts.handover().afterRestart().on(restored);
       }
       case Input.Configured configured -> configure(configured, now);
-      case Input.Discovered found -> parts.sources().discovered(found.services());
       case Input.Kubernetes found -> {
-        if (parts.sources().cluster(found) && configuration != null && !isStopping()) {
+        if (parts.changes().cluster(found) && configuration != null && !isStopping()) {
           configureAddresses(Map.of());
         }
       }
-      case Input.Overridden changed -> {
-        parts.sources().overrides(changed.overrides());
-        parts.shared().onOverridden();
-      }
-      case Input.OfSharedChanges fact -> {
-        parts.shared().on(fact, now);
-        parts.services().turnGoesOn();
-      }
+      case Input.OfChanges fact -> parts.changes().on(fact);
       case Input.ManualServices made -> parts.sources().manual(made.services());
       case Input.PlaneOpened opened -> {
         parts.loader().on(opened);
@@ -195,6 +187,7 @@ public final class Director {
     parts.loader().configure(machine.predecessor());
 
     parts.shared().configure(next, options.services(), hostName);
+    parts.changes().recompute();
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
     parts.drift().configure(next);
@@ -230,6 +223,7 @@ public final class Director {
     parts.handover().abort();
     parts.announcements().configure(null, Map.of());
     parts.tables().stop();
+    parts.changes().stop();
   }
 
   private boolean isStopping() {
@@ -249,7 +243,7 @@ public final class Director {
     List<Effect> effects = out.take();
     if (effects.isEmpty()) {
       parts.services().turnEnded();
-      parts.shared().turnEnded();
+      parts.changes().turnEnded();
     }
     return effects;
   }
@@ -273,7 +267,7 @@ public final class Director {
 
   private void resolveServices(Moment now) {
     ServiceSources sources = parts.sources();
-    if (sources.resolve(now)) {
+    if (parts.changes().resolve(now)) {
       parts.addresses().configure(sources.plan().owners(), sources.addresses());
       // A cluster's first Service shall not wait for the plane.
       parts.loader().need(sources.cluster().isConfigured() || !sources.isEmpty(), now);
@@ -338,7 +332,7 @@ public final class Director {
     }
     long deadline = Math.min(tickAt, parts.loader().nextDeadline());
     deadline = Math.min(deadline, parts.services().nextDeadline());
-    deadline = Math.min(deadline, parts.shared().nextDeadline());
+    deadline = Math.min(deadline, parts.changes().nextDeadline());
     deadline = Math.min(deadline, parts.waits().nextDeadline());
     deadline = Math.min(deadline, parts.servers().nextDeadline());
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
@@ -353,7 +347,7 @@ public final class Director {
    * Has all that follows from the facts worked out again. If it was kept right, nothing changes.
    */
   public void recompute() {
-    parts.shared().recompute();
+    parts.changes().recompute();
     parts.services().refresh();
     parts.instances().servicesChanged();
   }

@@ -3,7 +3,6 @@ package dev.sluice.director;
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
-import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.FloatingReport;
@@ -24,7 +23,6 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.ServerUse;
-import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -80,9 +78,9 @@ public final class DirectorView {
     return parts.shared().scope();
   }
 
-  /** The peers that changes of these items would go to. */
-  public List<PeerResult> recipients(Set<SharedChange.Item> items) {
-    return parts.shared().recipients(items);
+  /** Counts accepted configurations and changes of services. */
+  public long generation() {
+    return parts.changes().generation();
   }
 
   /** The pools, in the order of the configuration. */

@@ -6,6 +6,7 @@ import dev.sluice.director.announce.Announcements;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.change.RuntimeChanges;
 import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.MaglevTables;
@@ -46,6 +47,7 @@ record Parts(
     ServiceFlow services,
     Peers peers,
     SharedOverrides shared,
+    RuntimeChanges changes,
     Contest contest,
     MaglevTables tables,
     SharingRules sharing,
@@ -72,12 +74,12 @@ record Parts(
     var addresses = new AddressTable(out);
     var loader = new PlaneLoader(options.plane(), out);
     var plane = new PlaneState(loader, out);
-    var sources = new ServiceSources(out);
+    var sources = new ServiceSources();
     var catalog = new ServiceCatalog(sources, addresses, loader, out);
     var services = new ServiceFlow(sources, catalog, addresses, loader, plane, out);
     var peers = new Peers(out);
     long origin = seed == ChangeVersion.UNKNOWN ? 1 : seed;
-    var shared = new SharedOverrides(sources, plane, peers, origin, out);
+    var shared = new SharedOverrides(sources, catalog, plane, peers, origin, out);
     var contest = new Contest(peers);
     var tables = new MaglevTables(catalog, services, addresses, plane, peers, out);
     var sharing = new SharingRules(addresses, services, loader, peers, contest, tables, out);
@@ -117,6 +119,7 @@ record Parts(
         services,
         peers,
         shared,
+        new RuntimeChanges(options, sources, catalog, services, shared, out),
         contest,
         tables,
         sharing,

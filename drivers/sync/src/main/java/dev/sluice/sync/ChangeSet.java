@@ -2,9 +2,12 @@ package dev.sluice.sync;
 
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -12,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -65,12 +69,44 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
    */
   public ChangeSet with(
       Map<Item, @Nullable String> values, String author, long origin, long nowMillis) {
+    return with(values, Map.of(), author, origin, nowMillis);
+  }
+
+  /** The same for changes of which some have terms. */
+  public ChangeSet with(
+      Map<Item, @Nullable String> values,
+      Map<Item, Terms> terms,
+      String author,
+      long origin,
+      long nowMillis) {
+    // Terms relate changes of different items, so their versions must show which knew of which.
+    boolean promises = terms.values().stream().anyMatch(t -> t.keep() > 0);
+    Map<Long, ChangeVersion> related = new HashMap<>();
+    Map<String, ChangeVersion> byHost = new HashMap<>();
+    BinaryOperator<ChangeVersion> later = BinaryOperator.maxBy(Comparator.naturalOrder());
+    for (SharedChange change : all()) {
+      if (promises || change.terms().keep() > 0) {
+        related.merge(change.version().origin(), change.version(), later);
+      }
+      if (change.item().isServerDrain()) {
+        byHost.merge(change.item().host(), change.version(), later);
+      }
+    }
     var next = new LinkedHashMap<>(byItem);
     Set<String> sites = new HashSet<>(Set.of(Item.ANY));
     byItem.keySet().forEach(item -> sites.add(item.site()));
     values.forEach((item, value) -> {
-      var version = ChangeVersion.after(overlapping(next, sites, item), origin, nowMillis);
-      next.put(item, new SharedChange(item, value, version, author));
+      var earlier = new ArrayList<>(overlapping(next, sites, item));
+      earlier.addAll(related.values());
+      if (item.isServerDrain() && byHost.containsKey(item.host())) {
+        earlier.add(byHost.get(item.host()));
+      }
+      var version = ChangeVersion.after(earlier, origin, nowMillis);
+      Terms its = terms.getOrDefault(item, Terms.NONE);
+      if (!its.covers().isEmpty()) {
+        byHost.put(item.host(), version);
+      }
+      next.put(item, new SharedChange(item, value, version, author, its));
       sites.add(item.site());
     });
     return compacted(next);
@@ -94,13 +130,20 @@ public record ChangeSet(Map<Item, SharedChange> byItem) {
     Map<Item, SharedChange> next = null;
     for (SharedChange other : others) {
       SharedChange known = decisive(next == null ? byItem : next, other.item());
-      if (known == null || other.beats(known)) {
+      if (known == null || other.beats(known) || restoresTerms(other, known)) {
         next = next == null ? new LinkedHashMap<>(byItem) : next;
         next.put(other.item(), other);
       }
     }
     ChangeSet result = next == null ? this : compacted(next);
     return result.equals(this) ? this : result;
+  }
+
+  /** A change loses its terms on the way through a released version. */
+  private static boolean restoresTerms(SharedChange other, SharedChange known) {
+    return !other.terms().equals(Terms.NONE)
+        && known.equals(
+            new SharedChange(other.item(), other.value(), other.version(), other.author()));
   }
 
   /** Drops the changes that a wider one has replaced, and the oldest tombstones. */

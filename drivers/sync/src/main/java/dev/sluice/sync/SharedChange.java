@@ -1,5 +1,7 @@
 package dev.sluice.sync;
 
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,9 +9,28 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value as the director writes it; null: the override has ended (a tombstone)
  * @param author who made it, and on which director
+ * @param terms released versions neither read them nor pass them on
  */
 public record SharedChange(
-    Item item, @Nullable String value, ChangeVersion version, String author) {
+    Item item, @Nullable String value, ChangeVersion version, String author, Terms terms) {
+  /** One without terms. */
+  public SharedChange(Item item, @Nullable String value, ChangeVersion version, String author) {
+    this(item, value, version, author, Terms.NONE);
+  }
+
+  /**
+   * What an order says beyond its own item.
+   *
+   * @param covers the address or name that the operator typed, if the change also applies to other
+   *     ports of its server's address; else empty
+   * @param keep the healthy servers that it promised to leave in each service
+   * @param setAside it is the tombstone of a change that would have broken such a promise
+   */
+  public record Terms(String covers, int keep, boolean setAside) {
+    /** Of a change that is about its item only. */
+    public static final Terms NONE = new Terms("", 0, false);
+  }
+
   /** What can be changed independently of the rest. */
   public enum Aspect {
     /** Added or removed. */
@@ -50,10 +71,31 @@ public record SharedChange(
       return service.equals(ANY);
     }
 
+    /** Whether it is the drain or maintenance of a server. */
+    public boolean isServerDrain() {
+      return aspect == Aspect.ADMIN && !real.isEmpty();
+    }
+
+    /** Its server's address, without the port; empty: it is about a service. */
+    public String host() {
+      return real.substring(0, Math.max(0, real.lastIndexOf(':')));
+    }
+
     /** Its server or service, for messages. */
     public String subject() {
       return real.isEmpty() ? service : isOfAnyService() ? real : real + " of " + service;
     }
+  }
+
+  /**
+   * The tombstone that sets this change aside. Every director makes the same one. Its version is
+   * the very next, so whatever replaces this change replaces the tombstone, too.
+   */
+  public SharedChange setAside() {
+    long origin = version.origin() + 1;
+    Map<Long, Long> seen = ChangeVersion.after(List.of(version), origin, 0).seen();
+    var next = new ChangeVersion(version.millis() + (origin == 0 ? 1 : 0), origin, seen);
+    return new SharedChange(item, null, next, author, new Terms(terms.covers, 0, true));
   }
 
   /** Whether this one wins over another. */

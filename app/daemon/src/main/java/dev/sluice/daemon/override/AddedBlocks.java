@@ -1,55 +1,21 @@
 package dev.sluice.daemon.override;
 
-import dev.sluice.api.override.ServiceChange;
-import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.ServerNotification;
 import dev.sluice.config.model.service.VirtualServer;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
 
-/**
- * The {@code virtual_server} blocks of one request. They are parsed on the client's thread, so the
- * core thread never waits for the parser.
- */
-public final class AddedBlocks {
+/** Reads the stored {@code virtual_server} blocks of added services. */
+final class AddedBlocks {
   private static final System.Logger LOG = System.getLogger(AddedBlocks.class.getName());
   private static final String NAME = "the added block";
 
-  private final Map<String, ServiceBlock> byText = new HashMap<>();
-
   private AddedBlocks() {}
 
-  /** Parses the blocks of these changes. */
-  public static AddedBlocks parse(ServiceChanges request) {
-    var blocks = new AddedBlocks();
-    for (ServiceChange change : request.changes()) {
-      String text = change.block();
-      if (text != null) {
-        blocks.byText.computeIfAbsent(text, _ -> ServiceBlock.parse(NAME, text));
-      }
-    }
-    return blocks;
-  }
-
-  /**
-   * The service of one of the request's blocks.
-   *
-   * @param ipvs whether the kernel's IPVS forwards
-   * @throws IllegalArgumentException with the reason why the block is refused
-   */
-  VirtualServer service(String text, boolean ipvs) {
-    return service(Objects.requireNonNull(byText.get(text)), ipvs);
-  }
-
-  private static VirtualServer service(ServiceBlock block, boolean ipvs) {
+  private static VirtualServer service(ServiceBlock block) {
     return switch (block) {
       case ServiceBlock.Refused(String reason) -> throw new IllegalArgumentException(reason);
-      case ServiceBlock.Accepted(var _, String reason) when ipvs && reason != null ->
-          throw new IllegalArgumentException(reason);
       case ServiceBlock.Accepted accepted -> accepted.service();
     };
   }
@@ -63,10 +29,10 @@ public final class AddedBlocks {
   static VirtualServer stored(String text) {
     ServiceBlock block = ServiceBlock.parse(NAME, text);
     if (!(block instanceof ServiceBlock.Refused(String reason))) {
-      return service(block, false);
+      return service(block);
     }
     VirtualServer service =
-        service(ServiceBlock.parseTrusted(NAME, text, ConfigEnvironment.ofThisMachine()), false);
+        service(ServiceBlock.parseTrusted(NAME, text, ConfigEnvironment.ofThisMachine()));
     if (hasScripts(service)) {
       throw new IllegalArgumentException(
           "the added block has scripts, which the daemon only takes from the configuration file");

@@ -30,7 +30,10 @@ final class StoredChanges {
         change.author(),
         version.millis(),
         version.origin(),
-        seen);
+        seen,
+        change.terms().covers(),
+        change.terms().keep(),
+        change.terms().setAside());
   }
 
   /** Leaves out those of an aspect that a later version has defined. */
@@ -59,6 +62,8 @@ final class StoredChanges {
             aspect),
         one.value(),
         new ChangeVersion(one.millis(), one.origin(), seen),
-        Objects.requireNonNull(one.author()));
+        Objects.requireNonNull(one.author()),
+        new SharedChange.Terms(
+            Objects.requireNonNullElse(one.covers(), ""), one.keep(), one.setAside()));
   }
 }

@@ -10,13 +10,17 @@ import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.override.ServiceOverrides;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.DamagedFiles;
-import dev.sluice.director.override.OverrideEditor;
+import dev.sluice.director.Director;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.plan.Shortage;
-import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Environment;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.port.Options;
+import dev.sluice.director.port.Options.PlanePolicy;
 import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.SharedChange;
 import java.io.IOException;
@@ -24,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,21 +44,69 @@ class OverrideKeeperTest {
 
   @TempDir Path folder;
 
-  private static ServiceChangesAnswer add(OverrideKeeper to, String block) {
+  /** A director without a plane, and its file. */
+  private final class Node {
+    final OverrideKeeper file = new OverrideKeeper(folder);
+    private final Director director = new Director(new Options(false, true, PlanePolicy.NEVER), 1);
+    private final boolean ipvs;
+    private @Nullable ServiceChangesAnswer answer;
+
+    Node(boolean ipvs) {
+      this.ipvs = ipvs;
+      give(new Input.Configured(Configuration.empty(), FILE, Map.of(), Environment.booted("lb1")));
+    }
+
+    private void give(Input input) {
+      var now = new Moment(1, 1);
+      director.on(input, now);
+      for (var round = director.reconcile(now); !round.isEmpty(); round = director.reconcile(now)) {
+        for (Effect effect : round) {
+          switch (effect) {
+            case Effect.StoreOverrides next -> file.store(next);
+            case Effect.ChangeAnswered answered -> answer = answered.answer();
+            default -> {}
+          }
+        }
+      }
+    }
+
+    void load() {
+      give(new Input.ChangesRestored(file.load()));
+    }
+
+    ServiceChangesAnswer change(ServiceChange change, boolean dryRun) {
+      answer = null;
+      give(
+          Input.ChangeOrdered.parse(
+              1, new ServiceChanges(List.of(change), dryRun, null, null), () -> ipvs));
+      return Objects.requireNonNull(answer);
+    }
+
+    List<ServiceOverride> all() {
+      return director.view().overrides().all();
+    }
+
+    Map<VirtualServer.Key, VirtualServer> services() {
+      return director.view().plan().pools();
+    }
+  }
+
+  private static ServiceChangesAnswer add(Node to, String block) {
     var change = new ServiceChange(Operation.ADD, null, null, null, null, null, block);
-    var request = new ServiceChanges(List.of(change), false, null, null);
-    return to.change(request, AddedBlocks.parse(request), FILE, 3, OverrideEditor::change);
+    return to.change(change, false);
   }
 
   @Test
   void theNextDaemonHasThem() {
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
-    assertThat(keeper.await()).isNull();
-    var next = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    assertThat(keeper.file.await()).isNull();
+    var next = new Node(false);
     next.load();
-    assertThat(next.over(FILE.pools())).hasSize(1);
-    assertThat(next.all().getFirst().block()).as("may have passwords").isNull();
+    assertThat(next.services()).hasSize(1);
+    assertThat(next.director.view().overrides().withoutBlocks().getFirst().block())
+        .as("may have passwords")
+        .isNull();
   }
 
   /** A block that the JSON library cannot read back would take all other overrides with it. */
@@ -62,41 +115,44 @@ class OverrideKeeperTest {
   void aLongBlockIsRefusedOrSurvivesARestart(int length) {
     String comments = "# f\u00fcr \"web\"\n".repeat(length / 12 - 20);
     String block = BLOCK.formatted(comments, "");
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     String refused = add(keeper, block + "\n".repeat(length - block.length())).refused();
-    assertThat(keeper.await()).isNull();
-    var next = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    assertThat(keeper.file.await()).isNull();
+    var next = new Node(false);
     next.load();
-    assertThat(next.over(FILE.pools())).hasSize(refused == null ? 1 : 0);
+    assertThat(next.services()).hasSize(refused == null ? 1 : 0);
     assertThat(refused == null).isEqualTo(length <= 32_750);
   }
 
   @Test
   void whatIpvsWouldIgnoreIsRefusedButNotLostAtAChangeOfThePlane() {
     String block = BLOCK.formatted("max_new_connections 5", "");
-    var ipvs = new OverrideKeeper(folder, () -> true, _ -> TableResult.FINE);
+    var ipvs = new Node(true);
     assertThat(add(ipvs, block).refused()).contains("max_new_connections", "limit rate");
-    var xdp = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var xdp = new Node(false);
     assertThat(add(xdp, block).refused()).isNull();
-    assertThat(xdp.await()).isNull();
+    assertThat(xdp.file.await()).isNull();
     ipvs.load();
-    assertThat(ipvs.over(FILE.pools())).hasSize(1);
+    assertThat(ipvs.services()).hasSize(1);
   }
 
   @Test
   void aDiskThatRefusesThemIsTold() throws IOException {
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
-    assertThat(keeper.problems()).isEmpty();
+    var keeper = new Node(false);
+    assertThat(keeper.file.problems()).isEmpty();
     Path inTheWay = Files.createDirectories(folder.resolve("overrides.json/in the way"));
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
-    assertThat(keeper.await()).contains("lost with the next start", "overrides.json");
-    assertThat(keeper.problems()).singleElement().asString().contains("lost", "overrides.json");
+    assertThat(keeper.file.await()).contains("lost with the next start", "overrides.json");
+    assertThat(keeper.file.problems())
+        .singleElement()
+        .asString()
+        .contains("lost", "overrides.json");
 
     Files.delete(inTheWay);
     Files.delete(inTheWay.getParent());
-    keeper.tick();
-    assertThat(keeper.await()).isNull();
-    assertThat(keeper.problems()).isEmpty();
+    keeper.file.tick();
+    assertThat(keeper.file.await()).isNull();
+    assertThat(keeper.file.problems()).isEmpty();
   }
 
   /** Who may change services may neither run programs nor read files by that. */
@@ -105,7 +161,7 @@ class OverrideKeeperTest {
   void aBlockFromOutsideIsHarmless(String line) throws IOException {
     Files.writeString(folder.resolve("secret"), "root:password\n");
     Files.writeString(folder.resolve("harmless"), "lb_algo rr\n");
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     String refused = add(keeper, BLOCK.formatted(line.formatted(folder), "")).refused();
     assertThat(refused).isNotNull().doesNotContain("password");
     String check = "MISC_CHECK {\n misc_path /bin/true\n }";
@@ -144,11 +200,11 @@ class OverrideKeeperTest {
               block.getKey());
       Files.writeString(
           folder.resolve("overrides.json"),
-          Api.toJson(new ServiceOverrides(List.of(stored), null)));
-      var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+          Api.toJson(new ServiceOverrides(List.of(stored), null, null)));
+      var keeper = new Node(false);
       assertThat(add(keeper, block.getKey()).refused()).contains("only allowed in the");
       keeper.load();
-      assertThat(keeper.over(FILE.pools()).values())
+      assertThat(keeper.services().values())
           .as(block.getKey())
           .singleElement()
           .satisfies(service -> assertThat(service.realServers()).hasSize(block.getValue()));
@@ -156,14 +212,20 @@ class OverrideKeeperTest {
   }
 
   @Test
-  void whatThePlaneCannotDoIsUndone() {
-    var keeper =
-        new OverrideKeeper(
-            folder, () -> false, _ -> new TableResult("", Shortage.NONE, List.of("not that")));
-    ServiceChangesAnswer answer = add(keeper, BLOCK.formatted("", ""));
-    assertThat(answer.refused()).isEqualTo("not that");
-    assertThat(answer.generation()).isEqualTo(3);
-    assertThat(keeper.over(FILE.pools())).isEmpty();
+  void anOrderForAnAddressSurvivesARestart() {
+    var keeper = new Node(false);
+    add(keeper, BLOCK.formatted("", ""));
+    keeper.change(ServiceChange.of(Operation.DRAIN, null, "10.0.0.5"), false);
+    assertThat(keeper.file.await()).isNull();
+
+    var next = new Node(false);
+    next.load();
+    add(next, BLOCK.formatted("", "").replace(" 80 ", " 8080 "));
+    assertThat(next.all())
+        .filteredOn(o -> o.admin() != null)
+        .extracting(ServiceOverride::real)
+        .containsExactly("10.0.0.5:80", "10.0.0.5:8080");
+    assertThat(next.file.await()).isNull();
   }
 
   @ParameterizedTest
@@ -176,7 +238,7 @@ class OverrideKeeperTest {
       })
   void aDamagedFileIsSetAside(String text) throws IOException {
     Files.writeString(folder.resolve("overrides.json"), text);
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     keeper.load();
     assertThat(keeper.all()).isEmpty();
     assertThat(folder.resolve("overrides.json.damaged")).hasContent(text);
@@ -184,17 +246,17 @@ class OverrideKeeperTest {
 
   @Test
   void aDamagedFileIsNeverMisread() throws Exception {
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
-    while (keeper.await() != null) {
-      assertThat(keeper.problems()).isEmpty();
+    while (keeper.file.await() != null) {
+      assertThat(keeper.file.problems()).isEmpty();
     }
     DamagedFiles.areNeverMisread(
         folder.resolve("overrides.json"),
         () -> {
-          var next = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+          var next = new Node(false);
           next.load();
-          return List.of(next.all(), List.copyOf(next.over(FILE.pools()).values()));
+          return List.of(next.all(), List.copyOf(next.services().values()));
         },
         List.of(List.of(), List.of()));
   }
@@ -207,13 +269,13 @@ class OverrideKeeperTest {
     Files.writeString(
         folder.resolve("overrides.json"),
         "{\"overrides\":[" + drain.formatted("80/tcq") + "," + drain.formatted("80/tcp") + "]}");
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     keeper.load();
     assertThat(keeper.all())
         .singleElement()
         .extracting(ServiceOverride::service)
         .isEqualTo("192.0.2.9:80/tcp");
-    assertThat(keeper.await()).isNull();
+    assertThat(keeper.file.await()).isNull();
     assertThat(folder.resolve("overrides.json.damaged")).content().contains("tcq");
     assertThat(folder.resolve("overrides.json")).content().doesNotContain("tcq");
   }
@@ -228,31 +290,28 @@ class OverrideKeeperTest {
     "DR, 10.0.0.6,"
   })
   void aDoubtfulServerIsAddedWithANote(String method, String real, @Nullable String note) {
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("lb_kind " + method, "")).note()).isNull();
     var change = new ServiceChange(Operation.ADD, "192.0.2.9:80", real, null, null, null, null);
     for (boolean dryRun : List.of(true, false)) {
-      var request = new ServiceChanges(List.of(change), dryRun, null, null);
-
-      var answer =
-          keeper.change(request, AddedBlocks.parse(request), FILE, 3, OverrideEditor::change);
+      var answer = keeper.change(change, dryRun);
       assertThat(answer.refused()).isNull();
       if (note == null) {
         assertThat(answer.note()).isNull();
       } else {
-        assertThat(answer.with(keeper.await()).note()).contains(real, note);
+        assertThat(answer.with(keeper.file.await()).note()).contains(real, note);
         assertThat(answer.with("disk full").note()).contains(note, "disk full");
       }
     }
-    assertThat(keeper.await()).isNull();
+    assertThat(keeper.file.await()).isNull();
   }
 
   @Test
   void aBlockThatNamesItselfIsAddedWithANote() {
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     String block = BLOCK.formatted("real_server 192.0.2.9 80 {\n}", "");
     assertThat(add(keeper, block).note()).contains("the service itself");
-    assertThat(keeper.await()).isNull();
+    assertThat(keeper.file.await()).isNull();
   }
 
   @Test
@@ -263,7 +322,7 @@ class OverrideKeeperTest {
 {"overrides":[{"service":"192.0.2.9:80/tcp","real":"10.0.0.5:80","weight":3,"admin":"drain",\
 "since":"2026-11-01T12:00:00Z","deadline":null,"then":null,"added":false,"removed":false,"block":null}]}
 """);
-    var keeper = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
+    var keeper = new Node(false);
     keeper.load();
     assertThat(keeper.all()).extracting(ServiceOverride::weight).containsExactly(3);
 
@@ -272,11 +331,11 @@ class OverrideKeeperTest {
     var shared =
         List.of(
             new SharedChange(item, "x".repeat(32_750), version, "ann"),
-            new SharedChange(item.at("north"), null, version, "bob"));
-    keeper.store(new Effect.StoreOverrides(Overrides.NONE, shared));
-    assertThat(keeper.await()).isNull();
-    var next = new OverrideKeeper(folder, () -> false, _ -> TableResult.FINE);
-    next.load();
-    assertThat(next.shared()).isEqualTo(shared);
+            new SharedChange(
+                item.at("north"), null, version, "bob", new SharedChange.Terms("web1", 2, true)));
+    keeper.file.store(new Effect.StoreOverrides(Overrides.NONE, shared, List.of()));
+    assertThat(keeper.file.await()).isNull();
+    var next = new Node(false);
+    assertThat(next.file.load().shared()).isEqualTo(shared);
   }
 }

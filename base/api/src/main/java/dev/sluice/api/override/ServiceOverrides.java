@@ -8,10 +8,13 @@ import org.jspecify.annotations.Nullable;
  * The overrides as the state directory keeps them.
  *
  * @param shared the changes of {@code share_changes}; null: there are none
+ * @param orders those that are not shared; null: there are none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverrides(
-    List<ServiceOverride> overrides, @Nullable List<StoredChange> shared) {
+    List<ServiceOverride> overrides,
+    @Nullable List<StoredChange> shared,
+    @Nullable List<AddressOrder> orders) {
   public ServiceOverrides {
     if (overrides == null) {
       throw new IllegalArgumentException("it has no list of overrides");

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * A change of {@code share_changes} as the state directory keeps it.
  *
  * @param seen pairs of an origin and its time
+ * @param covers with {@code keep} and {@code setAside} its terms; null: stored by an earlier
+ *     release
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StoredChange(
@@ -19,4 +21,7 @@ public record StoredChange(
     String author,
     long millis,
     long origin,
-    List<Long> seen) {}
+    List<Long> seen,
+    @Nullable String covers,
+    int keep,
+    boolean setAside) {}

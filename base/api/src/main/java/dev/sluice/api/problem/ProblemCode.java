@@ -173,6 +173,10 @@ public enum ProblemCode {
       WARNING,
       "A runtime change of a peer cannot be applied here.",
       "apply the same configuration to both directors, or undo the change"),
+  CHANGE_SET_ASIDE(
+      WARNING,
+      "Runtime changes from two directors together would have broken --keep, so the later one was undone.",
+      "repeat the change when enough servers are back, or withdraw it"),
   IPVS_SYNC_FAILED(
       WARNING,
       "lvs_sync_daemon does not send or receive connections.",

@@ -1,6 +1,5 @@
 package dev.sluice.director.catalog;
 
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
@@ -19,6 +18,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.ServiceHealth;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -283,11 +283,6 @@ public final class ServiceFlow {
   public void turnEnded() {
     followUpDue = followUp != null;
     resultWanted = false;
-  }
-
-  /** The command of the last turn goes on, and still shall not wait for the checks. */
-  public void turnGoesOn() {
-    followUpDue = false;
   }
 
   /** When there is something to do. */

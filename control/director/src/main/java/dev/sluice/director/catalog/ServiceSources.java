@@ -2,14 +2,11 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
-import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
@@ -26,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * them those of ipvsadm.
  */
 public final class ServiceSources {
-  private final Outbox out;
+
   private ServicePlan file = ServicePlan.of(Configuration.empty(), false, false);
   private Map<VirtualServer.Key, VirtualServer> discovered = Map.of();
   private final ClusterServices cluster = new ClusterServices();
@@ -43,9 +40,7 @@ public final class ServiceSources {
   private Set<InetAddress> addresses = Set.of();
 
   /** Begins without services. */
-  public ServiceSources(Outbox out) {
-    this.out = out;
-  }
+  public ServiceSources() {}
 
   /** Takes the services of the configuration. */
   public void file(ServicePlan next) {
@@ -78,10 +73,17 @@ public final class ServiceSources {
     return cluster.spec(file.plane());
   }
 
-  /** Takes the runtime overrides. */
-  public void overrides(Overrides next) {
+  /** Takes the runtime overrides; says whether they differ. */
+  public boolean overrides(Overrides next) {
+    boolean differ = !next.equals(overrides);
     overrides = next;
-    stale = true;
+    stale |= differ;
+    return differ;
+  }
+
+  /** Whether a source has changed since the plan was made. */
+  public boolean isStale() {
+    return stale;
   }
 
   /** Takes the services of ipvsadm. One that the plan has, too, waits until the plan drops it. */
@@ -97,12 +99,9 @@ public final class ServiceSources {
     if (!stale && !expired) {
       return false;
     }
-    ServicePlan before = plan;
+
     plan = withoutOverrides().with(overrides.over(withoutOverrides().pools(), now.instant()));
     deadline = overrides.nextDeadline(now.instant());
-    if (!stale) {
-      out.add(new Effect.OverridesExpired(OverrideText.differences(before.pools(), plan.pools())));
-    }
     stale = false;
     return true;
   }

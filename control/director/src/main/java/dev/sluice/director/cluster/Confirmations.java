@@ -2,6 +2,7 @@ package dev.sluice.director.cluster;
 
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.PeerResult.State;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.override.OverrideValues;
 import dev.sluice.director.plan.NameLookup;
@@ -9,6 +10,7 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Item;
@@ -40,7 +42,12 @@ final class Confirmations {
   private final Outbox out;
   private final List<Command> waiting = new ArrayList<>();
 
-  private record Command(long number, List<SharedChange> changes, String site, long deadline) {}
+  private record Command(
+      long number,
+      ServiceChangesAnswer answer,
+      List<SharedChange> changes,
+      String site,
+      long deadline) {}
 
   Confirmations(Peers peers, Supplier<NameLookup> names, Outbox out) {
     this.peers = peers;
@@ -54,12 +61,30 @@ final class Confirmations {
     return changes != null && changes.enabled() ? changes : null;
   }
 
-  void await(long number, List<SharedChange> changes, String site, Moment now) {
-    waiting.add(new Command(number, changes, site, now.nanos() + PATIENCE));
+  void await(
+      long number,
+      ServiceChangesAnswer answer,
+      List<SharedChange> changes,
+      String site,
+      Moment now) {
+    waiting.add(new Command(number, answer, changes, site, now.nanos() + PATIENCE));
   }
 
-  void reconcile(Moment now) {
+  void reconcile(ChangeSet known, Moment now) {
     waiting.removeIf(command -> {
+      for (SharedChange change : command.changes) {
+        SharedChange last = known.decisive(change.item());
+        if (last != null && last.terms().setAside()) {
+          // A script must not go on to stop the server.
+          String why = OverrideValues.whySetAside(last, names.get());
+          out.add(
+              new Effect.ChangeAnswered(
+                  command.number,
+                  new ServiceChangesAnswer(
+                      command.answer.generation(), false, why, false, List.of(), null)));
+          return true;
+        }
+      }
       Set<Item> items =
           command.changes.stream().map(SharedChange::item).collect(Collectors.toSet());
       List<PeerResult> results = results(items, command.site, peer -> confirmation(peer, command));
@@ -67,7 +92,7 @@ final class Confirmations {
           now.nanos() >= command.deadline
               || results.stream().noneMatch(peer -> peer.state() == State.UNCONFIRMED);
       if (done) {
-        out.add(new Effect.ChangeShared(command.number, results));
+        out.add(new Effect.ChangeAnswered(command.number, command.answer.withPeers(results)));
       }
       return done;
     });

@@ -1,33 +1,33 @@
 package dev.sluice.director.cluster;
 
 import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.override.ChangeApplier;
 import dev.sluice.director.override.ChangeScope;
-import dev.sluice.director.override.OverrideText;
+import dev.sluice.director.override.KeepRule;
+import dev.sluice.director.override.KnownChanges;
 import dev.sluice.director.override.OverrideValues;
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneState;
-import dev.sluice.director.port.Effect;
-import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.ChangeSet.Conflict;
-import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
 import dev.sluice.sync.SharedChanges;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -44,17 +44,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code share_changes}: keeps the changes that all directors know, and makes the runtime overrides
- * follow them (docs/adr/025-changes-are-shared-without-consensus.md).
+ * {@code share_changes}: keeps the changes that all directors know, and merges those of the peers
+ * (docs/adr/025-changes-are-shared-without-consensus.md).
  */
 public final class SharedOverrides {
-  /** In the stored list, the site of an item that was changed with {@code --local}. */
-  private static final String LOCAL = ".";
+  /** The longest that the peers' changes wait for a server whose drain was set aside. */
+  private static final long RETURN_NANOS = 2 * Moment.SECOND;
 
   /** More conflicts of one moment are only counted. */
   private static final int NAMED_CONFLICTS = 20;
 
   private final ServiceSources sources;
+  private final ServiceCatalog catalog;
   private final PlaneState plane;
   private final Peers peers;
   private final long origin;
@@ -64,24 +65,19 @@ public final class SharedOverrides {
   private boolean enabled;
   private String site = "";
   private String hostName = "";
-  private ChangeSet known = ChangeSet.EMPTY;
-
-  /** Items with a local change, and the shared change that it replaces here. */
-  private final Map<Item, ChangeVersion> local = new LinkedHashMap<>();
+  private KnownChanges known = KnownChanges.NONE;
 
   /** By peer, the set that was merged last. */
   private final Map<InetAddress, ChangeSet> merged = new HashMap<>();
 
   private Map<Item, String> skipped = Map.of();
-  private @Nullable ServicePlan appliedTo;
   private SharedChanges told = SharedChanges.OFF;
   private boolean caughtUp;
-  private boolean unstored;
 
-  /** A command tries overrides out. Until it keeps or reverts them, nothing else changes them. */
-  private boolean trial;
+  /** Changes of this director that were just set aside, until their servers have clients again. */
+  private List<SharedChange> returning = List.of();
 
-  private boolean deferred;
+  private long returnBy = Moment.NEVER;
 
   /**
    * Begins without changes.
@@ -89,8 +85,14 @@ public final class SharedOverrides {
    * @param origin a number that no other director has, or had
    */
   public SharedOverrides(
-      ServiceSources sources, PlaneState plane, Peers peers, long origin, Outbox out) {
+      ServiceSources sources,
+      ServiceCatalog catalog,
+      PlaneState plane,
+      Peers peers,
+      long origin,
+      Outbox out) {
     this.sources = sources;
+    this.catalog = catalog;
     this.plane = plane;
     this.peers = peers;
     this.origin = origin;
@@ -104,65 +106,59 @@ public final class SharedOverrides {
     enabled = hasServices && sync != null && sync.shareChanges();
     site = next.site() == null ? "" : next.site().name();
     hostName = host;
-    appliedTo = null;
     skipped = Map.of();
     merged.clear();
   }
 
-  /** Records a fact. */
-  public void on(Input.OfSharedChanges input, Moment now) {
-    switch (input) {
-      case Input.ChangesRestored(List<SharedChange> stored) -> restore(stored);
-      case Input.Edited edited -> record(edited, now);
-      case Input.FileComplete _ -> endObsolete(now);
-    }
-    trial = false;
-    appliedTo = null;
+  /** The changes that this director knows. */
+  public KnownChanges known() {
+    return known;
   }
 
-  private void restore(List<SharedChange> stored) {
-    known = known.merged(stored.stream().filter(c -> OverrideValues.isValid(c.item())).toList());
-    stored.stream()
-        .filter(c -> c.item().site().equals(LOCAL))
-        .forEach(c -> local.put(c.item(), c.version()));
+  /** Takes the changes as they were applied; {@code notApplied} has the reasons for the others. */
+  public void adopt(KnownChanges next, Map<Item, String> notApplied) {
+    known = next;
+    skipped = Map.copyOf(notApplied);
   }
 
-  private void record(Input.Edited edited, Moment now) {
-    if (enabled && !edited.local()) {
-      add(edited.values(), edited.by(), now);
-      List<SharedChange> made =
-          edited.values().keySet().stream().map(known::decisive).filter(Objects::nonNull).toList();
-      confirmations.await(edited.number(), made, site, now);
-      return;
-    }
-    for (Item item : edited.values().keySet()) {
-      SharedChange replaced = known.decisive(item.at(site));
-      if (replaced != null) {
-        local.put(item.at(LOCAL), replaced.version());
-        unstored = true;
-      }
-    }
-    out.add(new Effect.ChangeShared(edited.number(), null));
+  /** What would be known after new changes of this director. */
+  public KnownChanges with(
+      Map<Item, @Nullable String> values, Map<Item, Terms> terms, String by, Moment now) {
+    return values.isEmpty()
+        ? known
+        : known.with(
+            known.set().with(values, terms, by + " on " + hostName, origin, now.epochMillis()));
   }
 
-  private void add(Map<Item, @Nullable String> values, String by, Moment now) {
-    if (!values.isEmpty()) {
-      known = known.with(values, by + " on " + hostName, origin, now.epochMillis());
-      unstored = true;
-    }
+  /** Answers a command when the peers have confirmed its changes. */
+  public void awaitPeers(long number, ServiceChangesAnswer answer, Set<Item> items, Moment now) {
+    List<SharedChange> made =
+        items.stream().map(known.set()::decisive).filter(Objects::nonNull).toList();
+    confirmations.await(number, answer, made, site, now);
   }
 
-  /** An override ends with its server or service, but only when no director has that any more. */
-  private void endObsolete(Moment now) {
+  /**
+   * An override ends with its server or service, but only when no director has that any more. An
+   * order for an address ends as a whole, or a port that returns would be exempt from it.
+   */
+  public KnownChanges withoutObsolete(Moment now) {
+    Set<String> standing =
+        known.set().all().stream()
+            .filter(
+                c -> c.value() != null && !c.terms().covers().isEmpty() && !isObsolete(c.item()))
+            .map(c -> c.terms().covers())
+            .collect(Collectors.toSet());
     Map<Item, @Nullable String> ended = new LinkedHashMap<>();
-    for (Item item : known.byItem().keySet()) {
-      if (SharedChanges.ABSENT.equals(skipped.get(item))
-          && peers.runs()
-          && peers.all().stream().allMatch(peer -> hasNoUseFor(peer, item))) {
-        ended.put(item, null);
-      }
-    }
-    add(ended, "a reload", now);
+    known.set().all().stream()
+        .filter(c -> isObsolete(c.item()) && !standing.contains(c.terms().covers()))
+        .forEach(c -> ended.put(c.item(), null));
+    return with(ended, Map.of(), "a reload", now);
+  }
+
+  private boolean isObsolete(Item item) {
+    return SharedChanges.ABSENT.equals(skipped.get(item))
+        && peers.runs()
+        && peers.all().stream().allMatch(peer -> hasNoUseFor(peer, item));
   }
 
   private static boolean hasNoUseFor(Peer peer, Item item) {
@@ -174,61 +170,95 @@ public final class SharedOverrides {
             || SharedChanges.ABSENT.equals(theirs.skipped().get(item)));
   }
 
-  /** The overrides were replaced from outside; whether for good is known after this turn. */
-  public void onOverridden() {
-    trial = enabled;
-    appliedTo = null;
-  }
-
-  /** Has all changes applied again. */
-  public void recompute() {
-    appliedTo = null;
-  }
-
-  /** The director has nothing more to do in this turn. */
-  public void turnEnded() {
-    deferred = trial;
-    trial = false;
-  }
-
-  /** Merges the peers' changes, and applies all; before the services are resolved. */
+  /** Merges the peers' changes; says whether any was new. */
   @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
-  public void apply(Moment now) {
-    if (!enabled || trial) {
-      return;
+  public boolean merge(Moment now) {
+    if (awaitsReturn(now) || !enabled) {
+      return false;
     }
+    ChangeSet before = known.set();
     boolean anyShares = false;
     boolean allHeard = true;
     for (Peer peer : peers.all()) {
       SharedChanges theirs = Confirmations.changesOf(peer);
       anyShares |= theirs != null;
       allHeard &= peer.summary() != null || peer.taking().stage() == Stage.IN_STEP;
-      if (theirs != null && merged.put(peer.address(), theirs.known()) != theirs.known()) {
-        merge(theirs.known());
+      if (theirs != null && merged.get(peer.address()) != theirs.known()) {
+        merge(theirs.known(), now);
+        if (!returning.isEmpty()) {
+          return true;
+        }
+        merged.put(peer.address(), theirs.known());
       }
     }
     caughtUp = !peers.awaitsConnections() && (anyShares || allHeard);
-    ServicePlan file = sources.withoutOverrides();
-    if (file != appliedTo) {
-      appliedTo = file;
-      follow(file.pools(), now.instant());
-    }
+    return known.set() != before;
   }
 
   @SuppressWarnings("ReferenceEquality")
-  private void merge(ChangeSet theirs) {
+  private void merge(ChangeSet theirs, Moment now) {
+    ChangeSet ours = known.set();
     ChangeSet next =
-        known.merged(
+        ours.merged(
             theirs.all().stream()
                 .filter(
-                    c -> known.byItem().containsKey(c.item()) || OverrideValues.isValid(c.item()))
+                    c -> ours.byItem().containsKey(c.item()) || OverrideValues.isValid(c.item()))
                 .toList());
-    if (next != known) {
-      report(known.conflicts(next).stream().filter(this::concernsThisSite).toList());
-      known = next;
-      appliedTo = null;
-      unstored = true;
+    if (next == ours) {
+      return;
     }
+    next =
+        new KeepRule(site, set -> servicesWith(set, now.instant()), catalog::pool)
+            .enforce(ours, theirs, next);
+    returning =
+        next.all().stream()
+            .filter(c -> c.terms().setAside() && c.value() == null && isActive(c.item()))
+            .toList();
+    if (!returning.isEmpty()) {
+      // A server that returns has to pass a check, and until then the other one must stay.
+      next = ours.merged(returning);
+      returnBy = now.nanos() + RETURN_NANOS;
+    }
+    report(ours.conflicts(next).stream().filter(this::concernsThisSite).toList());
+    known = known.with(next);
+  }
+
+  private boolean isActive(Item item) {
+    SharedChange change = known.set().byItem().get(item);
+    return change != null && change.value() != null;
+  }
+
+  private Map<VirtualServer.Key, VirtualServer> servicesWith(ChangeSet set, Instant now) {
+    Map<VirtualServer.Key, VirtualServer> file = sources.withoutOverrides().pools();
+    return known
+        .with(set)
+        .apply(sources.overrides(), site, file, now)
+        .result()
+        .overrides()
+        .over(file, now);
+  }
+
+  private boolean awaitsReturn(Moment now) {
+    if (!returning.isEmpty()
+        && (now.nanos() >= returnBy
+            || returning.stream()
+                .flatMap(c -> serversOf(c).stream())
+                .allMatch(this::getsClients))) {
+      returning = List.of();
+      returnBy = Moment.NEVER;
+    }
+    return !returning.isEmpty();
+  }
+
+  private List<ServerUse.ServerId> serversOf(SharedChange change) {
+    return scope().serversOf(change, sources.plan().pools());
+  }
+
+  private boolean getsClients(ServerUse.ServerId id) {
+    ServicePool pool = catalog.pool(id.service());
+    return pool != null
+        && pool.status().reals().stream()
+            .anyMatch(r -> r.key().equals(id.server()) && r.weight() > 0);
   }
 
   private boolean concernsThisSite(Conflict conflict) {
@@ -250,51 +280,17 @@ public final class SharedOverrides {
     }
   }
 
-  private void follow(Map<VirtualServer.Key, VirtualServer> file, Instant now) {
-    local
-        .entrySet()
-        .removeIf(e -> {
-          SharedChange last = known.decisive(e.getKey().at(site));
-          return last == null || !last.version().equals(e.getValue());
-        });
-    Set<Item> kept = local.keySet().stream().map(item -> item.at(site)).collect(Collectors.toSet());
-    Overrides before = sources.overrides();
-    ChangeApplier.Result result = ChangeApplier.apply(before, scope(), kept, file);
-    skipped = Map.copyOf(result.skipped());
-    Overrides next = result.overrides();
-    if (next.equals(before)) {
-      return;
-    }
-    sources.overrides(next);
-    unstored = true;
-    Map<VirtualServer.Key, VirtualServer> touched = before.touched(file, next);
-    var changes =
-        new ArrayList<>(
-            OverrideText.differences(before.over(touched, now), next.over(touched, now)));
-    changes.addAll(OverrideText.deadlines(before, next, file));
-    if (!changes.isEmpty()) {
-      String by = result.authors().stream().limit(3).collect(Collectors.joining(", "));
-      out.add(new Effect.OverridesShared(by, changes));
-    }
-  }
-
-  /** Stores the changes and answers commands; after the plane has got its table. */
+  /** Tells the peers, and answers commands; after the plane has got its table. */
   public void confirm(Moment now) {
-    if (unstored) {
-      unstored = false;
-      List<SharedChange> all = new ArrayList<>(known.all());
-      local.forEach((item, version) -> all.add(new SharedChange(item, null, version, "")));
-      out.add(new Effect.StoreOverrides(sources.overrides(), all));
-    }
     var next =
-        enabled ? new SharedChanges(true, known, skipped, plane.faults()) : SharedChanges.OFF;
+        enabled ? new SharedChanges(true, known.set(), skipped, plane.faults()) : SharedChanges.OFF;
     told = next.equals(told) ? told : next;
-    confirmations.reconcile(now);
+    confirmations.reconcile(known.set(), now);
   }
 
   /** When there is something to do. */
   public long nextDeadline() {
-    return deferred ? 0 : confirmations.nextDeadline();
+    return Math.min(returnBy, confirmations.nextDeadline());
   }
 
   /** Whether changes may have been made that this director does not know yet. */
@@ -309,7 +305,7 @@ public final class SharedOverrides {
 
   /** Where changes go. */
   public ChangeScope scope() {
-    return new ChangeScope(enabled, site, known);
+    return new ChangeScope(enabled, site, known.set());
   }
 
   /** The peers that changes of these items would go to. */
@@ -317,7 +313,7 @@ public final class SharedOverrides {
     return confirmations.recipients(items, site);
   }
 
-  /** The peers that do not share changes, and changes that are refused here. */
+  /** The peers that do not share changes, and changes that are refused here or set aside. */
   public List<Problem> problems() {
     if (!enabled) {
       return List.of();
@@ -335,7 +331,7 @@ public final class SharedOverrides {
     }
     NameLookup names = sources.names();
     Map<Subject, String> refused = new LinkedHashMap<>();
-    known.all().stream()
+    known.set().all().stream()
         .filter(
             c -> !skipped.getOrDefault(c.item(), SharedChanges.ABSENT).equals(SharedChanges.ABSENT))
         .limit(NAMED_CONFLICTS)
@@ -345,7 +341,25 @@ public final class SharedOverrides {
                 OverrideValues.text(c, names) + " is refused here: " + skipped.get(c.item()),
                 (one, other) -> one + "; " + other));
     refused.forEach((subject, text) -> all.add(ProblemCode.CHANGE_REFUSED.of(subject, text)));
+    known.set().all().stream()
+        .filter(c -> c.terms().setAside() && !serversOf(c).isEmpty())
+        .limit(NAMED_CONFLICTS)
+        .forEach(c ->
+            all.add(
+                ProblemCode.CHANGE_SET_ASIDE.of(
+                    subject(c.item(), names),
+                    OverrideValues.whySetAside(c, names),
+                    "repeat it when enough servers are back, or withdraw it: " + withdrawal(c))));
     return all;
+  }
+
+  private static String withdrawal(SharedChange change) {
+    Item item = change.item();
+    String verb = item.aspect() == Aspect.ADMIN ? "sluice undrain " : "sluice reset ";
+    String service = item.service().contains(" ") ? "'" + item.service() + "'" : item.service();
+    return item.real().isEmpty()
+        ? verb + "service " + service
+        : verb + "real " + item.real() + (item.isOfAnyService() ? "" : " --service " + service);
   }
 
   private static Subject subject(Item item, NameLookup names) {

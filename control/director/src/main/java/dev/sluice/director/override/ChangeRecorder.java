@@ -1,12 +1,14 @@
 package dev.sluice.director.override;
 
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,7 +35,11 @@ public final class ChangeRecorder {
   private final Function<String, VirtualServer> reader;
   private final Instant now;
   private final SequencedMap<Item, @Nullable String> values = new LinkedHashMap<>();
+  private final Map<Item, Terms> terms = new HashMap<>();
   private Overrides overrides;
+
+  /** Those of the change that is being recorded. */
+  private Terms current = Terms.NONE;
 
   /** The overrides by their item of {@link Aspect#ADMIN}. */
   private Map<Item, ServiceOverride> byObject;
@@ -43,7 +49,8 @@ public final class ChangeRecorder {
    *
    * @param values in the order of the changes; null ends an override
    */
-  public record Result(Overrides overrides, Map<Item, @Nullable String> values) {}
+  public record Result(
+      Overrides overrides, Map<Item, @Nullable String> values, Map<Item, Terms> terms) {}
 
   private ChangeRecorder(
       Overrides before,
@@ -68,11 +75,12 @@ public final class ChangeRecorder {
       Function<String, VirtualServer> reader,
       Instant now) {
     if (!scope.shared() && scope.known().all().isEmpty()) {
-      return new Result(OverrideEditor.change(before, changes, file, reader, now), Map.of());
+      return new Result(
+          OverrideEditor.change(before, changes, file, reader, now), Map.of(), Map.of());
     }
     var recorder = new ChangeRecorder(before, scope, file, reader, now);
     changes.forEach(recorder::change);
-    return new Result(recorder.overrides, recorder.values);
+    return new Result(recorder.overrides, recorder.values, recorder.terms);
   }
 
   private Map<Item, ServiceOverride> index() {
@@ -89,7 +97,20 @@ public final class ChangeRecorder {
     return new Item(object.site(), object.service(), object.real(), aspect);
   }
 
+  private void put(Item item, @Nullable String value) {
+    values.putLast(item, value);
+    // A drain for one site is part of an addition or removal, and one with a port needs no cover.
+    boolean covers = item.site().equals(Item.ANY) && !current.covers().equals(item.real());
+    terms.put(
+        item, new Terms(covers ? current.covers() : "", value == null ? 0 : current.keep(), false));
+  }
+
   private void change(ServiceChange c) {
+    current =
+        new Terms(
+            c.service() == null && c.real() != null ? c.real() : "",
+            Objects.requireNonNullElse(c.keep(), 0),
+            false);
     Set<Item> objects = new LinkedHashSet<>();
     Set<Item> before = byObject.keySet();
     try {
@@ -112,22 +133,39 @@ public final class ChangeRecorder {
     switch (c.operation()) {
       case SET -> objects.forEach(object -> record(of(object, Aspect.WEIGHT)));
       case DRAIN, MAINTENANCE, UNDRAIN -> recordDrains(objects, c.service() == null);
-      case ADD, REMOVE -> objects.forEach(object -> recordAll(object, object));
+      case ADD, REMOVE -> {
+        boolean removesServer = c.operation() == Operation.REMOVE && c.real() != null;
+        objects.forEach(
+            object -> recordAll(object, removesServer || hasOwnDrain(object) ? object : null));
+      }
       case RESET -> recordReset(c, objects);
     }
   }
 
   private void record(Item item) {
     Item object = of(item.at(scope.site()), Aspect.ADMIN);
-    values.putLast(item, OverrideValues.of(byObject.get(object), item.aspect()));
+    put(item, OverrideValues.of(byObject.get(object), item.aspect()));
   }
 
-  private void recordAll(Item object, Item drain) {
+  /** Else a tombstone would only exempt the server from an order for its address. */
+  private boolean hasOwnDrain(Item object) {
+    SharedChange last = scope.known().decisive(object);
+    return object.real().isEmpty()
+        || values.containsKey(drainOf(object))
+        || (last != null
+            && last.value() != null
+            && !last.item().isOfAnyService()
+            && last.terms().covers().isEmpty());
+  }
+
+  private void recordAll(Item object, @Nullable Item drain) {
     record(of(object, Aspect.PRESENCE));
     if (!object.real().isEmpty()) {
       record(of(object, Aspect.WEIGHT));
     }
-    record(drain);
+    if (drain != null) {
+      record(drain);
+    }
   }
 
   /** A server's drain goes to all sites. */
@@ -147,7 +185,7 @@ public final class ChangeRecorder {
     }
     for (Item object : objects) {
       Item item = wide.contains(object.real()) ? drainOf(object).in(Item.ANY) : drainOf(object);
-      values.putLast(item, OverrideValues.of(byObject.get(object), Aspect.ADMIN));
+      put(item, OverrideValues.of(byObject.get(object), Aspect.ADMIN));
     }
   }
 
@@ -161,7 +199,7 @@ public final class ChangeRecorder {
       Stream.concat(scope.active(), List.copyOf(values.keySet()).stream())
           .filter(meant)
           .toList()
-          .forEach(item -> values.putLast(item, null));
+          .forEach(item -> put(item, null));
     }
     objects.forEach(object -> recordAll(object, drainOf(object)));
   }
@@ -280,7 +318,7 @@ public final class ChangeRecorder {
       boolean removed =
           (o != null && o.removed())
               || (last != null && OverrideValues.REMOVED.equals(last.value()));
-      values.putLast(item, removed ? OverrideValues.REMOVED : null);
+      put(item, removed ? OverrideValues.REMOVED : null);
     }
     return !gone.isEmpty();
   }

@@ -4,6 +4,7 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sync.ChangeSet;
+import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
@@ -40,6 +41,32 @@ public record ChangeScope(boolean shared, String site, ChangeSet known) {
     return known.all().stream()
         .filter(change -> change.value() != null && change.item().appliesAt(site))
         .map(SharedChange::item);
+  }
+
+  /** The services in which no other change has replaced this one. */
+  List<VirtualServer> decidedBy(
+      SharedChange change, Map<VirtualServer.Key, VirtualServer> services) {
+    Item item = change.item();
+    List<Item> targets =
+        item.isOfAnyService()
+            ? servers(services.values(), Set.of(item.real()))
+            : List.of(item.at(site));
+    return targets.stream()
+        .filter(target -> change.equals(known.decisive(target)))
+        .map(target -> services.get(ServiceNames.key(target.service())))
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /** The servers of these services that a change is about. */
+  public List<ServerUse.ServerId> serversOf(
+      SharedChange change, Map<VirtualServer.Key, VirtualServer> services) {
+    String real = change.item().real();
+    return decidedBy(change, services).stream()
+        .flatMap(service ->
+            ServerSelection.of(services, service.key().toString(), real.isEmpty() ? null : real)
+                .stream())
+        .toList();
   }
 
   /** The drains of some servers in each service that has them; makes no text of other servers. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Changes of services in words. */
@@ -92,6 +93,14 @@ public final class OverrideText {
               });
     }
     return String.join(", and ", parts);
+  }
+
+  /** The objects that have an override and are not in a file. */
+  public static Stream<String> absent(
+      Overrides overrides, Map<VirtualServer.Key, VirtualServer> file) {
+    return overrides.all().stream()
+        .filter(o -> !overrides.concerns(o, file))
+        .map(o -> name(o, file));
   }
 
   /** The lines of the file that do not count now, a sentence each. */

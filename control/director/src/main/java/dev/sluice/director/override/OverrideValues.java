@@ -156,6 +156,13 @@ public final class OverrideValues {
 
   /** A change in words; without the text of a block, which may have passwords. */
   public static String text(SharedChange change, NameLookup names) {
+    if (change.terms().setAside()) {
+      return "the change of "
+          + label(change.item(), names)
+          + " ("
+          + change.author()
+          + "), set aside for --keep,";
+    }
     String value = change.value();
     String what =
         switch (change.item().aspect()) {
@@ -168,6 +175,12 @@ public final class OverrideValues {
           case PRESENCE -> value == null ? "reset" : value.equals(REMOVED) ? "removal" : "addition";
         };
     return "the " + what + " of " + label(change.item(), names) + " (" + change.author() + ")";
+  }
+
+  /** Why a change is not active, for its tombstone. */
+  public static String whySetAside(SharedChange change, NameLookup names) {
+    return "the order to take out %s (%s) was set aside: together with a change on another director, it would leave fewer servers than --keep promised"
+        .formatted(label(change.item(), names), change.author());
   }
 
   /** The server or service of a change, with their names. */

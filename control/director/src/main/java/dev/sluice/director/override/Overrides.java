@@ -191,6 +191,16 @@ public record Overrides(List<ServiceOverride> all, Map<VirtualServer.Key, Virtua
             || service.realServers().stream().anyMatch(r -> ServiceNames.of(r).equals(o.real())));
   }
 
+  /** For reports: the text of a block may have passwords. */
+  public List<ServiceOverride> withoutBlocks() {
+    return all.stream().map(ServiceOverride::withoutBlock).toList();
+  }
+
+  /** Without the overrides of objects that a file does not have. */
+  public Overrides within(Map<VirtualServer.Key, VirtualServer> file) {
+    return new Overrides(all.stream().filter(o -> concerns(o, file)).toList(), added);
+  }
+
   /** The next moment at which a deadline changes something; null: none will. */
   public @Nullable Instant nextDeadline(Instant now) {
     return all.stream()

@@ -110,6 +110,10 @@ public final class ServerAddresses {
       }
       for (RealServer server : service.realServers()) {
         String warning = warning(service, server);
+        if (warning == null && server.admin() != null) {
+          warning =
+              "an earlier drain or maintenance covers it, so it gets no clients until 'sluice undrain'";
+        }
         if (warning != null && !known.contains(ServiceNames.of(server))) {
           lines.add(
               ServiceNames.label(server) + " of " + ServiceNames.label(service) + ": " + warning);

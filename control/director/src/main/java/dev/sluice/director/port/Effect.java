@@ -2,7 +2,9 @@ package dev.sluice.director.port;
 
 import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.provider.ProviderCall;
-import dev.sluice.api.override.PeerResult;
+import dev.sluice.api.override.AddressOrder;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.bfd.BfdDesired;
 import dev.sluice.check.CheckId;
@@ -181,17 +183,25 @@ public sealed interface Effect {
   /** Writes the site's {@code health_file}. */
   record PublishHealth(List<SiteReport.Address> addresses) implements Effect {}
 
-  /** A deadline of runtime overrides has changed services, in these words. */
-  record OverridesExpired(List<String> changes) implements Effect {}
+  /**
+   * Stores the runtime overrides, what is known of shared changes, and the orders for addresses.
+   */
+  record StoreOverrides(Overrides overrides, List<SharedChange> shared, List<AddressOrder> orders)
+      implements Effect {
+    /** Nothing was changed. */
+    public static final StoreOverrides NONE =
+        new StoreOverrides(Overrides.NONE, List.of(), List.of());
+  }
 
-  /** Shared changes have changed services, in these words. */
-  record OverridesShared(String by, List<String> changes) implements Effect {}
+  /**
+   * For observers: an order is active here, and sets these items. Its answer may wait for peers.
+   */
+  record ChangeAccepted(
+      long number, ServiceChanges request, Map<SharedChange.Item, @Nullable String> values)
+      implements Effect {}
 
-  /** Stores the runtime overrides, and with them what is known of shared changes. */
-  record StoreOverrides(Overrides overrides, List<SharedChange> shared) implements Effect {}
-
-  /** Answers {@link Input.Edited}; {@code peers} is null if the changes stay here. */
-  record ChangeShared(long number, @Nullable List<PeerResult> peers) implements Effect {}
+  /** Answers {@link Input.ChangeOrdered}. */
+  record ChangeAnswered(long number, ServiceChangesAnswer answer) implements Effect {}
 
   /** Answers an order. */
   record Answer(long number, Order.Outcome outcome) implements Effect {}

@@ -2,11 +2,13 @@ package dev.sluice.director.port;
 
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.router.RouterView;
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.check.CheckResult;
+import dev.sluice.config.ServiceBlock;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Diagnosis;
@@ -14,15 +16,17 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServerUse;
-import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A fact for a director. Drivers send whole states, so a newer one may replace one in a queue. */
@@ -66,7 +70,7 @@ public sealed interface Input {
       implements Input {}
 
   /** The services that get servers from DNS or files, with the servers that are known now. */
-  record Discovered(Map<VirtualServer.Key, VirtualServer> services) implements Input {}
+  record Discovered(Map<VirtualServer.Key, VirtualServer> services) implements OfChanges {}
 
   /**
    * All services of the Kubernetes cluster; at a reload they come just before {@link Configured}.
@@ -85,27 +89,46 @@ public sealed interface Input {
     }
   }
 
-  /** All runtime overrides. */
-  record Overridden(Overrides overrides) implements Input {}
+  /** About the runtime overrides and the generation. */
+  sealed interface OfChanges extends Input {}
 
-  /** About {@code share_changes}. */
-  sealed interface OfSharedChanges extends Input {}
-
-  /** The list of the last {@link Effect.StoreOverrides}; comes before {@link Configured}. */
-  record ChangesRestored(List<SharedChange> stored) implements OfSharedChanges {}
+  /** What the daemon before has stored; comes before {@link Configured}. */
+  record ChangesRestored(Effect.StoreOverrides stored) implements OfChanges {}
 
   /**
-   * A command keeps its {@link Overridden}; comes before the next call of {@code reconcile}.
+   * An order to change services; {@link Effect.ChangeAnswered} has the same number.
    *
-   * @param number that of the {@link Effect.ChangeShared} that follows
-   * @param values as {@code ChangeRecorder} has recorded them
+   * @param blocks those of the request, by their text
    */
-  record Edited(
-      long number, Map<SharedChange.Item, @Nullable String> values, String by, boolean local)
-      implements OfSharedChanges {}
+  record ChangeOrdered(long number, ServiceChanges request, Map<String, ServiceBlock> blocks)
+      implements OfChanges {
+    /**
+     * Parses the blocks of a request; on the client's thread, so that the director does not wait.
+     *
+     * @param ipvs whether the kernel's IPVS forwards: a block with what that cannot do is refused
+     */
+    public static ChangeOrdered parse(long number, ServiceChanges request, BooleanSupplier ipvs) {
+      Map<String, ServiceBlock> blocks = new HashMap<>();
+      request.changes().stream()
+          .map(ServiceChange::block)
+          .filter(Objects::nonNull)
+          .forEach(text -> blocks.computeIfAbsent(text, _ -> parse(text, ipvs.getAsBoolean())));
+      return new ChangeOrdered(number, request, blocks);
+    }
+
+    private static ServiceBlock parse(String text, boolean ipvs) {
+      ServiceBlock block = ServiceBlock.parse("the added block", text);
+      return ipvs && block instanceof ServiceBlock.Accepted(var _, String reason) && reason != null
+          ? new ServiceBlock.Refused(reason)
+          : block;
+    }
+  }
+
+  /** A file begins the next generation, with these changes in words; {@link Configured} follows. */
+  record FileAccepted(String name, int diagnostics, String changes) implements OfChanges {}
 
   /** A reload has read the whole file and is no trial: what the file lacks is gone for good. */
-  record FileComplete() implements OfSharedChanges {}
+  record FileComplete() implements OfChanges {}
 
   /** All services that ipvsadm has made. */
   record ManualServices(List<ServiceTable.Service> services) implements Input {}

@@ -11,8 +11,6 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.override.OverrideEditor;
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Input.Kubernetes.Origin;
@@ -204,16 +202,7 @@ class ClusterServicesTest {
         new Input.Kubernetes(
             List.of(service.with(List.of(pods.getFirst(), pods.getLast().in(AdminState.DRAIN)))),
             Origin.API_SERVER));
-    director.give(
-        new Input.Overridden(
-            OverrideEditor.change(
-                Overrides.NONE,
-                List.of(change),
-                director.view().planWithoutOverrides().pools(),
-                _ -> {
-                  throw new AssertionError();
-                },
-                TestDirector.START)));
+    director.change(change);
     director.pass(1_000);
     return director;
   }

@@ -11,8 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.override.OverrideEditor;
-import dev.sluice.director.override.Overrides;
+import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
@@ -136,26 +135,21 @@ class ServiceFlowTest {
             5L,
             ServiceChange.Then.DROP,
             null);
-    Overrides overrides =
-        OverrideEditor.change(
-            Overrides.NONE,
-            List.of(drain),
-            director.view().plan().pools(),
-            _ -> {
-              throw new AssertionError("no block is added");
-            },
-            TestDirector.START);
-    director.give(new Input.Overridden(overrides));
+    director.change(drain);
+    director.forget();
 
     director.pass(4_900);
     assertThat(inPlane(director)).containsExactly(ONE, TWO);
-    assertThat(director.all(Effect.OverridesExpired.class)).isEmpty();
+    assertThat(director.view().generation()).isEqualTo(1);
 
     director.pass(100);
     assertThat(inPlane(director)).containsExactly(TWO);
     director.pass(10_000);
-    assertThat(director.all(Effect.OverridesExpired.class))
+    assertThat(director.all(Effect.Event.class))
+        .map(Effect.Event::event)
+        .filteredOn(JournalEvent.ServicesChanged.class::isInstance)
         .singleElement()
-        .satisfies(e -> assertThat(e.changes()).singleElement().asString().contains("192.0.2.21"));
+        .asString()
+        .contains("a deadline", "192.0.2.21");
   }
 }

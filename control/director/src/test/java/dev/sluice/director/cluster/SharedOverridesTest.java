@@ -14,19 +14,16 @@ import static dev.sluice.director.testing.Blocks.WEB;
 import static dev.sluice.director.testing.Blocks.service;
 import static dev.sluice.director.testing.Blocks.site;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.PeerResult.State;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
-import dev.sluice.config.ServiceBlock;
-import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.override.ChangeRecorder;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
@@ -72,18 +69,8 @@ class SharedOverridesTest {
   }
 
   private static void edit(TestDirector on, ServiceChange change, boolean local) {
-    DirectorView view = on.view();
-    ChangeRecorder.Result made =
-        ChangeRecorder.change(
-            view.overrides(),
-            List.of(change),
-            local ? view.changeScope().local() : view.changeScope(),
-            view.planWithoutOverrides().pools(),
-            text -> ((ServiceBlock.Accepted) ServiceBlock.parse("it", text)).service(),
-            TestDirector.START);
     on.forget();
-    on.give(
-        new Input.Overridden(made.overrides()), new Input.Edited(1, made.values(), "ann", local));
+    on.change(new ServiceChanges(List.of(change), false, null, "ann", local));
   }
 
   private List<PeerResult> change(TestDirector on, ServiceChange change) {
@@ -93,7 +80,7 @@ class SharedOverridesTest {
   }
 
   private static List<PeerResult> answer(TestDirector of) {
-    return Objects.requireNonNull(of.all(Effect.ChangeShared.class).getFirst().peers());
+    return Objects.requireNonNull(of.all(Effect.ChangeAnswered.class).getFirst().answer().peers());
   }
 
   private static ServiceChange real(Operation operation, String real) {
@@ -142,8 +129,7 @@ class SharedOverridesTest {
     }
     assertThat(b.view().overrides().all()).isEmpty();
     for (Operation typo : List.of(REMOVE, RESET, DRAIN)) {
-      assertThatThrownBy(() -> change(a, real(typo, "192.0.2.99")))
-          .hasMessageContaining("192.0.2.99");
+      assertThat(a.change(real(typo, "192.0.2.99")).refused()).contains("192.0.2.99");
     }
   }
 
@@ -157,7 +143,7 @@ class SharedOverridesTest {
 
     Effect.StoreOverrides stored = b.last(Effect.StoreOverrides.class);
     var next = new TestDirector();
-    next.give(new Input.Overridden(stored.overrides()), new Input.ChangesRestored(stored.shared()));
+    next.give(new Input.ChangesRestored(stored));
     next.configure(SHARES + service()).hear(TestDirector.peer(Stage.IN_STEP, a.told()));
     assertThat(changed(next)).isEmpty();
 
@@ -222,7 +208,7 @@ class SharedOverridesTest {
     start(service(), service());
     edit(a, weight(2), false);
     a.pass(3_900);
-    assertThat(a.all(Effect.ChangeShared.class)).isEmpty();
+    assertThat(a.all(Effect.ChangeAnswered.class)).isEmpty();
     a.pass(200);
     assertThat(answer(a).getFirst().state()).isEqualTo(State.UNCONFIRMED);
 
@@ -281,8 +267,7 @@ class SharedOverridesTest {
         .hasSize(5)
         .anyMatch(text -> text.contains("weight") && text.contains("the drain"));
     var life = ProblemLifecycle.raised(ProblemCode.CHANGE_REFUSED, b.view()::problems);
-    values.replaceAll((_, _) -> null);
-    b.give(new Input.Edited(1, values, "ann", false));
+    b.change(ServiceChange.of(RESET, null, null));
     life.assertEnded();
   }
 

@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.override.OverrideEditor;
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.testing.Blocks;
@@ -31,16 +30,7 @@ class ServerDrainsTest {
   private static final String FILE = Blocks.instance(150) + Blocks.service();
 
   private static void change(TestDirector on, ServiceChange change) {
-    on.give(
-        new Input.Overridden(
-            OverrideEditor.change(
-                Overrides.NONE,
-                List.of(change),
-                on.view().planWithoutOverrides().pools(),
-                _ -> {
-                  throw new AssertionError();
-                },
-                TestDirector.START)));
+    on.change(new ServiceChanges(List.of(change), false, null, null, true));
   }
 
   private static ServiceChange of(ServiceChange.Operation operation) {

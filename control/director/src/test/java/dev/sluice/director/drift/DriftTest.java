@@ -53,7 +53,10 @@ class DriftTest {
     String since = TestDirector.START.toString();
     var drain =
         new ServiceOverride(NAME, real, null, "drain", since, null, null, false, false, null);
-    director.give(new Input.Overridden(new Overrides(List.of(drain), Map.of())));
+    director.give(
+        new Input.ChangesRestored(
+            new Effect.StoreOverrides(
+                new Overrides(List.of(drain), Map.of()), List.of(), List.of())));
   }
 
   private static DriftAnswer.Peer diff(TestPair pair) {

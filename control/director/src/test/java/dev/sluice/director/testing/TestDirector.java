@@ -1,5 +1,8 @@
 package dev.sluice.director.testing;
 
+import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.check.CheckOutcome;
@@ -256,6 +259,22 @@ public final class TestDirector {
             .map(Effect.Answer::outcome)
             .findFirst()
             .orElse(null);
+  }
+
+  /** Orders changes of services; returns the answer, or null while that waits for peers. */
+  public @Nullable ServiceChangesAnswer change(ServiceChange... changes) {
+    return change(new ServiceChanges(List.of(changes), false, null, "ann"));
+  }
+
+  /** The same with all that a request can say. */
+  public @Nullable ServiceChangesAnswer change(ServiceChanges request) {
+    long number = ++orders;
+    give(Input.ChangeOrdered.parse(number, request, () -> false));
+    return all(Effect.ChangeAnswered.class).stream()
+        .filter(answered -> answered.number() == number)
+        .map(Effect.ChangeAnswered::answer)
+        .findFirst()
+        .orElse(null);
   }
 
   public DirectorView view() {

@@ -39,9 +39,7 @@ final class Daemon {
     Input.Restored restored = machine.restartDrain().restore(machine.files.restore());
     vrrp.standingBack(restored.switchovers());
     director.send(restored);
-    Effect.StoreOverrides stored = machine.files.restoreOverrides();
-    director.send(new Input.Overridden(stored.overrides()));
-    director.send(new Input.ChangesRestored(stored.shared()));
+    director.send(new Input.ChangesRestored(machine.files.restoreOverrides()));
     director.configure(machine.setup());
   }
 

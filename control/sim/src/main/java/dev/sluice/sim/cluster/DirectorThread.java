@@ -4,10 +4,10 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.override.ChangeRecorder;
-import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Environment;
 import dev.sluice.director.port.Input;
@@ -34,7 +34,7 @@ final class DirectorThread {
   private final PlaneAdapter plane;
   private final Scheduler.Timer deadline;
   private final Map<Long, Consumer<Order.Outcome>> orders = new HashMap<>();
-  private final Map<Long, Consumer<List<PeerResult>>> changes = new HashMap<>();
+  private final Map<Long, Consumer<ServiceChangesAnswer>> changes = new HashMap<>();
   private final Repetitions repetitions = new Repetitions();
   private long orderNumber;
   private boolean configured;
@@ -94,7 +94,7 @@ final class DirectorThread {
         give(hasCluster ? machine.kubernetes : Input.Kubernetes.NONE);
       }
       give(new Input.Configured(setup.configuration(), setup.plan(), Map.of(), environment));
-      if (isReload && view().changeScope().shared()) {
+      if (isReload) {
         settle();
         give(new Input.FileComplete());
       }
@@ -106,39 +106,33 @@ final class DirectorThread {
     send(new Input.Ordered(orderNumber, order));
   }
 
-  /** As the daemon does it: the overrides are tried first, and then kept and shared. */
-  void change(ServiceChange change, boolean local, Consumer<List<PeerResult>> answer) {
+  void change(ServiceChanges request, Consumer<ServiceChangesAnswer> answer) {
+    thread.post(() -> give(request, answer));
+  }
+
+  void change(ServiceChange change, boolean local, Consumer<List<PeerResult>> peers) {
+    var request = new ServiceChanges(List.of(change), false, null, "an operator", local);
     thread.post(() -> {
-      if (!configured || daemon.isStopping()) {
-        return;
+      // Else a reload has overtaken it, and it would stay on this director.
+      if (local || view().changeScope().shared()) {
+        give(
+            request,
+            answer -> {
+              if (answer.refused() == null) {
+                peers.accept(Objects.requireNonNullElse(answer.peers(), List.of()));
+              }
+            });
       }
-      settle();
-      ChangeScope scope = local ? view().changeScope().local() : view().changeScope();
-      if (!local && !scope.shared()) {
-        return; // a reload has overtaken it
-      }
-      ChangeRecorder.Result made;
-      try {
-        made =
-            ChangeRecorder.change(
-                view().overrides(),
-                List.of(change),
-                scope,
-                view().planWithoutOverrides().pools(),
-                _ -> {
-                  throw new IllegalArgumentException("blocks are not simulated");
-                },
-                machine.clock.moment().instant());
-      } catch (IllegalArgumentException _) {
-        return;
-      }
-      observer.changed(machine, change, local);
-      give(new Input.Overridden(made.overrides()));
-      reconcile(_ -> {});
-      machine.files.storeOverrides(made.overrides());
-      changes.put(++orderNumber, answer);
-      give(new Input.Edited(orderNumber, made.values(), "an operator", local));
     });
+  }
+
+  private void give(ServiceChanges request, Consumer<ServiceChangesAnswer> answer) {
+    if (configured) {
+      settle();
+      changes.put(++orderNumber, answer);
+      give(Input.ChangeOrdered.parse(orderNumber, request, () -> false));
+      settle();
+    }
   }
 
   void await(ServerWait.Until until, ServerUse.ServerId server, Consumer<ServerWaitAnswer> answer) {
@@ -268,17 +262,17 @@ final class DirectorThread {
       case Effect.StoreSiteOrders e -> machine.files.storeSiteOrders(e.orders());
       case Effect.StoreSwitchovers e -> machine.files.storeSwitchovers(e.since());
       case Effect.StoreOverrides e -> machine.files.storeOverrides(e);
-      case Effect.ChangeShared e ->
+      case Effect.ChangeAccepted e ->
+          e.request().changes().forEach(c -> observer.changed(machine, c, e.request().staysHere()));
+      case Effect.ChangeAnswered e ->
           Objects.requireNonNull(changes.remove(e.number()), "a change is answered twice")
-              .accept(e.peers() == null ? List.of() : e.peers());
+              .accept(e.answer());
       case Effect.Answer e ->
           Objects.requireNonNull(orders.remove(e.number()), "an order is answered twice")
               .accept(e.outcome());
       case Effect.FollowRoles _,
           Effect.AllocateAddresses _,
           Effect.PublishHealth _,
-          Effect.OverridesExpired _,
-          Effect.OverridesShared _,
           Effect.Event _,
           Effect.Note _ -> {}
     }

@@ -5,6 +5,8 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
@@ -169,6 +171,13 @@ public final class Machine {
             restartDrain.onAnswer(order, outcome);
             answer.accept(outcome);
           });
+    }
+  }
+
+  /** An order to change services, with the answer that its command gets. */
+  public void change(ServiceChanges request, Consumer<ServiceChangesAnswer> answer) {
+    if (daemon != null) {
+      daemon.director.change(request, answer);
     }
   }
 

@@ -1,12 +1,10 @@
 package dev.sluice.sim.cluster;
 
-import dev.sluice.director.override.Overrides;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sync.SiteOrders;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * survives a power cut.
  */
 final class RuntimeFiles {
-  private static final Effect.StoreOverrides NO_OVERRIDES =
-      new Effect.StoreOverrides(Overrides.NONE, List.of());
+  private static final Effect.StoreOverrides NO_OVERRIDES = Effect.StoreOverrides.NONE;
 
   /** See {@link AdvertFile}. */
   final Map<String, LastAdvert> adverts = new HashMap<>();
@@ -39,10 +36,6 @@ final class RuntimeFiles {
   Effect.StoreOverrides restoreOverrides() {
     wantedOverrides = writtenOverrides;
     return writtenOverrides;
-  }
-
-  void storeOverrides(Overrides overrides) {
-    storeOverrides(new Effect.StoreOverrides(overrides, wantedOverrides.shared()));
   }
 
   void storeOverrides(Effect.StoreOverrides next) {

@@ -52,7 +52,7 @@ final class ChangeInvariant implements Watcher {
 
     ChangeSet known = ChangeSet.EMPTY;
     SiteOrders orders = SiteOrders.NONE;
-    Input.@Nullable Edited edited;
+    Effect.@Nullable ChangeAccepted edited;
     final Map<Long, Map<Item, Object>> commands = new HashMap<>();
 
     boolean hasHad(Object item, Object change) {
@@ -87,9 +87,7 @@ final class ChangeInvariant implements Watcher {
 
   @Override
   public void input(Machine machine, Input input) {
-    if (input instanceof Input.Edited edited && !edited.values().isEmpty()) {
-      of(machine).edited = edited;
-    } else if (input instanceof Input.Restored restored) {
+    if (input instanceof Input.Restored restored) {
       if (mayHaveForgotten(machine)) {
         memories.set(machine.index(), new Memory());
       }
@@ -114,9 +112,17 @@ final class ChangeInvariant implements Watcher {
     switch (effect) {
       case Effect.StoreOverrides _ -> follow(machine);
       case Effect.StoreSiteOrders(SiteOrders orders) -> follow(machine, orders);
-      case Effect.ChangeShared(long number, List<PeerResult> peers) when peers != null ->
+      case Effect.ChangeAccepted accepted ->
+          memory.edited =
+              accepted.request().staysHere()
+                      || !Objects.requireNonNull(machine.view()).changeScope().shared()
+                  ? null
+                  : accepted;
+      case Effect.ChangeAnswered(long number, var answer) when answer.peers() != null ->
           requireConfirmed(
-              machine, Objects.requireNonNullElse(memory.commands.remove(number), Map.of()), peers);
+              machine,
+              Objects.requireNonNullElse(memory.commands.remove(number), Map.of()),
+              Objects.requireNonNull(answer.peers()));
       case Effect.Event(JournalEvent.ChangeLost lost) -> requireCause(machine, lost);
       default -> {}
     }
@@ -130,7 +136,7 @@ final class ChangeInvariant implements Watcher {
   private void follow(Machine machine) {
     Memory memory = of(machine);
     memory.known = Objects.requireNonNull(machine.view()).changeScope().known();
-    Input.Edited edited = memory.edited;
+    Effect.ChangeAccepted edited = memory.edited;
     memory.edited = null;
     Map<Item, Object> made = new HashMap<>();
     // A peer's concurrent change may arrive in the same turn, and win.

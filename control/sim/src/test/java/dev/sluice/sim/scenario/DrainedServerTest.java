@@ -11,11 +11,12 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
+import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
-import dev.sluice.director.drain.LastServers;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.Segment;
@@ -133,16 +134,21 @@ class DrainedServerTest {
   @RepeatedTest(3)
   void theLastServerIsKnownAfterADrainOnTheOtherDirector(RepetitionInfo seed) {
     ScriptedPair pair = pair(seed, CHECKED);
-    DirectorView view = view(pair.a);
-    List<ServiceChange> keepingOne = List.of(first(Operation.DRAIN).keeping(1));
-    assertThat(LastServers.of(keepingOne, view.plan(), view::pool))
-        .isEqualTo(new LastServers(null, null));
+    ServiceChange keepingOne = first(Operation.DRAIN).keeping(1);
+    assertThat(dryRun(pair, keepingOne))
+        .extracting(ServiceChangesAnswer::refused, ServiceChangesAnswer::note)
+        .containsOnlyNulls();
 
     pair.change(pair.b, ServiceChange.of(Operation.DRAIN, null, "10.98.0.12"), false);
-    assertThat(LastServers.of(keepingOne, view.plan(), view::pool).refusal())
-        .contains("0 healthy servers left");
-    assertThat(LastServers.of(List.of(first(Operation.DRAIN)), view.plan(), view::pool).warning())
-        .contains("the last healthy server");
+    assertThat(dryRun(pair, keepingOne).refused()).contains("0 healthy servers left");
+    assertThat(dryRun(pair, first(Operation.DRAIN)).note()).contains("the last healthy server");
+  }
+
+  private static ServiceChangesAnswer dryRun(ScriptedPair pair, ServiceChange change) {
+    List<ServiceChangesAnswer> answers = new ArrayList<>();
+    pair.a.change(new ServiceChanges(List.of(change), true, null, null), answers::add);
+    pair.await("an answer", () -> !answers.isEmpty());
+    return answers.getFirst();
   }
 
   @RepeatedTest(3)

@@ -6,6 +6,7 @@ import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
 import dev.sluice.sync.SharedChanges;
 import java.io.ByteArrayOutputStream;
 import java.net.ProtocolException;
@@ -86,7 +87,9 @@ final class ChangeReader {
         if (value.length() > ServiceBlock.MAX_CHARACTERS) {
           throw new ProtocolException("it sent a change of " + value.length() + " characters");
         }
-        known.put(item, new SharedChange(item, hasValue ? value : null, version, author));
+        Terms terms =
+            in.hasRemaining() ? new Terms(line(in), in.getInt(), in.get() != 0) : Terms.NONE;
+        known.put(item, new SharedChange(item, hasValue ? value : null, version, author, terms));
       }
     }
   }

@@ -4,6 +4,7 @@ import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.ChangeVersion;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Item;
+import dev.sluice.sync.SharedChange.Terms;
 import dev.sluice.sync.SharedChanges;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -68,6 +69,13 @@ final class ChangeWriter {
     text(change.author());
     record.writeBoolean(change.value() != null);
     text(Objects.requireNonNullElse(change.value(), ""));
+    // Released versions ignore the rest of a record.
+    Terms terms = change.terms();
+    if (!terms.equals(Terms.NONE)) {
+      text(terms.covers());
+      record.writeInt(terms.keep());
+      record.writeBoolean(terms.setAside());
+    }
   }
 
   private void item(Item item) throws IOException {

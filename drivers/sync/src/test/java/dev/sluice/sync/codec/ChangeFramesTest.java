@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.sync.ChangeSet;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
 import dev.sluice.sync.SharedChanges;
@@ -54,6 +55,20 @@ class ChangeFramesTest {
     send(new SharedChanges(true, set, Map.of(), ""));
     send(SharedChanges.OFF);
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
+  }
+
+  @Test
+  void termsArrive() throws IOException {
+    var terms = new SharedChange.Terms("web1", 2, false);
+    ChangeSet set =
+        ChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", -1, 5);
+    send(new SharedChanges(true, set, Map.of(), ""));
+    send(
+        new SharedChanges(true, set.merged(List.of(set.decisive(DRAIN).setAside())), Map.of(), ""));
+
+    assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray())))
+        .isEqualTo(sent)
+        .doesNotHaveDuplicates();
   }
 
   @Test

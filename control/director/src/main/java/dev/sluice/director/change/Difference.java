@@ -1,0 +1,29 @@
+package dev.sluice.director.change;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.override.OverrideText;
+import dev.sluice.director.override.Overrides;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What other overrides do to the services that they are about.
+ *
+ * @param words a sentence part for each change
+ */
+record Difference(
+    Map<VirtualServer.Key, VirtualServer> before,
+    Map<VirtualServer.Key, VirtualServer> after,
+    List<String> words) {
+  static Difference of(
+      Overrides old, Overrides next, Map<VirtualServer.Key, VirtualServer> file, Instant now) {
+    Map<VirtualServer.Key, VirtualServer> touched = old.touched(file, next);
+    Map<VirtualServer.Key, VirtualServer> before = old.over(touched, now);
+    Map<VirtualServer.Key, VirtualServer> after = next.over(touched, now);
+    var words = new ArrayList<>(OverrideText.differences(before, after));
+    words.addAll(OverrideText.deadlines(old, next, file));
+    return new Difference(before, after, words);
+  }
+}
