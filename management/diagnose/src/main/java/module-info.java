@@ -9,6 +9,7 @@ module dev.sluice.diagnose {
   requires static transitive org.jspecify;
 
   exports dev.sluice.diagnose.firewall;
+  exports dev.sluice.diagnose.machine;
   exports dev.sluice.diagnose.otherdaemons;
   exports dev.sluice.diagnose.splitbrain;
   exports dev.sluice.diagnose.symptom;

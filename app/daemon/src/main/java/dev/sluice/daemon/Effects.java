@@ -61,7 +61,7 @@ final class Effects {
     return switch (effect) {
       case Effect.ApplyTable e -> {
         Input applied = to.plane.apply(e.table());
-        to.core.soon(this::lookForObstacles);
+        lookForObstacles();
         yield applied;
       }
       case Effect.ReadPlacement _ -> new Input.Placement(to.plane.opened().placement());
@@ -77,7 +77,7 @@ final class Effects {
     };
   }
 
-  /** After the turn, so that neither a command nor the peers wait for it. */
+  /** Within the turn: the director reads its queue before it tells VRRP that it is ready. */
   private void lookForObstacles() {
     Plane plane = to.plane.get();
     if (plane != null) {

@@ -7,6 +7,7 @@ import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.SiteReport;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.override.ChangeScope;
@@ -91,6 +92,11 @@ public final class DirectorView {
   /** The pool with this key; null: there is none. */
   public @Nullable ServicePool pool(VirtualServer.Key key) {
     return parts.catalog().pool(key);
+  }
+
+  /** The running configuration, with the addresses of Kubernetes. */
+  public Configuration configuration() {
+    return parts.sources().cluster().configuration();
   }
 
   /** The services of a pool: itself, or the entries of its group. */

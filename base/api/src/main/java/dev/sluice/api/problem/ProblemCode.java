@@ -29,6 +29,14 @@ public enum ProblemCode {
       CRITICAL,
       "IP forwarding is off, so the replies of servers with NAT or full NAT are dropped.",
       "turn forwarding on in a file in /etc/sysctl.d, and run 'sysctl --system'"),
+  LOCAL_ADDRESS_MISSING(
+      CRITICAL,
+      "No interface has a local_address of full NAT, so the servers' replies do not arrive.",
+      "correct local_address, or add the address to static_ipaddress"),
+  GATEWAY_UNREACHABLE(
+      CRITICAL,
+      "The gateway to all servers of a service does not answer, or replies of NAT or full NAT have no working default route.",
+      "fix the gateway or the link to it, or correct the route, also in the saved network configuration"),
   SERVICE_DOWN(
       CRITICAL,
       "A service has no server that takes new clients.",

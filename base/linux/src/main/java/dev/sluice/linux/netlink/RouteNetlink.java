@@ -110,6 +110,17 @@ public final class RouteNetlink implements AutoCloseable {
         "list neighbours");
   }
 
+  /** The entry of one neighbour (Linux 5.0); empty when there is none. */
+  public Optional<Neighbour> neighbour(int ifindex, InetAddress address) {
+    String attempt = "look up the neighbour " + Addresses.text(address);
+    NetlinkWriter _ =
+        neighbourHeader(
+                socket.request(Rtnetlink.GETNEIGH, 0), Addresses.family(address), ifindex, 0, 0)
+            .attribute(Rtnetlink.NDA_DST, address.getAddress());
+    One<Neighbour> found = new One<>(RouteCodec::neighbour);
+    return found.unless(socket.ask(found, attempt), attempt, Errno.ENOENT, Errno.ENODEV);
+  }
+
   /** All routes of all tables, of IPv4 and IPv6. */
   public List<Route> routes() {
     return dump(

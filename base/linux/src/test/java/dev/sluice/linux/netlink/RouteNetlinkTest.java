@@ -264,6 +264,8 @@ class RouteNetlinkTest {
           .singleElement()
           .extracting(Neighbour::mac)
           .isEqualTo(expected);
+      assertThat(netlink.neighbour(index, RIGHT).orElseThrow().mac()).isEqualTo(expected);
+      assertThat(netlink.neighbour(index, InetAddress.ofLiteral("203.0.113.77"))).isEmpty();
     });
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.diagnose.watch;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.diagnose.machine.Obstacles;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.symptom.LinkProbe;
@@ -33,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceWatch {
   private final DirectorView view;
-  private final Consumer<JournalEvent> journal;
   private final Consumer<Input> director;
   private final DroppedAdverts adverts = new DroppedAdverts();
   private final Obstacles obstacles;
@@ -50,7 +50,7 @@ public final class ServiceWatch {
   /**
    * Looks at nothing until {@link #tick}.
    *
-   * @param director gets the servers that send their packets back
+   * @param director gets the servers that send their packets back, and the obstacles
    * @param freed gets a virtual address that another machine claimed and no longer does
    */
   public ServiceWatch(
@@ -60,7 +60,6 @@ public final class ServiceWatch {
       Consumer<Input> director,
       Consumer<InetAddress> freed) {
     this.view = view;
-    this.journal = journal;
     this.director = director;
     this.signs =
         new ClientSymptoms(
@@ -71,7 +70,7 @@ public final class ServiceWatch {
     this.clients = new ClientProblems(view, journal);
     this.obstacles =
         new Obstacles(
-            view::names, service -> ClientProblems.getsClients(view, service), Obstacles::isOn);
+            view, service -> ClientProblems.getsClients(view, service), director, journal);
     this.links = new LinkWatch(core, this::around, freed);
     this.table = new TableWatch(journal);
     this.localPorts = new LocalPortWatch(journal);
@@ -87,7 +86,7 @@ public final class ServiceWatch {
     vips = view.virtualAddresses();
     links.tick(view.inForce(), view.held(), adverts.senders(), now);
     if (plane != null) {
-      lookForObstacles(plane);
+      obstacles.tick(plane, now);
       table.look(plane.tableUse());
       if (localPorts.due()) {
         localPorts.look(plane.localPorts(), view.names());
@@ -99,13 +98,9 @@ public final class ServiceWatch {
     clients.update(signs.standing(), plane, now);
   }
 
-  /**
-   * Reports settings that the plane's table needs and the machine lacks; one that returns, again.
-   */
+  /** Tells the director at once what a new table needs and the machine lacks. */
   public void lookForObstacles(Plane plane) {
-    obstacles
-        .look(view.inForce(), plane.behindFirewall())
-        .forEach(obstacle -> journal.accept(new JournalEvent.PlaneFailed(obstacle.sentence())));
+    obstacles.onTable(plane, System.nanoTime());
   }
 
   /** Another machine with an address of a VRRP instance usually is a second master. */

@@ -2,7 +2,7 @@ package dev.sluice.report.source;
 
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.diagnose.watch.Obstacles;
+import dev.sluice.diagnose.machine.Obstacles;
 import dev.sluice.diagnose.watch.ServiceWatch;
 import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Diagnosis;

@@ -1,0 +1,86 @@
+package dev.sluice.diagnose.machine;
+
+import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.netlink.Link;
+import dev.sluice.linux.netlink.Neighbour;
+import dev.sluice.linux.netlink.Route;
+import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.RuleRequest;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The questions of one check to the kernel. Each may throw a {@link SyscallException}. */
+interface Kernel extends AutoCloseable {
+  List<Link> links();
+
+  Optional<String> sysctl(String name);
+
+  Optional<Route> routeTo(InetAddress address);
+
+  /** Whether a rule may send replies by another route than {@link #routeTo} shows. */
+  boolean hasPolicyRouting();
+
+  /** Whether a neighbor has been asked for its MAC address, and has not answered so far. */
+  boolean isUnresolved(int ifindex, InetAddress neighbour);
+
+  @Override
+  void close();
+
+  /** The kernel of the calling thread's network namespace. */
+  final class Live implements Kernel {
+    /** The tables default, main and local are 253 to 255. */
+    private static final Set<Integer> STANDARD_TABLES = Set.of(253, 254, 255);
+
+    private final RouteNetlink netlink = RouteNetlink.open();
+    private @Nullable List<Link> links;
+
+    @Override
+    public List<Link> links() {
+      if (links == null) {
+        links = netlink.links();
+      }
+      return links;
+    }
+
+    @Override
+    public Optional<String> sysctl(String name) {
+      return Sysctl.read(name);
+    }
+
+    @Override
+    public Optional<Route> routeTo(InetAddress address) {
+      return netlink.routeTo(address);
+    }
+
+    @Override
+    public boolean hasPolicyRouting() {
+      return netlink.rules().stream()
+          .anyMatch(rule ->
+              rule.action() instanceof RuleRequest.Action.Table(int table)
+                  && !STANDARD_TABLES.contains(table));
+    }
+
+    @Override
+    public boolean isUnresolved(int ifindex, InetAddress neighbour) {
+      int state = state(ifindex, neighbour);
+      // A backup sends nothing that would resolve it. A probe would make a static entry dynamic.
+      if (state == 0 || state == Neighbour.STALE || state == Neighbour.FAILED) {
+        netlink.probeNeighbour(ifindex, neighbour);
+        state = state(ifindex, neighbour);
+      }
+      return state == Neighbour.INCOMPLETE || state == Neighbour.FAILED;
+    }
+
+    private int state(int ifindex, InetAddress neighbour) {
+      return netlink.neighbour(ifindex, neighbour).map(Neighbour::state).orElse(0);
+    }
+
+    @Override
+    public void close() {
+      netlink.close();
+    }
+  }
+}

@@ -1,0 +1,254 @@
+package dev.sluice.diagnose.machine;
+
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.DirectorView;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.pool.ServicePool;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the services with the kernel. An obstacle moves addresses, so whatever is in doubt is
+ * none. The services are only searched again when they or the kernel's answers have changed.
+ */
+final class ObstacleSearch {
+  /** Unassigned addresses, whose route is the default route. Nothing is sent to them. */
+  private static final InetAddress ANY_IPV4 = InetAddress.ofLiteral("192.88.99.254");
+
+  private static final InetAddress ANY_IPV6 = InetAddress.ofLiteral("2000::1");
+
+  /** Room in the cache of routes for local addresses, and for servers that have left. */
+  private static final int SPARE_ROUTES = 10_000;
+
+  private final DirectorView view;
+  private final DeadHops dead = new DeadHops();
+  private final StrandedClients stranded = new StrandedClients();
+  private Configuration configuration = Configuration.empty();
+  private MasterRoutes routes = new MasterRoutes(configuration);
+  private boolean started;
+  private Pass last = new Pass(ServiceTable.empty(), false);
+
+  ObstacleSearch(DirectorView view) {
+    this.view = view;
+  }
+
+  /** The services of each obstacle. It is the same object until they are searched again. */
+  Map<Obstacle, List<VirtualServer.Key>> found() {
+    return last.found;
+  }
+
+  /** The services by a firewall mark that no rule sets. */
+  List<VirtualServer.Key> unmarked() {
+    return last.unmarked;
+  }
+
+  /** Whether more than weights have changed, which can wait for the next tick. */
+  boolean hasNewServices() {
+    return !view.inForce().hasSameRoutes(last.table);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
+  void tick(Plane plane, Kernel kernel, long now) {
+    boolean changed = routes.haveChanged(last.evidence.values().stream(), kernel);
+    if (changed) {
+      routes.forgetAbove(0);
+    }
+    changed |=
+        last.forwarding.entrySet().stream()
+            .anyMatch(
+                e -> !e.getValue().equals(ForwardingSettings.read(kernel, e.getKey(), last.ipvs)));
+    changed |= dead.update(last.hops, kernel, now);
+    Set<NextHop> defaults =
+        last.defaults.values().stream().filter(dead::contains).collect(Collectors.toSet());
+    changed |=
+        stranded.update(
+            defaults.isEmpty() || kernel.hasPolicyRouting() ? Set.of() : defaults,
+            plane,
+            client -> routes.lookUp(client, kernel),
+            now);
+    if (changed || view.inForce() != last.table || view.configuration() != configuration) {
+      search(plane, kernel, now);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
+  void search(Plane plane, Kernel kernel, long now) {
+    if (view.configuration() != configuration) {
+      configuration = view.configuration();
+      routes = new MasterRoutes(configuration);
+    }
+    Supplier<Pass> run = () -> new Pass(view.inForce(), plane.behindFirewall()).run(kernel);
+    Pass next = run.get();
+    if (!started && !next.table.services().isEmpty()) {
+      started = true;
+      if (dead.start(next.hops, kernel, now)) {
+        next = run.get();
+      }
+    } else if (!last.found.keySet().containsAll(next.found.keySet())
+        && routes.haveChanged(next.evidence.values().stream(), kernel)) {
+      // A new obstacle must not rest on an outdated route.
+      routes.forgetAbove(0);
+      next = run.get();
+    }
+    routes.forgetAbove(next.serverCount + SPARE_ROUTES);
+    last = next;
+  }
+
+  /** One pass over all services: what it found, and what that depends on. */
+  private final class Pass {
+    final ServiceTable table;
+    final boolean ipvs;
+    final Map<Obstacle, List<VirtualServer.Key>> found = new LinkedHashMap<>();
+    final List<VirtualServer.Key> unmarked = new ArrayList<>();
+
+    /** For each obstacle, an address whose route shows it. */
+    final Map<Obstacle, InetAddress> evidence = new HashMap<>();
+
+    /** The keys of these two say whether it is IPv6. */
+    final Map<Boolean, ForwardingSettings> forwarding = new HashMap<>();
+
+    final Map<Boolean, NextHop> defaults = new HashMap<>();
+    final Set<NextHop> hops = new HashSet<>();
+    long serverCount;
+
+    /** For the entries of groups; filled when it is first needed. */
+    private final Map<VirtualServer.Key, ServicePool> pools = new HashMap<>();
+
+    Pass(ServiceTable table, boolean ipvs) {
+      this.table = table;
+      this.ipvs = ipvs;
+    }
+
+    Pass run(Kernel kernel) {
+      for (ServiceTable.Service service : table.services()) {
+        VirtualServer.Key key = service.key();
+        if (!ipvs && !Obstacles.reached(key, table.rules())) {
+          unmarked.add(key);
+          continue;
+        }
+        List<Real> servers = servers(service);
+        serverCount += servers.size();
+        if (servers.stream().anyMatch(server -> server.method().translates())) {
+          checkForwarding(key, servers, kernel);
+          checkLocalAddresses(key, servers, kernel);
+          checkDefaultRoute(key, kernel);
+        }
+        // A pod's gateway is its node, whose failure says nothing about this machine.
+        if (!view.isFromCluster(key)) {
+          checkGateways(key, servers, kernel);
+        }
+      }
+      return this;
+    }
+
+    /** Those that get new clients; while all are down, those that will. */
+    private List<Real> servers(ServiceTable.Service service) {
+      List<Real> active = service.reals().stream().filter(real -> real.weight() > 0).toList();
+      ServicePool pool = active.isEmpty() ? poolOf(service.key()) : null;
+      return pool == null ? active : pool.configured();
+    }
+
+    private @Nullable ServicePool poolOf(VirtualServer.Key service) {
+      ServicePool own = view.pool(service);
+      if (own == null && pools.isEmpty()) {
+        view.all()
+            .forEach(pool ->
+                view.members(pool.key()).forEach(member -> pools.putIfAbsent(member, pool)));
+      }
+      return own == null ? pools.get(service) : own;
+    }
+
+    /** A reply is routed after its translation, so the service's IP version applies. */
+    private void checkForwarding(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
+      ForwardingSettings settings =
+          forwarding.computeIfAbsent(
+              service.ipv6(), ipv6 -> ForwardingSettings.read(kernel, ipv6, ipvs));
+      if (!settings.dropsAny()) {
+        return;
+      }
+      for (Real server : servers) {
+        InetAddress address = server.key().address();
+        String setting =
+            server.method().translates() ? settings.dropping(routes.cached(address, kernel)) : null;
+        if (setting != null) {
+          add(service, new Obstacle.ForwardingOff(setting), address);
+          return;
+        }
+      }
+    }
+
+    /**
+     * The plane uses the local addresses that are present, so one is enough. One outside our
+     * subnets works without an interface if a router sends it here.
+     */
+    private void checkLocalAddresses(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
+      for (Real server : servers) {
+        List<InetAddress> named = server.fullNat().localAddresses();
+        if (server.method() == ForwardingMethod.FULLNAT
+            && !named.isEmpty()
+            && routes.cached(named.getFirst(), kernel) instanceof NextHop.OnLink(String device)
+            && named.stream().allMatch(a -> routes.cached(a, kernel) instanceof NextHop.OnLink)
+            && !(routes.cached(server.key().address(), kernel) instanceof NextHop.Local)) {
+          add(
+              service,
+              new Obstacle.LocalAddressMissing(named.getFirst(), device),
+              named.getFirst());
+          return;
+        }
+      }
+    }
+
+    private void checkDefaultRoute(VirtualServer.Key service, Kernel kernel) {
+      InetAddress any = service.ipv6() ? ANY_IPV6 : ANY_IPV4;
+      NextHop hop = defaults.computeIfAbsent(service.ipv6(), _ -> routes.cached(any, kernel));
+      hops.add(hop);
+      if (dead.contains(hop) && stranded.has(service)) {
+        add(
+            service,
+            hop instanceof NextHop.Gateway gateway
+                ? new Obstacle.DeadGateway(gateway)
+                : new Obstacle.NoDefaultRoute(service.ipv6()),
+            any);
+      }
+    }
+
+    /** While one server can be reached, the others are a matter for their health checks. */
+    private void checkGateways(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
+      NextHop.Gateway blamed = null;
+      for (Real server : servers) {
+        if (!(routes.cached(server.key().address(), kernel) instanceof NextHop.Gateway gateway)) {
+          return;
+        }
+        hops.add(gateway);
+        if (!dead.contains(gateway)) {
+          return;
+        }
+        blamed = gateway;
+      }
+      if (blamed != null) {
+        add(service, new Obstacle.DeadGateway(blamed), servers.getLast().key().address());
+      }
+    }
+
+    private void add(VirtualServer.Key service, Obstacle obstacle, InetAddress address) {
+      List<VirtualServer.Key> services = found.computeIfAbsent(obstacle, _ -> new ArrayList<>());
+      if (services.isEmpty() || !services.getLast().equals(service)) {
+        services.add(service);
+      }
+      evidence.putIfAbsent(obstacle, address);
+    }
+  }
+}
