@@ -145,7 +145,10 @@ public final class Director {
         parts.otherSites().hear(parts.peers().all());
       }
       case Input.RoutesAnnounced result -> parts.announcements().on(result);
-      case Input.RoutingDaemon router -> parts.announcements().on(router.view());
+      case Input.RoutingDaemon router -> {
+        parts.announcements().on(router.view());
+        parts.waits().on(router.view());
+      }
       case Input.OwnProblems own ->
           problems = PeerProblems.of(own.version(), own.worst(), own.count());
       case Input.CompareServices asked -> parts.drift().on(asked);

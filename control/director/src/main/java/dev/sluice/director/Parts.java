@@ -84,7 +84,7 @@ record Parts(
     var tables = new MaglevTables(catalog, services, addresses, plane, peers, out);
     var sharing = new SharingRules(addresses, services, loader, peers, contest, tables, out);
     var survey = new ServiceSurvey(catalog, services, addresses, plane, peers, out);
-    var waits = new Waits(peers, loader, out);
+    var waits = new Waits(services, peers, loader, out);
     var drains = new Drains(origin, out);
     var kubernetes = new KubernetesRole(sources.cluster(), addresses, peers, seed, out);
     var readiness =

@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <C> a running check, compared by identity
  */
-final class CheckAssignment<C> {
+public final class CheckAssignment<C> {
   /** A checker of a server, and the check that makes its tries. */
-  record ServerCheck<C>(CheckId id, CheckDefinition definition, C check) {}
+  public record ServerCheck<C>(CheckId id, CheckDefinition definition, C check) {}
 
   /** Makes a check that does not run yet. */
   @FunctionalInterface
-  interface Factory<C> {
+  public interface Factory<C> {
     /**
      * A new check.
      *
@@ -43,7 +44,7 @@ final class CheckAssignment<C> {
    * @param reported servers' checks that are new, or another check now: their state is reported
    * @param readers the ids of each check
    */
-  record Change<C>(
+  public record Change<C>(
       CheckAssignment<C> next,
       List<C> fresh,
       List<C> ended,
@@ -60,12 +61,12 @@ final class CheckAssignment<C> {
   }
 
   /** No checks. */
-  static <C> CheckAssignment<C> none() {
+  public static <C> CheckAssignment<C> none() {
     return new CheckAssignment<>(Map.of(), 0);
   }
 
   /** The checks by their definitions. */
-  Map<CheckDefinition, C> checks() {
+  public Map<CheckDefinition, C> checks() {
     return checks;
   }
 
@@ -74,13 +75,25 @@ final class CheckAssignment<C> {
     return services;
   }
 
+  /** The checks that have one of these readers. */
+  public List<C> readBy(Set<CheckId> ids) {
+    return ids.stream()
+        .map(CheckId::service)
+        .distinct()
+        .flatMap(service -> services.getOrDefault(service, List.of()).stream())
+        .filter(check -> ids.contains(check.id()))
+        .map(ServerCheck::check)
+        .distinct()
+        .toList();
+  }
+
   /**
    * Groups checkers by service.
    *
    * @param before the last result; a service that has not changed keeps its list
    * @throws IllegalArgumentException if an id occurs twice
    */
-  static Map<VirtualServer.Key, List<CheckTarget>> byService(
+  public static Map<VirtualServer.Key, List<CheckTarget>> byService(
       List<CheckTarget> desired, Map<VirtualServer.Key, List<CheckTarget>> before) {
     var all = new LinkedHashMap<VirtualServer.Key, List<CheckTarget>>();
     for (int from = 0, to = 0; from < desired.size(); from = to) {
@@ -111,7 +124,7 @@ final class CheckAssignment<C> {
    * The assignment for another result of {@link #byService}. Services that have not changed cost
    * little: in a Kubernetes cluster one of thousands changes all the time.
    */
-  Change<C> next(Map<VirtualServer.Key, List<CheckTarget>> desired, Factory<C> factory) {
+  public Change<C> next(Map<VirtualServer.Key, List<CheckTarget>> desired, Factory<C> factory) {
     var next =
         new Change<C>(
             new CheckAssignment<>(desired, checks.size()),

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param script the server and the user of a script, whose command line does not show them; null:
  *     no script
  */
-record CheckDefinition(Checker checker, @Nullable OfScript script) {
+public record CheckDefinition(Checker checker, @Nullable OfScript script) {
   /** The server that a script checks, and the user that it runs as. */
-  record OfScript(InetSocketAddress server, @Nullable ScriptUser user, boolean groups) {}
+  public record OfScript(InetSocketAddress server, @Nullable ScriptUser user, boolean groups) {}
 
   static CheckDefinition of(CheckTarget target) {
     if (target.checker() instanceof Checker.Misc) {

@@ -122,18 +122,27 @@ public final class CheckEngine implements AutoCloseable {
     tryDownAgain();
   }
 
-  /** The same, and also waits for a try of these checks, which begins without their warmup. */
+  /** The same, and also waits for a try of these checks, as {@link #verify} starts it. */
   public void recheck(Set<CheckId> also, Runnable done) {
-    // In the loop, so that it comes after the apply that has brought these checks.
-    loop.execute(() -> {
-      also.stream()
-          .map(CheckId::service)
-          .distinct()
-          .flatMap(service -> checks.services().getOrDefault(service, List.of()).stream())
-          .filter(check -> also.contains(check.id()))
-          .forEach(check -> check.check().tryDoubted());
+    if (also.isEmpty()) {
       recheck(done);
+      return;
+    }
+    loop.execute(() -> {
+      checks.checks().values().forEach(check -> check.cycle().onReturn());
+      checks.readBy(also).forEach(RunningCheck::verify);
+      tools.doubts().whenSettled(List.of(done));
+      tools.doubts().settle();
     });
+  }
+
+  /**
+   * Runs these checks at once, without their warmup and whatever their verdicts, and reports their
+   * results even if nothing changes. From any thread.
+   */
+  public void verify(Set<CheckId> ids) {
+    // In the loop, so that it comes after the apply that has brought these checks.
+    loop.execute(() -> checks.readBy(ids).forEach(RunningCheck::verify));
   }
 
   /** Tries checks that are down at once, because a possible cause has changed. From any thread. */
@@ -148,8 +157,9 @@ public final class CheckEngine implements AutoCloseable {
         for (Runnable done = rechecks.poll(); done != null; done = rechecks.poll()) {
           callers.add(done);
         }
-        boolean doubted = !callers.isEmpty();
-        checks.checks().values().forEach(check -> check.tryDownAgain(doubted));
+        checks.checks().values().stream()
+            .map(RunningCheck::cycle)
+            .forEach(callers.isEmpty() ? CheckCycle::retry : CheckCycle::onReturn);
         tools.doubts().whenSettled(callers);
         tools.doubts().settle();
       });
@@ -169,7 +179,7 @@ public final class CheckEngine implements AutoCloseable {
     }
     var snapshots = new ArrayList<CheckSnapshot>(of.size());
     for (var check : of) {
-      snapshots.add(check.check().snapshot(check.id()));
+      snapshots.add(check.check().cycle().snapshot(check.id()));
     }
     return snapshots;
   }
@@ -244,13 +254,13 @@ public final class CheckEngine implements AutoCloseable {
           }
         });
     change.ended().forEach(RunningCheck::cancel);
-    change.readers().forEach(RunningCheck::readers);
+    change.readers().forEach((check, ids) -> check.cycle().readers(ids));
     checks = change.next();
     targets = next;
     tools.durations().keepOnly(checks.services().keySet());
     forget();
     change.fresh().forEach(RunningCheck::start);
-    change.reported().forEach(p -> p.check().tell(p.id()));
+    change.reported().forEach(p -> p.check().cycle().report(p.id()));
     int fresh = change.fresh().size();
     applied =
         new Applied(

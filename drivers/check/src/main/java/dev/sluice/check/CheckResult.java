@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param failures failed tries in a row that are still being retried
  * @param outcome the result of the last try; null: there was none yet
  * @param atNanos when, on the scale of {@link System#nanoTime}
+ * @param verifiedNanos when the last check began that reached or confirmed the verdict: a pass of
+ *     all URLs, or a failure with no retry left; {@link #NEVER}: there was none
  */
 public record CheckResult(
     CheckId id,
@@ -26,7 +28,10 @@ public record CheckResult(
     @Nullable Integer dynamicWeight,
     int failures,
     @Nullable CheckOutcome outcome,
-    long atNanos) {
+    long atNanos,
+    long verifiedNanos) {
+  /** Earlier than any time. */
+  public static final long NEVER = Long.MIN_VALUE;
 
   /** The last try in words; empty before the first one. */
   public String evidence() {

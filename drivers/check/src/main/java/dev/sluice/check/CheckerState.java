@@ -107,19 +107,6 @@ public record CheckerState(
     return urlFailed ? CheckPhase.DOWN : CheckPhase.GOING_UP;
   }
 
-  /**
-   * What to do when the servers that count as down are tried again. A script is never cancelled.
-   *
-   * @param trying whether a try is under way
-   */
-  public Recheck recheck(Checker checker, boolean trying) {
-    boolean down = decided && !up;
-    if (!trying) {
-      return down ? Recheck.NOW : Recheck.NONE;
-    }
-    return down && !(checker instanceof Checker.Misc) ? Recheck.RESTART : Recheck.AFTERWARDS;
-  }
-
   /** Handles an event. */
   public Step on(Checker checker, CheckerEvent event, long nowNanos) {
     return switch (event) {

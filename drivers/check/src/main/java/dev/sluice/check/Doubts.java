@@ -8,11 +8,14 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Counts the checks whose verdict may come from a fault on this side, until they have tried again,
  * and calls those who wait for that. The loop's thread only, but for {@link #any}.
  */
-final class Doubts {
+public final class Doubts {
   private static final System.Logger LOG = System.getLogger(Doubts.class.getName());
 
   private final AtomicInteger checks = new AtomicInteger();
   private final List<Runnable> waiting = new ArrayList<>();
+
+  /** Begins without a doubted check. */
+  public Doubts() {}
 
   boolean any() {
     return checks.get() > 0;
@@ -23,12 +26,12 @@ final class Doubts {
   }
 
   /** Runs this in the first {@link #settle} without a doubted check. */
-  void whenSettled(List<Runnable> done) {
+  public void whenSettled(List<Runnable> done) {
     waiting.addAll(done);
   }
 
   /** To be called when the listener has all results so far. */
-  void settle() {
+  public void settle() {
     if (waiting.isEmpty() || any()) {
       return;
     }

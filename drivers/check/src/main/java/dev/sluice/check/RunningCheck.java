@@ -5,42 +5,28 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.loop.EventLoop;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check in the loop: carries out the actions of its {@link CheckerState} and passes the results
- * back to it. It has one or several readers: the servers with exactly this check. Only the loop's
- * thread touches it, but for {@link #snapshot}.
+ * A check in the loop: the timer, the place at the gate and the attempts of a {@link CheckCycle}.
+ * Only the loop's thread touches it.
  */
-final class RunningCheck implements Gate.Waiter {
+final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   private static final System.Logger LOG = System.getLogger(RunningCheck.class.getName());
 
-  /** Tries begin on this grid, so that one turn of the loop begins several. */
-  private static final long GRID_NANOS = 1_000_000;
-
-  /** A check that is changed while its server is out begins within this time. */
-  private static final long SOON_NANOS = 100_000_000;
-
   private final CheckResources tools;
-  private final EventLoop loop;
+
   private final CheckDefinition definition;
   private final Checker checker;
   private final Gate.Target target;
   private final EventLoop.Timer timer;
-  private final boolean changedWhileDown;
-  private boolean changedMeanwhile;
-
-  /** Counted among {@link CheckResources#doubts}. */
-  private boolean doubtful;
+  private final CheckCycle cycle;
 
   /** Whether the last try said nothing about the server, because this machine lacked something. */
   private boolean inconclusive;
 
   private @Nullable Runnable fileChanged;
-  private List<CheckId> readers = List.of();
-  private CheckerState state;
 
   /** The URL to ask when the gate opens; negative: not waiting. */
   private int nextUrl = -1;
@@ -48,22 +34,6 @@ final class RunningCheck implements Gate.Waiter {
   private boolean inside;
   private final TlsSession session;
   private @Nullable Attempt attempt;
-  private long runs;
-  private volatile Standing standing;
-
-  /**
-   * The state of a check that other threads may read.
-   *
-   * @param decidedNanos when the verdict was reached, or the check began
-   */
-  private record Standing(
-      CheckerState state,
-      @Nullable CheckOutcome outcome,
-      long atNanos,
-      long decidedNanos,
-      long runs,
-      long failed,
-      CheckHistory history) {}
 
   /**
    * Creates a check that has not begun.
@@ -77,37 +47,24 @@ final class RunningCheck implements Gate.Waiter {
       Gate.Target target,
       @Nullable RunningCheck before) {
     this.tools = tools;
-    this.loop = tools.loop();
+
     this.definition = definition;
     this.checker = definition.checker();
     this.target = target;
-    this.timer = loop.timer(this::due);
+    this.cycle =
+        new CheckCycle(
+            checker, before == null ? null : before.cycle, this, tools.listener(), tools.doubts());
+    this.timer = tools.loop().timer(cycle::onDue);
     this.session = overTls(checker) ? new TlsSession() : TlsSession.NONE;
-    long now = loop.nowNanos();
-    if (before == null) {
-      state = CheckerState.initial(checker);
-      standing = new Standing(state, null, now, now, 0, 0, CheckHistory.EMPTY);
-    } else {
-      Standing old = before.standing;
-      state = before.state.restarted(checker);
-      standing = new Standing(state, old.outcome, now, old.decidedNanos, 0, 0, old.history);
-    }
-    changedWhileDown = before != null && state.decided() && !state.up();
-    doubt(before != null && before.doubtful && changedWhileDown);
   }
 
   void start() {
-    long warmup = checker.pace().warmup().toNanos();
     if (checker instanceof Checker.FileValue file) {
-      warmup = 0; // nobody is spared by waiting
-      Runnable changed = this::tryAgain;
+      Runnable changed = cycle::tryAgain;
       fileChanged = changed;
       watch(file, changed);
     }
-    if (changedWhileDown) {
-      warmup = Math.min(warmup, SOON_NANOS);
-    }
-    on(new CheckerEvent.Start(warmup <= 0 ? 0 : ThreadLocalRandom.current().nextLong(warmup + 1)));
+    cycle.start(ThreadLocalRandom.current());
   }
 
   private void watch(Checker.FileValue file, Runnable changed) {
@@ -122,83 +79,16 @@ final class RunningCheck implements Gate.Waiter {
     return Path.of(file.file()).toAbsolutePath().normalize();
   }
 
-  /** Tries at once; a try that is under way may have begun too early, so another follows. */
-  private void tryAgain() {
-    if (attempt == null && nextUrl < 0) {
-      timer.at(loop.nowNanos());
-    } else {
-      changedMeanwhile = true;
+  CheckCycle cycle() {
+    return cycle;
+  }
+
+  /** As {@link CheckCycle#verify}; an answer that another check got earlier will not do. */
+  void verify() {
+    if (checker instanceof Checker.Greeting greeting) {
+      tools.shared().expire(greeting.connection());
     }
-  }
-
-  /**
-   * Tries at once if the server counts as down. A try that is under way gives way to the new one:
-   * what it sent may be lost. Where it is a script, or the server's first failure, it goes on, and
-   * another one follows.
-   */
-  void tryDownAgain(boolean doubted) {
-    Recheck step = state.recheck(checker, attempt != null || nextUrl >= 0);
-    if (step != Recheck.NONE) {
-      doubt(doubted || doubtful);
-      if (step == Recheck.RESTART && attempt != null) {
-        cancelAttempt();
-        leave();
-      }
-      tryAgain();
-    }
-  }
-
-  /** Tries at once, whatever the verdict, which is in doubt until then. */
-  void tryDoubted() {
-    doubt(true);
-    tryAgain();
-  }
-
-  private void doubt(boolean now) {
-    if (doubtful != now) {
-      doubtful = now;
-      tools.doubts().add(now ? 1 : -1);
-    }
-  }
-
-  /** Sets the servers that have this check. */
-  void readers(List<CheckId> of) {
-    readers = of;
-  }
-
-  CheckDefinition definition() {
-    return definition;
-  }
-
-  Checker checker() {
-    return checker;
-  }
-
-  /** The state for one of its readers; from any thread. */
-  CheckSnapshot snapshot(CheckId reader) {
-    Standing at = standing;
-    return new CheckSnapshot(
-        result(reader, at, false),
-        at.decidedNanos,
-        at.runs,
-        at.failed,
-        attempt != null, // a moment old, at worst
-        at.history);
-  }
-
-  private CheckResult result(CheckId reader, Standing at, boolean changed) {
-    CheckerState s = at.state;
-    return new CheckResult(
-        reader,
-        checker,
-        s.phase(),
-        s.decided(),
-        s.up(),
-        changed,
-        s.dynamicWeight(),
-        s.failures(),
-        at.outcome,
-        at.atNanos);
+    cycle.verify();
   }
 
   void cancel() {
@@ -206,7 +96,7 @@ final class RunningCheck implements Gate.Waiter {
       tools.files().remove(path(file), fileChanged);
     }
     timer.cancel();
-    doubt(false);
+    cycle.stop();
     if (nextUrl >= 0) {
       nextUrl = -1;
       tools.gate().gone(this);
@@ -224,77 +114,26 @@ final class RunningCheck implements Gate.Waiter {
     }
   }
 
-  /** Reports the state to one reader, without a try. */
-  void tell(CheckId reader) {
-    tools.listener().result(result(reader, standing, false));
+  @Override
+  public long nowNanos() {
+    return System.nanoTime();
   }
 
-  private void due() {
-    on(new CheckerEvent.Due());
+  @Override
+  public void wakeAt(long nanos) {
+    timer.at(nanos);
   }
 
-  private void on(CheckerEvent event) {
-    CheckerState before = state;
-    long now = loop.nowNanos();
-    CheckerState.Step step = state.on(checker, event, now);
-    state = step.state();
-    Standing old = standing;
-    boolean changed = false;
-    long decided = old.decidedNanos;
-    CheckHistory history = old.history;
-    int run = -1;
-    for (CheckerAction action : step.actions()) {
-      switch (action) {
-        case CheckerAction.Wake(long wake) -> {
-          // A script's waits count from its start as it is.
-          boolean keepsPlace =
-              event instanceof CheckerEvent.Passed && !(checker instanceof Checker.Misc);
-          long at =
-              keepsPlace
-                  ? Cadence.next(timer.deadlineNanos(), state.startedNanos(), now, wake)
-                  : wake;
-          timer.at(at <= now ? at : at + Math.floorMod(-at, GRID_NANOS));
-        }
-        case CheckerAction.Verdict verdict -> {
-          changed = true;
-          decided = now;
-          String why = old.outcome == null ? "" : old.outcome.evidence();
-          history = history.with(new CheckHistory.Change(now, verdict.up(), why));
-        }
-        case CheckerAction.Run(int url) -> run = url;
-      }
-    }
-    if (run >= 0) {
-      nextUrl = run;
-      tools.gate().enter(this);
-      return;
-    }
-    standing = new Standing(state, old.outcome, now, decided, old.runs, old.failed, history);
-    // Last, because the timer must survive a listener that throws.
-    if (event instanceof CheckerEvent.Passed || event instanceof CheckerEvent.Failed) {
-      boolean routine =
-          !changed
-              && event instanceof CheckerEvent.Passed
-              && before.samePhase(state)
-              && old.runs > 1;
-      tellAll(changed, routine);
-    }
+  @Override
+  public void run(int url) {
+    nextUrl = url;
+    tools.gate().enter(this);
   }
 
-  private void tellAll(boolean changed, boolean routine) {
-    for (CheckId reader : readers) {
-      CheckResult result = result(reader, standing, changed);
-      try {
-        if (routine) {
-          tools.listener().routine(result);
-        } else {
-          tools.listener().result(result);
-        }
-      } catch (RuntimeException | Error e) {
-        // The other readers still get the result, and the next check may pass the gate.
-        LOG.log(System.Logger.Level.ERROR, "the result of " + reader + " was not taken in", e);
-      }
-    }
+  @Override
+  public void abort() {
+    cancelAttempt();
+    leave();
   }
 
   @Override
@@ -325,10 +164,11 @@ final class RunningCheck implements Gate.Waiter {
     int url = nextUrl;
     nextUrl = -1;
     inside = true;
+    cycle.onBegun();
     tools.began(System.nanoTime() - timer.deadlineNanos());
     Attempt next;
     try {
-      next = AttemptFactory.of(tools, definition, session, url, (int) runs);
+      next = AttemptFactory.of(tools, definition, session, url, (int) cycle.runs());
     } catch (RuntimeException | Error e) {
       ended(Attempt.End.broken(e, 0));
       return;
@@ -347,19 +187,13 @@ final class RunningCheck implements Gate.Waiter {
   private void ended(Attempt.End end) {
     attempt = null;
     if (end instanceof Attempt.End.Exhausted(String reason)) {
-      nextUrl = state.url();
+      nextUrl = cycle.onRequeued();
       inside = false;
       tools.gate().exhausted(this, reason);
       return;
     }
     try {
       judge(end);
-      if (changedMeanwhile) {
-        changedMeanwhile = false;
-        timer.at(loop.nowNanos());
-      } else {
-        doubt(false);
-      }
     } finally {
       leave();
       tools.doubts().settle();
@@ -370,28 +204,14 @@ final class RunningCheck implements Gate.Waiter {
     switch (end) {
       case Attempt.End.Judged(CheckOutcome result) -> {
         inconclusive = false;
-        runs++;
-        Standing old = standing;
-        boolean same = old.outcome != null && old.outcome.passed() == result.passed();
-        standing =
-            new Standing(
-                old.state,
-                result,
-                old.atNanos,
-                old.decidedNanos,
-                runs,
-                result.passed() ? old.failed : old.failed + 1,
-                old.history.tried(same));
+
         if (!result.passed()) {
           session.forget();
         }
-        for (CheckId reader : readers) {
+        for (CheckId reader : cycle.readers()) {
           tools.durations().add(reader.service(), result.totalNanos());
         }
-        on(
-            result.passed()
-                ? new CheckerEvent.Passed(result.dynamicWeight())
-                : new CheckerEvent.Failed());
+        cycle.onEnded(result);
       }
       case Attempt.End.Inconclusive(String reason) -> {
         if (!inconclusive) {
@@ -400,11 +220,10 @@ final class RunningCheck implements Gate.Waiter {
               System.Logger.Level.WARNING,
               "cannot run {0} for {1}; keeping the last result: {2}",
               checker.getClass().getSimpleName(),
-              readers,
+              cycle.readers(),
               reason);
         }
-        timer.at(
-            loop.nowNanos() + Math.max(1_000_000, checker.pace().delayBeforeRetry().toNanos()));
+        cycle.onInconclusive();
       }
       case Attempt.End.Exhausted(String reason) ->
           throw new IllegalStateException("queued for a file descriptor: " + reason);

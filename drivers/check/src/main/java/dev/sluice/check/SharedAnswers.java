@@ -51,6 +51,14 @@ final class SharedAnswers {
         to.tells());
   }
 
+  /** Has the next try to a server ask it again. */
+  void expire(Checker.Connection to) {
+    Visit visit = visits.get(place(to));
+    if (visit != null) {
+      visit.good = null;
+    }
+  }
+
   /** Forgets servers that nobody has asked for a while. */
   void forget() {
     long now = System.nanoTime();

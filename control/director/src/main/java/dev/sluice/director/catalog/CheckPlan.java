@@ -154,9 +154,10 @@ final class CheckPlan {
     if (pool == null || targets == null) {
       return;
     }
+    Set<RealKey> waiting = pool.waiting();
     Set<RealKey> down =
         pool.status().reals().stream()
-            .filter(server -> !server.alive())
+            .filter(server -> !server.alive() || waiting.contains(server.key()))
             .map(PoolStatus.Real::key)
             .collect(Collectors.toSet());
     targets.checks().stream()
@@ -167,17 +168,23 @@ final class CheckPlan {
 
   /** Has the servers that are only presumed alive tried at once, without their warmup. */
   void tryPresumed() {
+    verify(
+        catalog.all().stream()
+            .collect(Collectors.toMap(ServicePool::key, pool -> Set.copyOf(pool.presumed()))));
+  }
+
+  /** Starts the checks of some servers of some pools at once. */
+  void verify(Map<VirtualServer.Key, Set<RealKey>> byService) {
     Set<CheckId> due = new HashSet<>();
-    for (ServicePool pool : catalog.all()) {
-      Set<RealKey> presumed = Set.copyOf(pool.presumed());
-      Targets targets = byPool.get(pool.key());
-      if (targets != null && !presumed.isEmpty() && !suspended.contains(pool.key())) {
+    byService.forEach((pool, servers) -> {
+      Targets targets = byPool.get(pool);
+      if (targets != null && !servers.isEmpty() && !suspended.contains(pool)) {
         targets.checks().stream()
             .map(CheckTarget::id)
-            .filter(id -> presumed.contains(new RealKey(id.address(), id.port())))
+            .filter(id -> servers.contains(new RealKey(id.address(), id.port())))
             .forEach(due::add);
       }
-    }
+    });
     if (!due.isEmpty()) {
       out.add(new Effect.Recheck(0, due));
     }

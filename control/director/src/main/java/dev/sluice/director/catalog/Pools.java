@@ -16,12 +16,15 @@ import dev.sluice.lvs.pool.ServicePool;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A pool for each virtual server: each verdict goes to its pool. */
@@ -34,6 +37,11 @@ final class Pools {
   /** Pools with a server in slow start. */
   private final Set<VirtualServer.Key> growing = new LinkedHashSet<>();
 
+  /** The servers that have begun to wait for a check, which has yet to be started. */
+  private final Map<VirtualServer.Key, Set<RealKey>> toVerify = new HashMap<>();
+
+  private final BiFunction<ServicePool, VirtualServer, PoolInput> reconfiguration;
+
   private List<Net> drainedSites = List.of();
 
   private final Runnable changed;
@@ -44,8 +52,14 @@ final class Pools {
    *
    * @param changed runs when a pool has changed
    * @param needsTable runs when the plane's table may have to follow
+   * @param reconfiguration makes the input that gives a pool another configuration
    */
-  Pools(Outbox out, Runnable changed, Runnable needsTable) {
+  Pools(
+      Outbox out,
+      Runnable changed,
+      Runnable needsTable,
+      BiFunction<ServicePool, VirtualServer, PoolInput> reconfiguration) {
+    this.reconfiguration = reconfiguration;
     this.out = out;
     this.changed = changed;
     this.needsTable = needsTable;
@@ -73,7 +87,7 @@ final class Pools {
         continue;
       }
       pools.putLast(vs.key(), pool);
-      if (reconfigure(pool, vs, plan, now)) {
+      if (reconfigure(pool, vs, now)) {
         others.add(vs.key());
       }
     }
@@ -81,20 +95,20 @@ final class Pools {
   }
 
   /** Applies some pools of a plan that are there already, and returns the changed ones. */
-  List<VirtualServer.Key> reconfigure(List<VirtualServer> some, ServicePlan plan, long now) {
+  List<VirtualServer.Key> reconfigure(List<VirtualServer> some, long now) {
     List<VirtualServer.Key> others = new ArrayList<>();
     for (VirtualServer vs : some) {
-      if (reconfigure(Objects.requireNonNull(pools.get(vs.key())), vs, plan, now)) {
+      if (reconfigure(Objects.requireNonNull(pools.get(vs.key())), vs, now)) {
         others.add(vs.key());
       }
     }
     return others;
   }
 
-  private boolean reconfigure(ServicePool pool, VirtualServer vs, ServicePlan plan, long now) {
+  private boolean reconfigure(ServicePool pool, VirtualServer vs, long now) {
     boolean differs = !pool.config().equals(vs);
     if (differs) {
-      step(vs.key(), new PoolInput.Reconfigured(vs, plan.announceInitial()), now);
+      step(vs.key(), reconfiguration.apply(pool, vs), now);
     }
     return differs;
   }
@@ -111,7 +125,7 @@ final class Pools {
   }
 
   /** Takes the state of a check. */
-  void on(CheckResult result) {
+  void on(CheckResult result, long returnedNanos) {
     CheckId id = result.id();
     step(
         id.service(),
@@ -123,7 +137,9 @@ final class Pools {
             result.up(),
             result.turning(),
             result.dynamicWeight(),
-            result.evidence()),
+            result.evidence(),
+            result.verifiedNanos(),
+            returnedNanos),
         result.atNanos());
   }
 
@@ -148,7 +164,14 @@ final class Pools {
     }
   }
 
-  private void step(VirtualServer.Key key, PoolInput input, long now) {
+  /** The servers that have begun to wait for a check since the last call. */
+  Map<VirtualServer.Key, Set<RealKey>> takeToVerify() {
+    var taken = Map.copyOf(toVerify);
+    toVerify.clear();
+    return taken;
+  }
+
+  void step(VirtualServer.Key key, PoolInput input, long now) {
     ServicePool pool = pools.get(key);
     if (pool == null) {
       return;
@@ -163,11 +186,26 @@ final class Pools {
     step.events()
         .forEach(event -> out.event(new JournalEvent.Pool(event, names(event, pool, step.pool()))));
     boolean differs = step.pool() != pool;
-    if (!step.events().isEmpty() || (differs && input instanceof PoolInput.Tick)) {
+    boolean waitingChanged = differs && followWaiting(pool, step.pool());
+    if (waitingChanged
+        || !step.events().isEmpty()
+        || (differs && input instanceof PoolInput.Tick)) {
       needsTable.run();
     } else if (differs) {
       changed.run();
     }
+  }
+
+  /** Returns whether other servers wait for a check than before. */
+  private boolean followWaiting(ServicePool before, ServicePool after) {
+    Set<RealKey> was = before.waiting();
+    Set<RealKey> is = after.waiting();
+    for (RealKey server : is) {
+      if (!was.contains(server)) {
+        toVerify.computeIfAbsent(after.key(), _ -> new HashSet<>()).add(server);
+      }
+    }
+    return !was.equals(is);
   }
 
   /** A server that was just removed has its name only in the earlier pool. */

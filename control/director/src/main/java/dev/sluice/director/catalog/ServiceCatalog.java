@@ -10,6 +10,7 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolInput;
 import dev.sluice.lvs.pool.ServicePool;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,6 +30,10 @@ public final class ServiceCatalog {
   private final PassiveChecks passive;
   private final Pools pools;
   private ServicePlan plan = ServicePlan.of(Configuration.empty(), false, false);
+
+  /** The plan without the runtime overrides, when the pools last followed it. */
+  private ServicePlan written = plan;
+
   private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
   private long changes;
@@ -41,11 +46,17 @@ public final class ServiceCatalog {
     this.addresses = addresses;
     this.loader = loader;
     this.passive = new PassiveChecks(out::event);
-    this.pools = new Pools(out, () -> changes++, () -> tableChanges++);
+    this.pools = new Pools(out, () -> changes++, () -> tableChanges++, this::reconfiguration);
   }
 
   /** Runs the plan of the sources; unchanged pools keep their state. Returns the others. */
   List<VirtualServer.Key> apply(long now) {
+    List<VirtualServer.Key> changed = applyToPools(now);
+    written = sources.withoutOverrides();
+    return changed;
+  }
+
+  private List<VirtualServer.Key> applyToPools(long now) {
     ServicePlan before = plan;
     plan = sources.plan();
     List<VirtualServer> changed = plan.changedSince(before);
@@ -53,10 +64,31 @@ public final class ServiceCatalog {
         && changed.stream()
             .allMatch(vs ->
                 vs.pool().equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
-      return pools.reconfigure(changed, plan, now);
+      return pools.reconfigure(changed, now);
     }
     passive.configure(plan.pools().values(), plan.groups());
     return pools.apply(plan, now);
+  }
+
+  /** A new server is an operator's, unless the file or a discovery has just brought it. */
+  private PoolInput reconfiguration(ServicePool pool, VirtualServer next) {
+    Set<RealKey> added = servers(next);
+    pool.servers().forEach(added::remove);
+    if (!added.isEmpty()) {
+      Set<RealKey> brought = servers(sources.withoutOverrides().pools().get(next.key()));
+      brought.removeAll(servers(written.pools().get(next.key())));
+      added.removeAll(brought);
+    }
+    return new PoolInput.Reconfigured(
+        next, plan.announceInitial(), !addresses.suspendsChecks(next), added);
+  }
+
+  private static Set<RealKey> servers(@Nullable VirtualServer service) {
+    Set<RealKey> keys = new HashSet<>();
+    if (service != null) {
+      service.realServers().forEach(real -> keys.add(new RealKey(real.address(), real.port())));
+    }
+    return keys;
   }
 
   Pools pools() {

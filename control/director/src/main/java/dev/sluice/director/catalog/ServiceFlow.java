@@ -43,6 +43,7 @@ public final class ServiceFlow {
   private final Outbox out;
   private final CheckPlan checks;
   private final UnusableServers unusable;
+  private final MasterVerdicts verdicts;
 
   private ServiceTable inForce = ServiceTable.empty();
   private TableResult result = TableResult.FINE;
@@ -61,6 +62,7 @@ public final class ServiceFlow {
   private long hostChanges;
   private long poolChanges;
   private long tableChanges;
+  private long roundNanos;
   private long tableBegun;
   private long restUntil;
   private long version;
@@ -80,6 +82,7 @@ public final class ServiceFlow {
     this.out = out;
     this.checks = new CheckPlan(catalog, addresses, out);
     this.unusable = new UnusableServers(sources, catalog, loader, out);
+    this.verdicts = new MasterVerdicts(catalog, addresses);
   }
 
   // --- facts
@@ -110,17 +113,40 @@ public final class ServiceFlow {
   public void on(CheckResult checked) {
     if (checks.counts(checked)) {
       checks.logFailure(checked);
-      catalog.pools().on(checked);
+      catalog.pools().on(checked, verdicts.returnedNanos());
     }
+  }
+
+  /**
+   * This director may have been cut off until now.
+   *
+   * @param woke its process stood still
+   */
+  public void onReturn(boolean woke, Moment now) {
+    verdicts.onReturn(woke, now.nanos());
   }
 
   /** Whether a server has not been checked since this director returned. */
   public boolean wantsVerdicts() {
-    return false;
+    return verdicts.areWanted();
   }
 
   /** Takes the master's verdicts on such servers. */
-  public void adoptVerdicts(List<ServiceHealth.Service> ofMaster) {}
+  public void adoptVerdicts(List<ServiceHealth.Service> ofMaster) {
+    long before = catalog.tableChanges();
+    verdicts.adopt(ofMaster, roundNanos);
+    if (catalog.tableChanges() != before) {
+      hurry();
+      verifyWaiting();
+    }
+  }
+
+  /** Not before the checks follow the plan: those of a new server do not run yet. */
+  private void verifyWaiting() {
+    if (followUp == null) {
+      checks.verify(catalog.pools().takeToVerify());
+    }
+  }
 
   /** Takes the networks of the other sites that are drained. */
   public void drainedSites(List<Net> networks, Moment now) {
@@ -191,6 +217,7 @@ public final class ServiceFlow {
 
   /** Gives the pools a new plan. */
   public void applyPlan(Moment now) {
+    roundNanos = now.nanos();
     if (!planChanged) {
       return;
     }
@@ -198,6 +225,9 @@ public final class ServiceFlow {
     ServiceGroups before = catalog.plan().groups();
     Set<VirtualServer.Key> changed = new LinkedHashSet<>(catalog.apply(now.nanos()));
     unusable.judge(changed);
+    if (verdicts.returnedNanos() == CheckResult.NEVER) {
+      onReturn(false, now);
+    }
     if (reloaded) {
       reloaded = false;
       addresses.reread();
@@ -229,6 +259,7 @@ public final class ServiceFlow {
       unusable.judge(followUp);
       followUp = null;
       followUpDue = false;
+      verifyWaiting();
     }
     unusable.reconcile(now.nanos());
   }

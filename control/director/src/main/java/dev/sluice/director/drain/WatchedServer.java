@@ -121,7 +121,7 @@ final class WatchedServer {
     if (state.state() == RealState.GOING_DOWN) {
       return "is failing its check" + evidence;
     }
-    if (checked && (!confirmed || state.state() == RealState.UNCHECKED || !state.alive())) {
+    if (checked && (state.state() == RealState.UNCHECKED || !state.alive())) {
       return "has not passed a check yet";
     }
     if (silent) {

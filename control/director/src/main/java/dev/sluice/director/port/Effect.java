@@ -87,9 +87,9 @@ public sealed interface Effect {
   /**
    * The same, because their verdicts are in doubt; {@link Input.Rechecked} follows.
    *
-   * @param number 0 or less: no hold waits for it
-   * @param resumed checks that are tried whatever their state: they were suspended, or have no
-   *     verdict yet
+   * @param number 0 or less: only {@code resumed} are tried, and no input follows
+   * @param resumed checks that are tried whatever their state: they were suspended, have no verdict
+   *     yet, or their server waits for them
    */
   record Recheck(long number, Set<CheckId> resumed) implements Effect {}
 

@@ -1,6 +1,8 @@
 package dev.sluice.director.readiness;
 
+import dev.sluice.announce.router.RouterView;
 import dev.sluice.check.CheckId;
+import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
@@ -19,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The holds that concern the whole director and end after {@code sync_wait}. */
 public final class Waits {
@@ -28,6 +31,10 @@ public final class Waits {
    */
   public static final Duration RELEARNING = Duration.ofSeconds(35);
 
+  /** The director runs each second. After a pause this long, its process has stood still. */
+  private static final long ASLEEP_NANOS = 5 * Moment.SECOND;
+
+  private final ServiceFlow services;
   private final Peers peers;
   private final PlaneLoader loader;
   private final Outbox out;
@@ -45,6 +52,8 @@ public final class Waits {
   private VrrpStatus instances = VrrpStatus.NONE;
   private Set<InetAddress> inStep = Set.of();
   private boolean cutOff;
+  private Set<String> sessionsDown = Set.of();
+  private long asleepAt = Moment.NEVER;
   private boolean retry;
   private boolean doubt;
   private long rechecks;
@@ -55,7 +64,8 @@ public final class Waits {
   private long resumedIn;
 
   /** Begins without a hold. */
-  public Waits(Peers peers, PlaneLoader loader, Outbox out) {
+  public Waits(ServiceFlow services, Peers peers, PlaneLoader loader, Outbox out) {
+    this.services = services;
     this.peers = peers;
     this.loader = loader;
     this.out = out;
@@ -101,9 +111,23 @@ public final class Waits {
     inStep = now;
   }
 
+  /** The same when a routing session comes up. */
+  public void on(RouterView router) {
+    if (router.answers()) {
+      doubt |=
+          router.sessions().stream()
+              .anyMatch(s -> s.established() && sessionsDown.contains(s.name()));
+      sessionsDown =
+          router.sessions().stream()
+              .filter(s -> !s.established())
+              .map(RouterView.Session::name)
+              .collect(Collectors.toSet());
+    }
+  }
+
   /** The same for servers that count as down only because their checks were suspended. */
   public void onResumed(Set<CheckId> checks) {
-    doubt |= resumed.addAll(checks);
+    resumed.addAll(checks);
   }
 
   /** Whether such servers are being tried. Their clients are here already. */
@@ -122,7 +146,12 @@ public final class Waits {
    * @param lacksChanges whether the shared changes of the peers are not known yet
    */
   public void reconcile(boolean lacksChanges, Moment now) {
-    if (doubt) {
+    boolean woke = now.nanos() >= asleepAt;
+    asleepAt = now.nanos() + ASLEEP_NANOS;
+    if (doubt || woke) {
+      services.onReturn(woke, now);
+    }
+    if (doubt || woke || !resumed.isEmpty()) {
       out.add(new Effect.Recheck(++rechecks, Set.copyOf(resumed)));
       resumedIn = resumed.isEmpty() ? resumedIn : rechecks;
       resumed.clear();

@@ -219,6 +219,7 @@ public final class TestDirector {
             null,
             up ? 0 : 1,
             new CheckOutcome(up, null, up ? "connected" : "refused", 0, 0, 0),
+            atNanos,
             atNanos));
   }
 

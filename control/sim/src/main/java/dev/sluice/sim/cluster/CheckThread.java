@@ -1,75 +1,85 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.check.CheckAssignment;
+import dev.sluice.check.CheckCycle;
+import dev.sluice.check.CheckDefinition;
 import dev.sluice.check.CheckId;
+import dev.sluice.check.CheckListener;
 import dev.sluice.check.CheckOutcome;
-import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
-import dev.sluice.check.CheckerAction;
-import dev.sluice.check.CheckerEvent;
-import dev.sluice.check.CheckerState;
-import dev.sluice.check.Recheck;
+import dev.sluice.check.Doubts;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.director.port.Input;
+import java.net.InetAddress;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the real {@link CheckerState}s. A try passes if the server answers, or else times out. */
-final class CheckThread {
-  /** A check that is changed while its server is down begins within this time. */
-  private static final long SOON_NANOS = 100 * Scheduler.MILLI;
+/** Runs the real {@link CheckCycle}s. A try passes if the server answers, or else times out. */
+final class CheckThread implements CheckListener {
 
   private static final CheckOutcome PASSED = new CheckOutcome(true, null, "answers", -1, -1, 0);
   private static final CheckOutcome FAILED = new CheckOutcome(false, null, "timed out", -1, -1, 0);
-  private static final CheckerEvent DUE = new CheckerEvent.Due();
 
   final SimulatedThread thread;
   private final Daemon daemon;
   private final Machine machine;
-  private final List<Long> rechecks = new ArrayList<>();
-  private Map<CheckId, Check> checks = Map.of();
+  private final Doubts doubts = new Doubts();
+  private CheckAssignment<Check> assigned = CheckAssignment.none();
+
+  /** In the order of their start, which a seed repeats. */
+  private final Set<Check> checks = new LinkedHashSet<>();
 
   CheckThread(Daemon daemon, Machine machine) {
     this.daemon = daemon;
     this.machine = machine;
-    this.thread = new SimulatedThread(machine.cluster, machine.random.split(), this::endRechecks);
+    this.thread = new SimulatedThread(machine.cluster, machine.random.split(), doubts::settle);
   }
 
   void apply(List<CheckTarget> targets) {
     thread.post(() -> {
-      Map<CheckId, Check> next = new LinkedHashMap<>();
-      for (CheckTarget target : targets) {
-        Check before = checks.get(target.id());
-        boolean same = before != null && before.checker.equals(target.checker());
-        next.put(target.id(), same ? before : new Check(target, before));
+      CheckAssignment.Change<Check> change =
+          assigned.next(CheckAssignment.byService(targets, Map.of()), Check::new);
+      assigned = change.next();
+      for (Check check : change.ended()) {
+        check.cycle.stop();
+        checks.remove(check);
       }
-      checks.forEach((id, check) -> check.ended = next.get(id) != check);
-      checks = next;
+      checks.addAll(change.fresh());
+      change.readers().forEach((check, ids) -> check.cycle.readers(ids));
+      change.fresh().forEach(check -> check.cycle.start(machine.random));
+      change.reported().forEach(reader -> reader.check().cycle.report(reader.id()));
     });
   }
 
   void retry() {
-    thread.post(() -> checks.values().forEach(check -> check.tryAgain(false)));
+    thread.post(() -> checks.forEach(check -> check.cycle.retry()));
   }
 
-  void recheck(long number, Set<CheckId> resumed) {
+  void recheck(long number, Set<CheckId> ids) {
     thread.post(() -> {
-      checks.values().forEach(check -> check.tryAgain(true));
-      checks.values().stream().filter(c -> resumed.contains(c.id)).forEach(Check::tryDoubted);
-      rechecks.add(number);
+      checks.stream()
+          .filter(Set.copyOf(assigned.readBy(ids))::contains)
+          .forEach(check -> check.cycle.verify());
+      if (number > 0) {
+        checks.forEach(check -> check.cycle.onReturn());
+        doubts.whenSettled(List.of(() -> daemon.director.send(new Input.Rechecked(number))));
+      }
     });
   }
 
-  private void endRechecks() {
-    if (!rechecks.isEmpty() && checks.values().stream().noneMatch(check -> check.doubted)) {
-      rechecks.forEach(number -> daemon.director.send(new Input.Rechecked(number)));
-      rechecks.clear();
-    }
+  @Override
+  public void result(CheckResult result) {
+    daemon.director.send(new Input.Checked(result));
+  }
+
+  @Override
+  public void routine(CheckResult result) {
+    // As in the daemon, the director does not get these.
   }
 
   private static long timeoutNanos(Checker checker) {
@@ -88,116 +98,64 @@ final class CheckThread {
     return Math.max(Scheduler.MILLI, timeout.toNanos());
   }
 
-  private final class Check {
-    private final CheckId id;
+  private final class Check implements CheckCycle.Driver {
     private final Checker checker;
+    private final CheckCycle cycle;
     private final Scheduler.Timer timer = thread.timer(this::onTimer);
-    private CheckerState state;
 
     /** The result of the try that is under way; null: there is none. */
     private @Nullable CheckOutcome attempt;
 
     private long due;
-    private boolean again;
-    private boolean doubted;
-    private boolean ended;
 
-    Check(CheckTarget target, @Nullable Check before) {
-      id = target.id();
-      checker = target.checker();
-      state = before == null ? CheckerState.initial(checker) : before.state.restarted(checker);
-      long warmup = checker instanceof Checker.FileValue ? 0 : checker.pace().warmup().toNanos();
-      if (before != null && state.decided() && !state.up()) {
-        warmup = Math.min(warmup, SOON_NANOS);
-        doubted = before.doubted;
-      }
-      on(new CheckerEvent.Start(machine.random.nextLong(warmup + 1)));
-      report(false, null);
+    Check(CheckDefinition definition, @Nullable Check before) {
+      checker = definition.checker();
+      cycle =
+          new CheckCycle(
+              checker, before == null ? null : before.cycle, this, CheckThread.this, doubts);
     }
 
-    void tryAgain(boolean doubts) {
-      Recheck step = state.recheck(checker, attempt != null);
-      doubted |= doubts && step != Recheck.NONE;
-      again |= step == Recheck.AFTERWARDS;
-      if (step == Recheck.NOW || step == Recheck.RESTART) {
-        attempt = null;
-        wakeAt(machine.cluster.now());
-      }
+    @Override
+    public long nowNanos() {
+      return machine.clock.nanos();
     }
 
-    void tryDoubted() {
-      doubted = true;
-      if (attempt == null) {
-        wakeAt(machine.cluster.now());
-      }
+    @Override
+    public void wakeAt(long nanos) {
+      setTimer(Math.max(machine.cluster.now(), machine.clock.when(nanos)));
     }
 
-    private void wakeAt(long trueNanos) {
+    @Override
+    public void run(int url) {
+      cycle.onBegun();
+      Cluster cluster = machine.cluster;
+      InetAddress server = cycle.readers().getFirst().address();
+      boolean passes = checker instanceof Checker.FileValue || cluster.answers(machine, server);
+      attempt = passes ? PASSED : FAILED;
+      setTimer(cluster.now() + (passes ? cluster.answerNanos(server) : timeoutNanos(checker)));
+    }
+
+    @Override
+    public void abort() {
+      attempt = null;
+    }
+
+    private void setTimer(long trueNanos) {
       due = trueNanos;
       timer.set(trueNanos);
     }
 
     private void onTimer() {
-      if (ended || machine.cluster.now() < due) {
+      if (!checks.contains(this) || machine.cluster.now() < due) {
         return;
       }
       CheckOutcome outcome = attempt;
-      if (outcome == null) {
-        on(DUE);
-        return;
-      }
       attempt = null;
-      CheckPhase before = state.phase();
-      boolean changed =
-          on(outcome.passed() ? new CheckerEvent.Passed(null) : new CheckerEvent.Failed());
-      if (changed || !outcome.passed() || state.phase() != before) {
-        report(changed, outcome);
-      }
-      if (again) {
-        again = false;
-        wakeAt(machine.cluster.now());
+      if (outcome == null) {
+        cycle.onDue();
       } else {
-        doubted = false;
+        cycle.onEnded(outcome);
       }
-    }
-
-    /** Returns whether there is a new verdict. */
-    private boolean on(CheckerEvent event) {
-      CheckerState.Step step = state.on(checker, event, machine.clock.nanos());
-      state = step.state();
-      boolean verdict = false;
-      for (CheckerAction action : step.actions()) {
-        switch (action) {
-          case CheckerAction.Wake(long nanos) -> wakeAt(machine.clock.when(nanos));
-          case CheckerAction.Run _ -> begin();
-          case CheckerAction.Verdict _ -> verdict = true;
-        }
-      }
-      return verdict;
-    }
-
-    private void begin() {
-      Cluster cluster = machine.cluster;
-      boolean passes =
-          checker instanceof Checker.FileValue || cluster.answers(machine, id.address());
-      attempt = passes ? PASSED : FAILED;
-      wakeAt(cluster.now() + (passes ? cluster.answerNanos(id.address()) : timeoutNanos(checker)));
-    }
-
-    private void report(boolean changed, @Nullable CheckOutcome outcome) {
-      daemon.director.send(
-          new Input.Checked(
-              new CheckResult(
-                  id,
-                  checker,
-                  state.phase(),
-                  state.decided(),
-                  state.up(),
-                  changed,
-                  null,
-                  state.failures(),
-                  outcome,
-                  machine.clock.nanos())));
     }
   }
 }

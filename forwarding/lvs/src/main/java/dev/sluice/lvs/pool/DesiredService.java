@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A server that is not alive is absent, or there with weight 0 and as lost under {@code
  * inhibit_on_failure}. While the sorry server is in, that holds for every real server. One that an
- * operator has taken out stays with weight 0, whatever its checks say.
+ * operator has taken out stays with weight 0, whatever its checks say, and so does one on
+ * probation.
  */
 final class DesiredService {
   private DesiredService() {}
@@ -39,7 +40,7 @@ final class DesiredService {
     RealKey sorryKey = Quorum.sorryServer(config);
     boolean sorryPlaced = false;
     int scale = scale(members);
-    boolean drained = members.stream().anyMatch(m -> m.config().admin() != null);
+    boolean drained = members.stream().anyMatch(m -> m.config().admin() != null || m.waiting());
     for (Member m : members) {
       boolean isSorry = m.key().equals(sorryKey);
       // A sorry server that is also one of the real servers has one entry, which stays.
@@ -87,7 +88,7 @@ final class DesiredService {
     if (admin != null && m.unusable() == null) {
       return real(m, 0).as(admin == AdminState.ENDED ? Lost.ENDED : Lost.DRAINED);
     }
-    if (m.returning() && !quorum.failOpen()) {
+    if (m.waiting() && m.unusable() == null) {
       return real(m, 0).as(Lost.DRAINED);
     }
     if (reserve && m.alive()) {

@@ -6,6 +6,7 @@ import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.Check.Said;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param risenNanos when it last came back after a failure
  * @param tenths the part of its weight that it has: below 10 while it starts slowly
  * @param unusable why no packet can reach it, whatever its checks say; null: they can
+ * @param probation null: it waits for no check
  */
 record Member(
     RealKey key,
@@ -30,7 +32,8 @@ record Member(
     long sinceNanos,
     long risenNanos,
     int tenths,
-    @Nullable Diagnosis unusable) {
+    @Nullable Diagnosis unusable,
+    @Nullable Probation probation) {
   /** The whole weight. */
   static final int WHOLE = 10;
 
@@ -42,60 +45,27 @@ record Member(
   }
 
   /**
-   * The state of one checker.
+   * A server keeps its connections and gets no new ones, until each of its checkers has ended a
+   * check that began at this time or later.
    *
-   * @param held alpha and no verdict yet: counts as down
-   * @param resumed it began when maintenance ended
-   * @param last null: never heard of
+   * @param adopted it is down on the master; else an operator has brought it in
    */
-  record Check(Checker checker, boolean held, boolean resumed, @Nullable Said last) {
-    boolean decided() {
-      return last != null && last.decided();
-    }
-
-    boolean up() {
-      if (last == null || !last.decided()) {
-        return !held;
-      }
-      return last.up();
-    }
-
-    boolean turning() {
-      return last != null && last.turning();
-    }
-  }
-
-  /** The part of a {@link PoolInput.Verdict} that is kept. */
-  record Said(
-      boolean decided,
-      boolean up,
-      boolean turning,
-      @Nullable Integer dynamicWeight,
-      String evidence) {
-    static Said of(PoolInput.Verdict v) {
-      return new Said(v.decided(), v.up(), v.turning(), v.dynamicWeight(), v.evidence());
-    }
-
-    /** Whether the checker has not tried yet: as if nobody had said anything. */
-    boolean nothing() {
-      return !decided && !turning && dynamicWeight == null && evidence.isEmpty();
-    }
-  }
+  record Probation(long sinceNanos, boolean adopted) {}
 
   static Member fresh(RealServer config, long nowNanos) {
     var checks = new ArrayList<Check>();
     for (Checker c : config.checkers()) {
-      checks.add(new Check(c, c.pace().alpha(), false, null));
+      checks.add(new Check(c, c.pace().alpha()));
     }
     RealKey key = new RealKey(config.address(), config.port());
-    return new Member(key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null);
+    return new Member(key, config, checks, nowNanos, nowNanos, nowNanos, WHOLE, null, null);
   }
 
   /** Begins with little where it has come back after a failure, whatever brought it back. */
   Member risenFrom(Member before, long nowNanos) {
     boolean begins = before.unusable != null && nowNanos - newNanos < BEGINNING_NANOS;
     return before.failed() && !before.alive() && alive() && !begins
-        ? new Member(key, config, checks, newNanos, sinceNanos, nowNanos, 1, unusable)
+        ? new Member(key, config, checks, newNanos, sinceNanos, nowNanos, 1, unusable, probation)
         : this;
   }
 
@@ -111,7 +81,8 @@ record Member(
             : (int) Math.max(1, WHOLE * (double) elapsed / slowStartNanos);
     return now == tenths
         ? this
-        : new Member(key, config, checks, newNanos, sinceNanos, risenNanos, now, unusable);
+        : new Member(
+            key, config, checks, newNanos, sinceNanos, risenNanos, now, unusable, probation);
   }
 
   /** Whether its weight still grows. */
@@ -135,14 +106,46 @@ record Member(
   /** It is alive, but a check that asks the server has no verdict yet. */
   boolean presumed() {
     return alive()
+        && !waiting()
         && config.admin() != AdminState.MAINTENANCE
         && checks.stream()
             .anyMatch(c -> !c.decided() && !(c.checker() instanceof Checker.FileValue));
   }
 
-  /** Its maintenance has ended, and its checks have no verdict yet: it keeps its connections. */
-  boolean returning() {
-    return !failed() && checks.stream().anyMatch(c -> c.resumed() && !c.decided());
+  /** Whether it is on {@link Probation}. */
+  boolean waiting() {
+    return probation != null;
+  }
+
+  /** Whether a checker has not ended a check that began at that time or later. */
+  boolean unverifiedSince(long nanos) {
+    return checks.stream().anyMatch(c -> c.unverifiedSince(nanos));
+  }
+
+  /** An operator has brought it in: what its checks said so far may be about another program. */
+  Member onProbation(long nowNanos) {
+    List<Check> next =
+        checks.stream().map(c -> new Check(c.checker(), c.held(), c.last(), Check.NEVER)).toList();
+    return changed(config, next, new Probation(nowNanos, false), nowNanos);
+  }
+
+  /** Takes the master's verdict, for the checkers that have ended no check since the return. */
+  Member adopted(boolean up, long returnedNanos, long nowNanos) {
+    boolean byOperator = config.admin() != null || (probation != null && !probation.adopted());
+    if (byOperator || !unverifiedSince(returnedNanos)) {
+      return this;
+    }
+    if (!up) {
+      return alive() && !waiting()
+          ? changed(config, checks, new Probation(returnedNanos, true), nowNanos)
+          : this;
+    }
+    List<Check> next =
+        checks.stream()
+            .map(c ->
+                !c.up() && c.unverifiedSince(returnedNanos) ? new Check(c.checker(), false) : c)
+            .toList();
+    return changed(config, next, null, nowNanos);
   }
 
   /** It is known not to serve; an alpha server that nobody asked yet is not. */
@@ -162,6 +165,7 @@ record Member(
   boolean isSameToClients(Member before) {
     return alive() == before.alive()
         && failed() == before.failed()
+        && waiting() == before.waiting()
         && effectiveWeight() == before.effectiveWeight()
         && tenths == before.tenths
         && Objects.equals(unusable, before.unusable);
@@ -169,10 +173,10 @@ record Member(
 
   /**
    * As in keepalived: configured + the sum of the checkers' differences, 0..2^31-1. 0 where an
-   * operator wants no new connections.
+   * operator wants no new connections, and on probation.
    */
   int effectiveWeight() {
-    if (config.admin() != null) {
+    if (config.admin() != null || waiting()) {
       return 0;
     }
     long weight = config.weight();
@@ -206,6 +210,9 @@ record Member(
     }
     if (someDown) {
       return allTurning ? RealState.GOING_UP : RealState.DOWN;
+    }
+    if (waiting()) {
+      return RealState.UNCHECKED;
     }
     if (someTurning && alive() && config.admin() == null) {
       return RealState.GOING_DOWN;
@@ -242,7 +249,8 @@ record Member(
     return Objects.equals(why, unusable)
         ? this
         : stamped(
-            new Member(key, config, checks, newNanos, sinceNanos, risenNanos, tenths, why),
+            new Member(
+                key, config, checks, newNanos, sinceNanos, risenNanos, tenths, why, probation),
             nowNanos);
   }
 
@@ -254,21 +262,33 @@ record Member(
     }
     Check before = checks.get(i);
     Said said = Said.of(verdict);
-    if (said.equals(before.last()) || (before.last() == null && said.nothing())) {
+    if (before.up()
+        && said.decided()
+        && !said.up()
+        && verdict.verifiedNanos() < verdict.returnedNanos()) {
+      return this; // the fault may have been this director's, and another try is under way
+    }
+    // The time is kept only where it is awaited, so that a repeated verdict changes nothing.
+    long awaited =
+        Math.max(verdict.returnedNanos(), probation == null ? Check.NEVER : probation.sinceNanos());
+    long verified =
+        before.verifiedNanos() <= awaited ? verdict.verifiedNanos() : before.verifiedNanos();
+    var after = new Check(before.checker(), before.held(), said, verified);
+    if (after.equals(before) || (before.last() == null && said.nothing())) {
       return this;
     }
     var next = new ArrayList<>(checks);
-    next.set(i, new Check(before.checker(), before.held(), before.resumed(), said));
-    return stamped(
-        new Member(key, config, next, newNanos, sinceNanos, risenNanos, tenths, unusable),
-        nowNanos);
+    next.set(i, after);
+    return changed(config, next, probation, nowNanos);
   }
 
   /**
    * A reload: verdicts stay with their checkers. A new alpha checker holds the server down only
    * where another checker is down already, or where nothing ever said that it is alive.
+   *
+   * @param checked false: its checks are suspended, so the end of a drain cannot wait for them
    */
-  Member reconfigured(RealServer desired, long nowNanos) {
+  Member reconfigured(RealServer desired, boolean checked, long nowNanos) {
     int[] from = CheckerPairing.pair(config.checkers(), desired.checkers());
     boolean anyDown = false;
     boolean anyDecided = false;
@@ -292,7 +312,6 @@ record Member(
             new Check(
                 checker,
                 old.held(),
-                old.resumed(),
                 last == null
                     ? null
                     : new Said(
@@ -300,14 +319,36 @@ record Member(
                         last.up(),
                         last.turning(),
                         dynamic ? last.dynamicWeight() : null,
-                        last.evidence())));
+                        last.evidence()),
+                old.verifiedNanos()));
       } else {
         // After maintenance nobody knows how the server is.
-        next.add(new Check(checker, returns || (checker.pace().alpha() && hold), returns, null));
+        next.add(new Check(checker, returns || (checker.pace().alpha() && hold)));
       }
     }
+    Member member = changed(desired, next, probation, nowNanos);
+    boolean back = desired.admin() == null && (returns || (checked && config.admin() != null));
+    return back ? member.onProbation(nowNanos) : member;
+  }
+
+  /** Ends a probation that has nothing left to wait for. */
+  private Member changed(
+      RealServer server, List<Check> next, @Nullable Probation open, long nowNanos) {
+    boolean waits =
+        open != null
+            && server.admin() == null
+            && next.stream().anyMatch(c -> !c.decided() || c.unverifiedSince(open.sinceNanos()));
     return stamped(
-        new Member(key, desired, next, newNanos, sinceNanos, risenNanos, tenths, unusable),
+        new Member(
+            key,
+            server,
+            next,
+            newNanos,
+            sinceNanos,
+            risenNanos,
+            tenths,
+            unusable,
+            waits ? open : null),
         nowNanos);
   }
 
@@ -322,6 +363,7 @@ record Member(
             nowNanos,
             next.risenNanos,
             next.tenths,
-            next.unusable);
+            next.unusable,
+            next.probation);
   }
 }

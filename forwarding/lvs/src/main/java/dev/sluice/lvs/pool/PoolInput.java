@@ -7,6 +7,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** An event for a pool. */
@@ -34,6 +35,9 @@ public sealed interface PoolInput {
    * @param turning up and failing its retries, or down and about to come up
    * @param dynamicWeight the weight a script asks for; null: the configured one
    * @param evidence in words, as "connection refused"
+   * @param verifiedNanos when the last check began that reached or confirmed the verdict; {@link
+   *     Long#MIN_VALUE}: there was none
+   * @param returnedNanos when this director last returned: an earlier check takes no server out
    */
   record Verdict(
       ServiceTable.RealKey real,
@@ -43,8 +47,39 @@ public sealed interface PoolInput {
       boolean up,
       boolean turning,
       @Nullable Integer dynamicWeight,
-      String evidence)
-      implements PoolInput {}
+      String evidence,
+      long verifiedNanos,
+      long returnedNanos)
+      implements PoolInput {
+    /** One of a check that has just been made. */
+    public Verdict(
+        ServiceTable.RealKey real,
+        int index,
+        Checker checker,
+        boolean decided,
+        boolean up,
+        boolean turning,
+        @Nullable Integer dynamicWeight,
+        String evidence) {
+      this(
+          real,
+          index,
+          checker,
+          decided,
+          up,
+          turning,
+          dynamicWeight,
+          evidence,
+          decided && !turning ? Long.MAX_VALUE : Check.NEVER,
+          Check.NEVER);
+    }
+  }
+
+  /**
+   * Whether servers are up on the master. It applies to those that this director has not checked
+   * since it returned.
+   */
+  record Adopted(Map<ServiceTable.RealKey, Boolean> up, long returnedNanos) implements PoolInput {}
 
   /**
    * Which servers no packet can reach as the service has it, whatever their checks say. One that is
@@ -68,8 +103,17 @@ public sealed interface PoolInput {
    * A reload: the same service, other settings or servers.
    *
    * @param announce as in {@link Started}, for servers that are new
+   * @param checked false: the checks are suspended
+   * @param added the new servers that an operator has added, which wait for a check
    */
-  record Reconfigured(VirtualServer desired, boolean announce) implements PoolInput {
+  record Reconfigured(
+      VirtualServer desired, boolean announce, boolean checked, Set<ServiceTable.RealKey> added)
+      implements PoolInput {
+    /** With running checks, and no server added by an operator. */
+    public Reconfigured(VirtualServer desired, boolean announce) {
+      this(desired, announce, true, Set.of());
+    }
+
     /** Without a word about new servers. */
     public Reconfigured(VirtualServer desired) {
       this(desired, false);

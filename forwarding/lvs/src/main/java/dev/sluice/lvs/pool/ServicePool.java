@@ -15,6 +15,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,10 @@ import org.jspecify.annotations.Nullable;
  *                 first one, not alive RealDown (an alpha server that did not come up)
  *                 weight changes       WeightChanged, then the quorum
  *   Unusable      as Verdict, for all servers
+ *   Adopted       up on the master     presumed alive, RealUp where that is new
+ *                 down on the master   on probation
+ *   probation     also after a drain or maintenance, and when an operator adds a server: weight 0
+ *                 until a later check has ended; no event but those of the quorum
  *   quorum        up and alive weight &lt; quorum - hysteresis, or 0:
  *                   SorryServerIn (where configured and out), QuorumLost
  *                 down and alive weight &gt;= quorum + hysteresis:
@@ -116,7 +122,14 @@ public final class ServicePool {
               !started,
               nowNanos);
       case PoolInput.Verdict verdict -> verdict(verdict, nowNanos);
-      case PoolInput.Unusable(Map<RealKey, Diagnosis> reasons) -> unusable(reasons, nowNanos);
+      case PoolInput.Unusable(Map<RealKey, Diagnosis> reasons) ->
+          changeAll(
+              m -> m.reached(reasons.get(m.key()), nowNanos), "packets can reach it now", nowNanos);
+      case PoolInput.Adopted(Map<RealKey, Boolean> up, long returned) ->
+          changeAll(
+              m -> up.containsKey(m.key()) ? m.adopted(up.get(m.key()), returned, nowNanos) : m,
+              "up on the master",
+              nowNanos);
       case PoolInput.SitesDrained(List<Net> networks) -> {
         var told =
             new ServicePool(config, members, quorum.with(networks), started, gone, sinceNanos);
@@ -125,8 +138,7 @@ public final class ServicePool {
             : new Step(told, List.of());
       }
       case PoolInput.Tick() -> grown(nowNanos);
-      case PoolInput.Reconfigured(VirtualServer desired, boolean announce) ->
-          reconfigured(desired, announce, nowNanos);
+      case PoolInput.Reconfigured change -> reconfigured(change, nowNanos);
       case PoolInput.Removed() -> removed(nowNanos);
       case PoolInput.Stopping() -> stopping(nowNanos);
     };
@@ -192,6 +204,16 @@ public final class ServicePool {
   /** The servers that are alive only because their first checks have no verdict yet. */
   public List<RealKey> presumed() {
     return members.stream().filter(Member::presumed).map(Member::key).toList();
+  }
+
+  /** The servers that keep their connections, and get no new ones until a check has passed. */
+  public Set<RealKey> waiting() {
+    return members.stream().filter(Member::waiting).map(Member::key).collect(Collectors.toSet());
+  }
+
+  /** Whether a server has not ended a check that began at this time or later. */
+  public boolean hasUnverified(long nanos) {
+    return members.stream().anyMatch(m -> m.unverifiedSince(nanos));
   }
 
   /** Whether {@code fail_open} sends new clients to a server that is not alive. */
@@ -336,7 +358,7 @@ public final class ServicePool {
       } else if (!before.alive() && !before.failed() && after.failed()) {
         events.add(down(after, verdict.evidence()));
       }
-      if (before.effectiveWeight() != after.effectiveWeight()) {
+      if (before.effectiveWeight() != after.effectiveWeight() && !before.waiting()) {
         events.add(
             new PoolEvent.WeightChanged(
                 key(), after.key(), before.effectiveWeight(), after.effectiveWeight()));
@@ -353,16 +375,14 @@ public final class ServicePool {
     return new Step(this, List.of());
   }
 
-  private Step unusable(Map<RealKey, Diagnosis> reasons, long nowNanos) {
+  private Step changeAll(UnaryOperator<Member> change, String whyUp, long nowNanos) {
     var next = new ArrayList<Member>();
     var events = new ArrayList<PoolEvent>();
     for (Member before : members) {
-      Member after =
-          slowly(config, before, before.reached(reasons.get(before.key()), nowNanos), nowNanos);
+      Member after = slowly(config, before, change.apply(before), nowNanos);
       next.add(after);
       if (before.alive() != after.alive()) {
-        events.add(
-            after.alive() ? up(after, "packets can reach it now") : down(after, after.evidence()));
+        events.add(after.alive() ? up(after, whyUp) : down(after, after.evidence()));
       }
     }
     return next.equals(members)
@@ -380,7 +400,8 @@ public final class ServicePool {
     return events;
   }
 
-  private Step reconfigured(VirtualServer desired, boolean announce, long nowNanos) {
+  private Step reconfigured(PoolInput.Reconfigured change, long nowNanos) {
+    VirtualServer desired = change.desired();
     if (!desired.key().equals(key())) {
       throw new IllegalArgumentException(
           "a pool keeps its service: this one is " + key() + ", not " + desired.key());
@@ -402,13 +423,16 @@ public final class ServicePool {
       Member old = known.get(new RealKey(r.address(), r.port()));
       if (old == null) {
         Member fresh = Member.fresh(r, nowNanos);
-        next.add(fresh);
-        if (announce) {
+        next.add(
+            change.checked() && change.added().contains(fresh.key())
+                ? fresh.onProbation(nowNanos)
+                : fresh);
+        if (change.announce()) {
           events.addAll(initially(List.of(fresh)));
         }
         continue;
       }
-      Member m = slowly(desired, old, old.reconfigured(r, nowNanos), nowNanos);
+      Member m = slowly(desired, old, old.reconfigured(r, change.checked(), nowNanos), nowNanos);
       boolean worksOn =
           old.config().admin() == AdminState.MAINTENANCE || r.admin() == AdminState.MAINTENANCE;
       if (m.alive() != old.alive() && !worksOn) {

@@ -63,7 +63,8 @@ class PoolSnapshotTest {
             null,
             0,
             null,
-            0);
+            0,
+            CheckResult.NEVER);
     return new CheckSnapshot(last, 0, 0, 0, false, CheckHistory.EMPTY);
   }
 

@@ -1,0 +1,374 @@
+package dev.sluice.check;
+
+import dev.sluice.config.model.check.Checker;
+import java.util.List;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules of a running check, without I/O: when it tries, which tries count, and what its readers
+ * are told. Its readers are the servers with exactly this check. The engine and the simulator each
+ * give it a {@link Driver}. For one thread, but for {@link #snapshot}.
+ */
+public final class CheckCycle {
+  private static final System.Logger LOG = System.getLogger(CheckCycle.class.getName());
+
+  /** Tries begin on this grid, so that one turn of the loop begins several. */
+  private static final long GRID_NANOS = 1_000_000;
+
+  /** A check that is changed while its server is out begins within this time. */
+  private static final long SOON_NANOS = 100_000_000;
+
+  /** Tries in a row that may be discarded: a flapping link must not hide a dead server. */
+  private static final int MOST_DISCARDED = 5;
+
+  /** The clock, the timer and the tries of one check. */
+  public interface Driver {
+    /** The time, on the director's clock. */
+    long nowNanos();
+
+    /** Sets the only timer, which calls {@link CheckCycle#onDue}. */
+    void wakeAt(long nanos);
+
+    /** Makes a try, now or when there is room; {@link CheckCycle#onBegun} says when. */
+    void run(int url);
+
+    /** Ends the try that has begun, without a result. */
+    void abort();
+  }
+
+  private enum Stage {
+    IDLE,
+    QUEUED,
+    TRYING,
+    /** The try under way began too early, so another one follows at once. */
+    REPEATING,
+    /** The same, and its failure is ignored. */
+    DISCARDING
+  }
+
+  /**
+   * The state of a check that other threads may read.
+   *
+   * @param decidedNanos when the verdict was reached, or the check began
+   * @param verifiedNanos as in {@link CheckResult}
+   */
+  private record Standing(
+      CheckerState state,
+      @Nullable CheckOutcome outcome,
+      long atNanos,
+      long decidedNanos,
+      long verifiedNanos,
+      long runs,
+      long failed,
+      CheckHistory history) {}
+
+  private final Checker checker;
+  private final Driver driver;
+  private final CheckListener listener;
+  private final Doubts doubts;
+
+  private List<CheckId> readers = List.of();
+  private CheckerState state;
+  private volatile Standing standing;
+  private Stage stage = Stage.IDLE;
+  private boolean doubted;
+  private int discarded;
+  private long dueNanos;
+  private long tryNanos;
+
+  /** When the try of the first URL began. */
+  private long passNanos;
+
+  /** No result is routine until a check that began at this time or later has ended. */
+  private long reportFrom = CheckResult.NEVER;
+
+  /** Whether the URLs follow each other without a pause until then. */
+  private boolean urgent;
+
+  /**
+   * Creates a check that has not begun.
+   *
+   * @param before the check whose verdict it takes over until it has its own; null: none
+   */
+  public CheckCycle(
+      Checker checker,
+      @Nullable CheckCycle before,
+      Driver driver,
+      CheckListener listener,
+      Doubts doubts) {
+    this.checker = checker;
+    this.driver = driver;
+    this.listener = listener;
+    this.doubts = doubts;
+    long now = driver.nowNanos();
+    if (before == null) {
+      state = CheckerState.initial(checker);
+      standing = new Standing(state, null, now, now, CheckResult.NEVER, 0, 0, CheckHistory.EMPTY);
+    } else {
+      Standing old = before.standing;
+      state = before.state.restarted(checker);
+      standing =
+          new Standing(
+              state, old.outcome, now, old.decidedNanos, old.verifiedNanos, 0, 0, old.history);
+      reportFrom = now;
+      urgent = before.urgent;
+      doubt(before.doubted && isDown());
+    }
+  }
+
+  /** Schedules the first try, at a random time within the warmup. */
+  public void start(RandomGenerator random) {
+    long warmup = checker instanceof Checker.FileValue ? 0 : checker.pace().warmup().toNanos();
+    if (isDown() || urgent) {
+      warmup = Math.min(warmup, SOON_NANOS);
+    }
+    long now = driver.nowNanos();
+    step(new CheckerEvent.Start(random.nextLong(Math.max(0, warmup) + 1)), now);
+  }
+
+  /** The check has ended: nobody waits for it any more. */
+  public void stop() {
+    doubt(false);
+  }
+
+  /** Sets the servers that have this check. */
+  public void readers(List<CheckId> of) {
+    readers = of;
+  }
+
+  /** The servers that have this check. */
+  public List<CheckId> readers() {
+    return readers;
+  }
+
+  /** Reports the state to a new reader, which may also be waiting for the next result. */
+  public void report(CheckId reader) {
+    reportFrom = driver.nowNanos();
+    listener.result(result(reader, standing, false));
+  }
+
+  /** Tries at once; a try that is under way may have begun too early, so another follows. */
+  void tryAgain() {
+    if (stage == Stage.IDLE) {
+      wakeAt(driver.nowNanos());
+    } else if (stage == Stage.TRYING) {
+      stage = Stage.REPEATING;
+    }
+  }
+
+  /** Tries again if the server is down, or if the try under way could bring it down. */
+  public void retry() {
+    if (isDown()) {
+      restart();
+    } else if (stage != Stage.IDLE) {
+      tryAgain();
+    }
+  }
+
+  /**
+   * This machine may have been cut off until now. The try under way is discarded, a server that is
+   * down is tried at once, and the next verdict is reported even if it is the same.
+   */
+  public void onReturn() {
+    reportFrom = driver.nowNanos();
+    if (isDown() || stage != Stage.IDLE) {
+      doubt(true);
+      restart();
+    }
+  }
+
+  /** Checks at once, whatever the verdict, and reports the result even if it is the same. */
+  public void verify() {
+    reportFrom = driver.nowNanos();
+    urgent = true;
+    doubt(true);
+    restart();
+  }
+
+  private void restart() {
+    boolean trying = stage == Stage.TRYING || stage == Stage.REPEATING;
+    if (trying && discarded < MOST_DISCARDED) {
+      discarded++;
+      if (checker instanceof Checker.Misc) {
+        stage = Stage.DISCARDING; // a script is never killed for this
+      } else {
+        stage = Stage.IDLE;
+        driver.abort();
+      }
+    } else if (trying) {
+      tryNanos = driver.nowNanos(); // its failure has to count
+    }
+    tryAgain();
+  }
+
+  /** The timer has expired. */
+  public void onDue() {
+    step(new CheckerEvent.Due(), driver.nowNanos());
+  }
+
+  /** The try has begun. */
+  public void onBegun() {
+    stage = Stage.TRYING;
+    tryNanos = driver.nowNanos();
+    if (state.url() == 0) {
+      passNanos = tryNanos;
+    }
+  }
+
+  /** The try has to wait for room after all; returns its URL. */
+  int onRequeued() {
+    stage = Stage.QUEUED;
+    return state.url();
+  }
+
+  /** The try says nothing about the server, because this machine lacked something. */
+  void onInconclusive() {
+    wakeAt(driver.nowNanos() + Math.max(GRID_NANOS, checker.pace().delayBeforeRetry().toNanos()));
+    endTry();
+  }
+
+  /** The try has a result. */
+  public void onEnded(CheckOutcome outcome) {
+    if (outcome.passed() || stage != Stage.DISCARDING) {
+      discarded = 0;
+      count(outcome);
+    }
+    endTry();
+  }
+
+  private void endTry() {
+    if (stage == Stage.TRYING) {
+      doubt(false);
+    } else {
+      wakeAt(driver.nowNanos());
+    }
+    stage = Stage.IDLE;
+  }
+
+  private void count(CheckOutcome outcome) {
+    long now = driver.nowNanos();
+    Standing old = standing;
+    boolean passed = outcome.passed();
+    boolean changed =
+        step(
+            passed ? new CheckerEvent.Passed(outcome.dynamicWeight()) : new CheckerEvent.Failed(),
+            now);
+    long verified = old.verifiedNanos;
+    if (passed && state.up() && state.url() == 0) {
+      verified = passNanos;
+    } else if (!passed && isDown()) {
+      verified = tryNanos;
+    }
+    urgent &= verified < reportFrom;
+    // The pause between the passes of 'rise' stays: they are to show that the server is stable.
+    if (urgent && passed && state.passes() <= old.state.passes()) {
+      wakeAt(now);
+    }
+    CheckHistory history = old.history.tried(old.outcome != null && old.outcome.passed() == passed);
+    if (changed) {
+      history = history.with(new CheckHistory.Change(now, state.up(), outcome.evidence()));
+    }
+    standing =
+        new Standing(
+            state,
+            outcome,
+            now,
+            changed ? now : old.decidedNanos,
+            verified,
+            old.runs + 1,
+            passed ? old.failed : old.failed + 1,
+            history);
+    boolean awaited = old.runs == 0 || old.verifiedNanos < reportFrom;
+    reportAll(changed, passed && !changed && !awaited && old.state.samePhase(state));
+  }
+
+  /** Returns whether there is a new verdict. */
+  private boolean step(CheckerEvent event, long now) {
+    CheckerState.Step step = state.on(checker, event, now);
+    state = step.state();
+    boolean changed = false;
+    for (CheckerAction action : step.actions()) {
+      switch (action) {
+        case CheckerAction.Wake(long wake) -> {
+          // A script's waits count from its start as it is.
+          boolean keepsPlace =
+              event instanceof CheckerEvent.Passed && !(checker instanceof Checker.Misc);
+          long at = keepsPlace ? Cadence.next(dueNanos, state.startedNanos(), now, wake) : wake;
+          wakeAt(at <= now ? at : at + Math.floorMod(-at, GRID_NANOS));
+        }
+        case CheckerAction.Verdict _ -> changed = true;
+        case CheckerAction.Run(int url) -> {
+          stage = Stage.QUEUED;
+          driver.run(url);
+        }
+      }
+    }
+    return changed;
+  }
+
+  private void wakeAt(long nanos) {
+    dueNanos = nanos;
+    driver.wakeAt(nanos);
+  }
+
+  private boolean isDown() {
+    return state.decided() && !state.up();
+  }
+
+  private void doubt(boolean now) {
+    if (doubted != now) {
+      doubted = now;
+      doubts.add(now ? 1 : -1);
+    }
+  }
+
+  private void reportAll(boolean changed, boolean routine) {
+    for (CheckId reader : readers) {
+      CheckResult result = result(reader, standing, changed);
+      try {
+        if (routine) {
+          listener.routine(result);
+        } else {
+          listener.result(result);
+        }
+      } catch (RuntimeException | Error e) {
+        // The other readers still get the result, and the next check may pass the gate.
+        LOG.log(System.Logger.Level.ERROR, "the result of " + reader + " was not taken in", e);
+      }
+    }
+  }
+
+  /** The number of tries that have counted. */
+  long runs() {
+    return standing.runs;
+  }
+
+  /** The state for one of its readers; from any thread. */
+  CheckSnapshot snapshot(CheckId reader) {
+    Standing at = standing;
+    return new CheckSnapshot(
+        result(reader, at, false),
+        at.decidedNanos,
+        at.runs,
+        at.failed,
+        stage != Stage.IDLE && stage != Stage.QUEUED, // a moment old, at worst
+        at.history);
+  }
+
+  private CheckResult result(CheckId reader, Standing at, boolean changed) {
+    CheckerState s = at.state;
+    return new CheckResult(
+        reader,
+        checker,
+        s.phase(),
+        s.decided(),
+        s.up(),
+        changed,
+        s.dynamicWeight(),
+        s.failures(),
+        at.outcome,
+        at.atNanos,
+        at.verifiedNanos);
+  }
+}
