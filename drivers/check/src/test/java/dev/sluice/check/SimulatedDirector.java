@@ -39,18 +39,55 @@ final class SimulatedDirector {
   private record Event(long atNanos, long number, Runnable what) {}
 
   /** A check that runs. */
-  private static final class Check {
+  private final class Check implements CheckCycle.Driver {
     final CheckDefinition definition;
-    CheckerState state;
-    List<CheckId> readers = List.of();
-    String evidence = "";
+    final CheckCycle cycle;
 
     /** Increased when a waiting timer or try is no longer valid. */
     int turn;
 
-    Check(CheckDefinition definition, CheckerState state) {
+    Check(CheckDefinition definition, @Nullable Check before) {
       this.definition = definition;
-      this.state = state;
+      this.cycle =
+          new CheckCycle(
+              definition.checker(),
+              before == null ? null : before.cycle,
+              this,
+              SimulatedDirector.this::onResult,
+              new Doubts());
+    }
+
+    @Override
+    public long nowNanos() {
+      return now;
+    }
+
+    @Override
+    public void wakeAt(long nanos) {
+      next(nanos, cycle::onDue);
+    }
+
+    @Override
+    public void run(int url) {
+      cycle.onBegun();
+      // The server's answer is that of the moment in which the try ends.
+      next(now + (1 + random.nextInt(300)) * MILLI, () -> cycle.onEnded(outcome(definition, url)));
+    }
+
+    @Override
+    public void abort() {
+      turn++;
+    }
+
+    private void next(long nanos, Runnable what) {
+      int mine = ++turn;
+      at(
+          Math.max(now, nanos),
+          () -> {
+            if (turn == mine) {
+              what.run();
+            }
+          });
     }
   }
 
@@ -115,12 +152,12 @@ final class SimulatedDirector {
       }
     }
     CheckAssignment.Change<Check> change =
-        checks.next(CheckAssignment.byService(targets(services), Map.of()), this::check);
+        checks.next(CheckAssignment.byService(targets(services), Map.of()), Check::new);
     checks = change.next();
-    change.ended().forEach(check -> check.turn++);
-    change.readers().forEach((check, readers) -> check.readers = readers);
-    change.fresh().forEach(check -> on(check, new CheckerEvent.Start(0)));
-    change.reported().forEach(place -> tell(place.check(), place.id()));
+    change.ended().forEach(Check::abort);
+    change.readers().forEach((check, readers) -> check.cycle.readers(readers));
+    change.fresh().forEach(check -> check.cycle.start(random));
+    change.reported().forEach(place -> place.check().cycle.report(place.id()));
   }
 
   private static List<CheckTarget> targets(List<VirtualServer> services) {
@@ -136,52 +173,11 @@ final class SimulatedDirector {
     return targets;
   }
 
-  private Check check(CheckDefinition definition, @Nullable Check before) {
-    Checker checker = definition.checker();
-    return new Check(
-        definition,
-        before == null ? CheckerState.initial(checker) : before.state.restarted(checker));
-  }
-
-  private void on(Check check, CheckerEvent event) {
-    CheckerState.Step step = check.state.on(check.definition.checker(), event, now);
-    check.state = step.state();
-    int turn = ++check.turn;
-    for (CheckerAction action : step.actions()) {
-      switch (action) {
-        case CheckerAction.Wake(long at) ->
-            at(Math.max(now, at), () -> ifCurrent(check, turn, new CheckerEvent.Due()));
-        case CheckerAction.Run(int url) -> attempt(check, turn, url);
-        case CheckerAction.Verdict _ -> {}
-      }
-    }
-    if (event instanceof CheckerEvent.Passed || event instanceof CheckerEvent.Failed) {
-      check.evidence = event instanceof CheckerEvent.Passed ? "answered" : "refused";
-      check.readers.forEach(id -> tell(check, id));
-    }
-  }
-
-  private void ifCurrent(Check check, int turn, CheckerEvent event) {
-    if (check.turn == turn) {
-      on(check, event);
-    }
-  }
-
-  private void attempt(Check check, int turn, int url) {
-    long took = (1 + random.nextInt(300)) * MILLI;
-    // The server's answer is that of the moment in which the try ends.
-    at(
-        now + took,
-        () -> {
-          Checker checker = check.definition.checker();
-          boolean dynamic = checker instanceof Checker.Misc misc && misc.dynamic();
-          ifCurrent(
-              check,
-              turn,
-              passes(check.definition, url)
-                  ? new CheckerEvent.Passed(dynamic ? 7 : null)
-                  : new CheckerEvent.Failed());
-        });
+  private CheckOutcome outcome(CheckDefinition definition, int url) {
+    boolean dynamic = definition.checker() instanceof Checker.Misc misc && misc.dynamic();
+    return passes(definition, url)
+        ? new CheckOutcome(true, dynamic ? 7 : null, "answered", 0, 0, 0)
+        : CheckOutcome.failed("refused", 0);
   }
 
   private boolean passes(CheckDefinition definition, int url) {
@@ -196,19 +192,19 @@ final class SimulatedDirector {
     return found && !dead.contains(server);
   }
 
-  private void tell(Check check, CheckId id) {
-    CheckPhase phase = check.state.phase();
+  private void onResult(CheckResult result) {
+    CheckId id = result.id();
     step(
         id.service(),
         new PoolInput.Verdict(
             new RealKey(id.address(), id.port()),
             id.index(),
-            check.definition.checker(),
-            check.state.decided(),
-            check.state.up(),
-            phase == CheckPhase.GOING_DOWN || phase == CheckPhase.GOING_UP,
-            check.state.dynamicWeight(),
-            check.evidence));
+            result.checker(),
+            result.decided(),
+            result.up(),
+            result.turning(),
+            result.dynamicWeight(),
+            result.evidence()));
   }
 
   private void step(VirtualServer.Key key, PoolInput input) {
@@ -247,7 +243,10 @@ final class SimulatedDirector {
     }
     checks.services().values().stream()
         .flatMap(List::stream)
-        .forEach(place -> all.put(place.id().toString(), place.check().state.phase().word()));
+        .forEach(place ->
+            all.put(
+                place.id().toString(),
+                place.check().cycle.snapshot(place.id()).last().phase().word()));
     return all;
   }
 }

@@ -549,6 +549,7 @@ public final class StatusText {
     String active = "active " + HumanUnits.amount(r.active());
     String notes =
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
+            + (ServerTrouble.awaitsFirstCheck(r) ? "waits for a check to pass; " : "")
             + (r.reserve() ? "at another site, in reserve; " : "")
             + (r.silent() ? "not answering clients (passive_check); " : "");
     String seen = check == null ? "not checked" : evidence(check);

@@ -1,5 +1,6 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.status.ServerTrouble;
 import dev.sluice.api.status.StatusReport.CheckDetail;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.why.WhyReal;
@@ -75,6 +76,9 @@ final class WhyRealText {
               + " 'sluice undrain real "
               + Addresses.endpoint(r.address(), r.port())
               + "' ends that\n");
+    }
+    if (ServerTrouble.awaitsFirstCheck(r)) {
+      text.append("  it gets no new clients until a new check has passed\n");
     }
     if (r.reserve()) {
       text.append(

@@ -2,6 +2,7 @@ package dev.sluice.cli.why;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.StatusReport.CheckChange;
 import dev.sluice.api.status.StatusReport.CheckDetail;
 import dev.sluice.api.status.StatusReport.Real;
@@ -83,6 +84,14 @@ class WhyRealTextTest {
                 it has no health check, so it is assumed to be up
             """);
     assertThat(text("tcp", real)).contains("weight 0: no new").doesNotContain("the same port");
+  }
+
+  @Test
+  void saysThatAnUndrainedServerWaitsForACheck() {
+    var old = new StatusReport.Check("TCP_CHECK", true, "connected", 1, null);
+    var checks = List.of(check("TCP_CHECK", "up", "connected"));
+    var real = new Real("10.0.0.11", 53, 0, 1, "unchecked", 0, 2, 9, 0, 0, old, checks, false);
+    assertThat(text("tcp", real)).contains("no new clients until a new check has passed");
   }
 
   private static String text(String protocol, Real real) {

@@ -59,11 +59,13 @@ public final class ServerTrouble {
     return s.failOpenActive() && (!lacksQuorum(s) || s.protocol().equals("tcp"));
   }
 
-  private static boolean awaitsFirstCheck(StatusReport.Real r) {
+  /** Whether a server gets no new clients until a check has passed. */
+  public static boolean awaitsFirstCheck(StatusReport.Real r) {
     return r.condition() == ServerCondition.UNCHECKED
         && r.weight() == 0
         && r.configuredWeight() > 0
         && r.check() != null
+        && !r.reserve()
         && !isDrained(r);
   }
 

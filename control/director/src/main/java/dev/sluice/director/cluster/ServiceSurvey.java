@@ -168,6 +168,11 @@ public final class ServiceSurvey {
         scheduled.add(real.key());
       }
     }
+    if (pool != null && !unknown) {
+      // They look drained in the table, but a peer must not conclude that they can serve.
+      pool.waiting()
+          .forEach(server -> up.put(catalog.plan().groups().place(pool.key(), key, server), false));
+    }
     Set<RealKey> busy = new HashSet<>();
     Plane.ServiceCounters counted = counters.get(key);
     if (counted != null) {

@@ -113,6 +113,8 @@ final class WaitAnswers {
           server.admin() == null && suspended.test(server.id) && !server.servingPeers.isEmpty();
       if (server.admission != Admission.READY && !leftToPeers) {
         waitingFor.add(label(server.id) + " " + server.obstacle);
+      } else if (!server.serves && server.servingPeers.isEmpty()) {
+        withoutDirector(server);
       }
       for (PeerUse.Director peer : peers.reporting()) {
         Row row = peer.row(server.id);
@@ -127,6 +129,20 @@ final class WaitAnswers {
       }
     }
     return answer(false, 0, 0);
+  }
+
+  /** A backup that cannot ask its master succeeds: a script undrains the directors in turn. */
+  private void withoutDirector(WatchedServer server) {
+    String service = names.label(server.id.service());
+    if (server.unforwarded != null) {
+      waitingFor.add(label(server.id) + " " + server.cannotForward());
+    } else if (!peers.isShared()
+        || !peers.unreachable().isEmpty()
+        || !peers.heard().older().isEmpty()) {
+      notes.add("this director does not serve " + service + ", and cannot ask the one that does");
+    } else if (peers.reporting().stream().allMatch(peer -> peer.row(server.id) != null)) {
+      waitingFor.add("no director serves " + service);
+    }
   }
 
   private ServerWaitAnswer answer(boolean futile, long left, long idle) {

@@ -33,6 +33,9 @@ final class WatchedServer {
 
   boolean confirmed;
 
+  /** Why this director cannot forward its service; null: it can. */
+  @Nullable String unforwarded;
+
   /** Why it is not {@link Admission#READY}, after its name. */
   String obstacle = "";
 
@@ -124,10 +127,17 @@ final class WatchedServer {
     if (checked && (state.state() == RealState.UNCHECKED || !state.alive())) {
       return "has not passed a check yet";
     }
+    if (serves && unforwarded != null) {
+      return cannotForward();
+    }
     if (silent) {
       return "is up, but left clients without an answer";
     }
     return state.weight() > 0 || state.reserve() ? "" : "is up, but has weight 0";
+  }
+
+  String cannotForward() {
+    return "gets no clients from this director: " + unforwarded;
   }
 
   Row row(boolean asks) {

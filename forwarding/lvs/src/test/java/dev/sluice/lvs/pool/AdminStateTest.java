@@ -42,6 +42,8 @@ class AdminStateTest extends PoolFixture {
     ask(1, AdminState.LEFT);
     assertThat(table()).isEqualTo("2:2");
     ask(1, null);
+    assertThat(table()).as("until a new check has passed").isEqualTo("1:0 2:2");
+    assertThat(up(1)).as("it was never down").isEmpty();
     assertThat(table()).isEqualTo("1:3 2:2");
   }
 
@@ -84,6 +86,8 @@ class AdminStateTest extends PoolFixture {
     assertThat(down(1)).contains("down1");
     assertThat(why()).containsExactly(Lost.DRAINED, Lost.NO);
     ask(1, null);
+    assertThat(why()).as("it may be up by now").containsExactly(Lost.DRAINED, Lost.NO);
+    down(1);
     assertThat(table()).as("without the drain it is a failed server").isEqualTo("2:1");
   }
 
