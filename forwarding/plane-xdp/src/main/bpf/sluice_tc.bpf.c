@@ -66,6 +66,7 @@ static __always_inline __u32 hook_read(struct __sk_buff *skb, __u32 at, __u8 *to
 #include "stages/route.h"
 
 #include "hooks/tc_ends.h"
+#include "hooks/tc_virtual_mac.h"
 #include "hooks/tc_write.h"
 
 #define PACKET_HOST 0
@@ -285,7 +286,7 @@ int sluice_tc(struct __sk_buff *skb)
 
 	if (unlikely(skb->pkt_type != PACKET_HOST)) {
 		count(VERDICT_OTHER_HOST);
-		return TC_ACT_UNSPEC;
+		return guard_virtual_mac(skb);
 	}
 	if (unlikely(skb->vlan_present || data + FAST_BYTES > end))
 		return hook_stages(skb, skb->protocol == bpf_htons(ETH_P_IPV6) ? FAMILY_IPV6
@@ -334,15 +335,16 @@ int sluice_tc_icmp6(struct __sk_buff *skb)
 
 /*
  * Runs after the XDP program on the same device and sends what that one cannot (handover.h). All other
- * packets pass.
+ * packets pass, but for those of tc_virtual_mac.h.
  */
 SEC("tc")
 int sluice_send(struct __sk_buff *skb)
 {
 	struct handover h;
 
-	if (skb->pkt_type != PACKET_OTHERHOST ||
-	    bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &h, sizeof(h)) || h.nothing ||
+	if (skb->pkt_type != PACKET_OTHERHOST)
+		return guard_virtual_mac(skb);
+	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &h, sizeof(h)) || h.nothing ||
 	    h.seed[0] != (__u32)config.seed || h.seed[1] != config.seed >> 32)
 		return TC_ACT_UNSPEC;
 	if (bpf_skb_adjust_room(skb, -(int)sizeof(h), BPF_ADJ_ROOM_MAC, 0))

@@ -186,6 +186,9 @@ struct service {
 	__u32 hashed;	   /* jiffies, programs: when a SYN was last not remembered; 0: never */
 };
 
+/* Added to awaiting_from, it leaves only the deadline of hooks/tc_virtual_mac.h: no clock gets that far. */
+#define AWAITING_NO_HOLD (1ULL << 62)
+
 /* The service's first or second ring, as its `active` says. A macro, as clang makes longer code of a function. */
 #define RING_OF(service, which)                                                                    \
 	BEHIND((which) ? &(service)->ring[1] : &(service)->ring[0], READ((service)->active))
@@ -572,7 +575,10 @@ struct device {
 	__u32 ifindex;
 	__u16 flags;
 	__u8 mac[6];
-	__u32 needs_stages; /* of the loopback, by programs: a local client needs the full program */
+	union {
+		__u32 needs_stages; /* of the loopback, by programs: a local client needs the full program */
+		__u32 displaced;    /* of a virtual MAC, by programs: hooks/tc_virtual_mac.h */
+	};
 };
 
 /*

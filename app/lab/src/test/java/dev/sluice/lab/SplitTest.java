@@ -23,7 +23,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Order(1)
 class SplitTest {
   private static final int CONNECTIONS = 10;
-  private static final String ARP_IGNORE = "net.ipv4.conf.all.arp_ignore";
   private static final String GROUP = "vrrp_sync_group all {\n group {\n web\n mail\n }\n}\n";
   private static final String SLOPPY = "lvs_settings {\n sloppy_tcp 1\n}\n";
 
@@ -68,7 +67,7 @@ class SplitTest {
           List.of(SERVERS).forEach(server -> a.awaitRealEverywhere(server, "down"));
         },
         busy -> heal(pair, line.equals("use_vmac") ? busy : List.of()));
-    freeze(pair, line.equals("use_vmac"));
+    outlive(pair, "freeze", () -> a.process().signal("STOP"), _ -> a.process().signal("CONT"));
   }
 
   /**
@@ -93,42 +92,6 @@ class SplitTest {
     return !host.exec(
             "ss", "-Htin", "state", "established", "( src " + VIP + "/31 or dst " + VIP + "/31 )")
         .contains("unacked:");
-  }
-
-  private static void freeze(SyncedPair pair, boolean virtualMac) throws IOException {
-    Director a = pair.a;
-    outlive(
-        pair,
-        "freeze",
-        () -> {
-          a.process().signal("STOP");
-          if (virtualMac) {
-            a.host().sysctl(ARP_IGNORE, "8"); // the connections have to begin at b
-          }
-        },
-        _ -> {
-          if (virtualMac) {
-            drawClientsToFrozenMaster(pair);
-          }
-          a.process().signal("CONT");
-        });
-  }
-
-  /** Until its lease ends, a frozen master's kernel answers ARP from the virtual MAC. */
-  private static void drawClientsToFrozenMaster(SyncedPair pair) {
-    Host frozen = pair.a.host();
-    String usual = pair.b.host().sysctl(ARP_IGNORE);
-    frozen.sysctl(ARP_IGNORE, usual);
-    pair.b.host().sysctl(ARP_IGNORE, "8");
-    long before = frozen.counters("eth0").rxPackets();
-    pair.lab.await(
-        "segments to reach the frozen master",
-        () -> {
-          pair.client.ip("neigh", "flush", "all");
-          return !frozen.holds(VIP)
-              || frozen.counters("eth0").rxPackets() > before + 10 * CONNECTIONS;
-        });
-    pair.b.host().sysctl(ARP_IGNORE, usual);
   }
 
   /** Opens connections at b while a is away; some are busy when a returns, some idle. */

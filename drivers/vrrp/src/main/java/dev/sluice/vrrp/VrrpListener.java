@@ -22,10 +22,10 @@ public interface VrrpListener {
   default void contested(long contests) {}
 
   /**
-   * A MASTER with a virtual MAC has sent an advert. If this thread stands still, the kernel goes on
-   * answering ARP from that MAC, and draws the clients of the next master here.
+   * A MASTER with a virtual MAC is alive. If this thread stands still, the kernel goes on answering
+   * ARP from that MAC, which would draw the clients of the next master here.
    *
-   * @param nanos when the next advert is overdue, on the scale of {@link System#nanoTime}; 0: the
+   * @param nanos when the next call is overdue, on the scale of {@link System#nanoTime}; 0: the
    *     instance has stopped advertising
    */
   default void virtualMacOverdueAt(long nanos) {}

@@ -25,10 +25,12 @@ public interface SharingPlane {
   default void awaitConnections(boolean awaited) {}
 
   /**
-   * Has the plane drop segments without an entry from a moment on, even if this process is frozen
-   * or dead by then. Any thread may call it. A plane may forget the moment, so repeat the call.
+   * Sets from when this process counts as frozen or dead. The plane then keeps the kernel from
+   * answering for a virtual MAC that another router takes over. Any thread may call it. A plane may
+   * forget the moment, so repeat the call.
    *
    * @param nanos on the scale of {@link System#nanoTime}; 0: never
+   * @param holdResets whether it also drops segments without an entry from then on
    */
-  default void awaitConnectionsFrom(long nanos) {}
+  default void virtualMacOverdueAt(long nanos, boolean holdResets) {}
 }

@@ -191,7 +191,7 @@ public final class PlaneAdapter {
   public synchronized void holdResetsFrom(long nanos) {
     Plane of = plane;
     if (of != null) {
-      of.awaitConnectionsFrom(resets.armed() ? nanos : 0);
+      of.virtualMacOverdueAt(nanos, resets.armed());
     }
   }
 

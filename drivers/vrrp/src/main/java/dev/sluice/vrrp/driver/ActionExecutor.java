@@ -49,7 +49,7 @@ final class ActionExecutor {
           instance.count(VrrpCounter.BECAME_MASTER);
         } else if (from == VrrpState.MASTER) {
           instance.count(VrrpCounter.RELEASED_MASTER);
-          expectAdvert(instance, 0);
+          engine.heartbeat.onSilence(instance);
         }
         engine.extra.reconsider(instance, to, engine.loop.nowNanos());
         InstanceState now = engine.router.state(name);
@@ -95,6 +95,7 @@ final class ActionExecutor {
           instance.count(VrrpCounter.RELEASED_MASTER);
         }
         instance.since = Instant.now();
+        engine.heartbeat.onSilence(instance);
         engine.extra.reconsider(instance, VrrpState.INIT, engine.loop.nowNanos());
         engine.tell(
             new VrrpEvent.InstanceStopped(
@@ -125,14 +126,5 @@ final class ActionExecutor {
     return engine.router.state(instance.name()).phase() instanceof Phase.Master master
         && engine.loop.nowNanos() - master.sinceNanos()
             < instance.config().timing().advertInterval().toNanos();
-  }
-
-  /** Reports when the next advert of a virtual MAC is overdue; after priority 0 none follows. */
-  void expectAdvert(RunningInstance instance, int priority) {
-    if (instance.advertDevice != null) {
-      long interval = instance.config().timing().advertInterval().toNanos();
-      engine.listener.virtualMacOverdueAt(
-          priority == 0 ? 0 : engine.loop.nowNanos() + 2 * interval);
-    }
   }
 }

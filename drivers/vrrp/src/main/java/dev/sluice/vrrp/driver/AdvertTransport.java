@@ -211,7 +211,7 @@ final class AdvertTransport {
         notSent(instance, copy.to(), -sent);
       }
     }
-    engine.executor.expectAdvert(instance, priority);
+    engine.heartbeat.onAdvert(instance, priority);
     return true;
   }
 

@@ -144,6 +144,10 @@ final class RunningInstance extends ManagedInstance {
     derive();
   }
 
+  boolean hasVirtualMac() {
+    return !devices.isEmpty();
+  }
+
   /** Takes the names of its devices with virtual MACs, by the device under them. */
   void devices(Map<String, String> names) {
     devices = Map.copyOf(names);

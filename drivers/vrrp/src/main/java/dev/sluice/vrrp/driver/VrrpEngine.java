@@ -70,6 +70,7 @@ final class VrrpEngine implements AutoCloseable {
   final TrackerStates readings;
   final PromoteSecondaries promoteSecondaries;
   final Vmacs vmacs;
+  final VmacHeartbeat heartbeat;
   final Firewall firewall;
   final LinkStates carriers;
   final ExtraAnnouncements extra;
@@ -129,6 +130,7 @@ final class VrrpEngine implements AutoCloseable {
     subnets = new MachineSubnets(netlink, interfaces, listener);
     promoteSecondaries = new PromoteSecondaries(listener, interfaces);
     vmacs = new Vmacs(loop, listener, interfaces, keeper, this::refreshInterfaces, table);
+    heartbeat = new VmacHeartbeat(loop, listener, lifecycle);
     firewall = new Firewall(loop, listener, instances.values(), table);
     carriers = new LinkStates(interfaces, loop, listener, this::onCarrier);
     extra = new ExtraAnnouncements(announcer, keeper, vmacs);

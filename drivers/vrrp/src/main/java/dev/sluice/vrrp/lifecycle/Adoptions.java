@@ -51,7 +51,7 @@ final class Adoptions<I extends ManagedInstance> {
   }
 
   void forget(I instance) {
-    deadlines.removeIf(deadline -> deadline.instance() == instance);
+    deadlines.removeIf(deadline -> deadline.instance().equals(instance));
   }
 
   long deadlineNanos() {

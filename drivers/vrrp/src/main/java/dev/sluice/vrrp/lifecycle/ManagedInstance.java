@@ -87,7 +87,7 @@ public abstract class ManagedInstance {
 
   /** Whether the other is this instance, or a member of its sync group. */
   final boolean movesWith(ManagedInstance other) {
-    return this == other || (group() != null && Objects.equals(group(), other.group()));
+    return equals(other) || (group() != null && Objects.equals(group(), other.group()));
   }
 
   /** Null: it does not need the plane. */

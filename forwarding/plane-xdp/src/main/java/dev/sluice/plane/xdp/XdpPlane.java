@@ -429,8 +429,8 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
-  public void awaitConnectionsFrom(long nanos) {
-    settings.awaitConnectionsFrom(nanos);
+  public void virtualMacOverdueAt(long nanos, boolean holdResets) {
+    settings.virtualMacOverdueAt(nanos, holdResets);
   }
 
   @Override

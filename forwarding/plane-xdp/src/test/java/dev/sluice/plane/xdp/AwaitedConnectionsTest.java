@@ -164,12 +164,15 @@ class AwaitedConnectionsTest {
     run((frozen, _) -> {
       turnOn(frozen, "sloppy_tcp");
       frozen.apply(table(LostServer.PLANE, server(ForwardingMethod.DR)));
-      frozen.plane.awaitConnectionsFrom(System.nanoTime());
+      frozen.plane.virtualMacOverdueAt(System.nanoTime(), true);
       assertThat(send(frozen, request(1, Frame.ACK)).dropped(hook)).isTrue();
       var _ = connect(frozen, 2);
 
-      frozen.plane.awaitConnectionsFrom(System.nanoTime() + 3_600_000_000_000L);
+      frozen.plane.virtualMacOverdueAt(System.nanoTime() + 3_600_000_000_000L, true);
       var _ = forward(frozen, request(1, Frame.ACK));
+
+      frozen.plane.virtualMacOverdueAt(System.nanoTime(), false);
+      var _ = forward(frozen, request(3, Frame.ACK));
     });
   }
 

@@ -380,6 +380,10 @@ public final class Attachments implements AutoCloseable {
 
   private void writeDevice(Link link, Hook hook) {
     MacAddress mac = link.mac();
+    if (mac != null && !hook.isXdp() && "macvlan".equals(link.kind())) {
+      devices.writeVirtualMac(link.index(), mac);
+      return;
+    }
     if (mac == null || !hook.isXdp()) {
       devices.forget(link.index());
       return;

@@ -265,8 +265,8 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
-  public void awaitConnectionsFrom(long nanos) {
-    plane.awaitConnectionsFrom(nanos);
+  public void virtualMacOverdueAt(long nanos, boolean holdResets) {
+    plane.virtualMacOverdueAt(nanos, holdResets);
   }
 
   /** Without a lock: whoever may have overwritten a newer value writes again. */

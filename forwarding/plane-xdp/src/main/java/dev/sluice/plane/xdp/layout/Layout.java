@@ -328,6 +328,7 @@ public final class Layout {
   public static final int CONFIG_SEVERAL = 266;
   public static final int CONFIG_PORTS_CROWDED = 268;
   public static final int CONFIG_AWAITING_FROM = 272;
+  public static final long AWAITING_NO_HOLD = 1L << 62;
   public static final int FEATURE_RULES = 1;
   public static final int FEATURE_FTP = 2;
   public static final int FEATURE_PORTS = 4;

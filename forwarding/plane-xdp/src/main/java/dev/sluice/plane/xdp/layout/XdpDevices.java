@@ -35,6 +35,14 @@ public final class XdpDevices {
     SharedMemory.putInt(devices, at + Layout.DEVICE_IFINDEX, ifindex);
   }
 
+  /** A macvlan at tc, where the program needs only its MAC. It takes no other device's slot. */
+  public void writeVirtualMac(int ifindex, MacAddress mac) {
+    int present = devices.get(JAVA_INT, line(ifindex) + Layout.DEVICE_IFINDEX);
+    if (present == 0 || present == ifindex) {
+      write(ifindex, mac, false, false);
+    }
+  }
+
   /** Whether it was written so. */
   public boolean takesFrames(int ifindex) {
     long at = line(ifindex);

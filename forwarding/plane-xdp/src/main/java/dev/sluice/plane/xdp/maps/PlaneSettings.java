@@ -29,7 +29,7 @@ public final class PlaneSettings {
     writeTimes();
     set(first);
     awaitConnections(false); // a daemon may have been killed while it waited
-    awaitConnectionsFrom(0);
+    virtualMacOverdueAt(0, false);
   }
 
   public IpvsSysctls knobs() {
@@ -93,9 +93,12 @@ public final class PlaneSettings {
   }
 
   /** Any thread, as above. */
-  public void awaitConnectionsFrom(long nanos) {
+  public void virtualMacOverdueAt(long nanos, boolean holdResets) {
     try {
-      config.set(JAVA_LONG, Layout.CONFIG_AWAITING_FROM, nanos);
+      config.set(
+          JAVA_LONG,
+          Layout.CONFIG_AWAITING_FROM,
+          holdResets || nanos == 0 ? nanos : nanos | Layout.AWAITING_NO_HOLD);
     } catch (IllegalStateException _) {
       // The plane was closed.
     }
