@@ -51,6 +51,10 @@ public final class Fitness {
   private @Nullable Basis basis;
   private Map<Claim, String> losses = Map.of();
   private final Map<Subject, Long> unfitSince = new HashMap<>();
+  
+  /** Since when a server of another site is down here. It may be out of our reach for good. */
+  private Map<Claim, Long> doubtedSince = Map.of();
+
   private List<Problem> problems = List.of();
 
   /** What {@link #losses} was computed from. */
@@ -89,7 +93,7 @@ public final class Fitness {
     Map<Claim, Long> since = new HashMap<>();
     wanted.forEach(claim -> since.put(claim, claimedSince.getOrDefault(claim, time.nanos())));
     claimedSince = since;
-    compare(wanted);
+    compare(wanted, time);
     holdBack(wanted, time);
     report(time);
   }
@@ -117,7 +121,7 @@ public final class Fitness {
     }
   }
 
-  private void compare(List<Claim> wanted) {
+  private void compare(List<Claim> wanted, Moment time) {
     var next =
         new Basis(
             now.services().version(),
@@ -133,6 +137,7 @@ public final class Fitness {
     }
     Set<InetAddress> listed = new Group(now.instances().all()).addresses();
     losses = new LinkedHashMap<>();
+    Map<Claim, Long> doubted = new HashMap<>();
     for (Claim claim : wanted) {
       Peer holder = answers.get(claim.peer());
       if (holder != null && !inquiry.servesMore(holder, null, claim.addresses())) {
@@ -143,9 +148,12 @@ public final class Fitness {
             };
         if (!found.losses().isEmpty()) {
           losses.put(claim, ServiceComparison.some(found.losses(), "; "));
+        } else if (inquiry.usesServerDownHere(holder, claim.addresses())) {
+          doubted.put(claim, doubtedSince.getOrDefault(claim, time.nanos()));
         }
       }
     }
+    doubtedSince = doubted;
   }
 
   /** Another site may well reach other servers. */
@@ -195,6 +203,11 @@ public final class Fitness {
           lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
           loss,
           ProblemCode.DIRECTOR_UNFIT.remedy());
+    }
+    Long doubted = doubtedSince.get(claim);
+    if (doubted != null && time.nanos() - doubted < now.peers().syncWait().toNanos()) {
+      String text = "a server that " + Addresses.text(claim.peer()) + " uses is down here";
+      return new Condition("fitness", Condition.Effect.WAITS, text);
     }
     long waited = time.nanos() - claimedSince.getOrDefault(claim, 0L);
     return answers.containsKey(claim.peer()) || waited >= now.peers().syncWait().toNanos()

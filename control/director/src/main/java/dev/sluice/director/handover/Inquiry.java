@@ -149,6 +149,16 @@ final class Inquiry {
     return compare(serving, null, Set.of(address), Depth.SERVICES);
   }
 
+  /** Whether a peer uses a server that this director has, too, and takes for down. */
+  boolean usesServerDownHere(Peer serving, Set<InetAddress> addresses) {
+    ServiceIndex theirs = services(serving);
+    ServiceIndex ours = services(null);
+    return theirs != null
+        && ours != null
+        && theirs.of(addresses, finder).stream()
+            .anyMatch(service -> ServiceComparison.usesDown(service, ours.get(service.key())));
+  }
+
   private @Nullable String site(@Nullable Peer director) {
     return director == null || director.summary() == null ? site : director.summary().site();
   }

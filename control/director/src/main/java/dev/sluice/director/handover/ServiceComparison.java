@@ -123,6 +123,17 @@ final class ServiceComparison {
         .toList();
   }
 
+  /** Whether a server with clients is down at the successor; one that it lacks does not count. */
+  static boolean usesDown(Service here, @Nullable Service there) {
+    Set<ServiceTable.RealKey> used =
+        here.servers().stream()
+            .filter(server -> server.up() && (server.busy() || server.scheduled()))
+            .map(Server::key)
+            .collect(Collectors.toSet());
+    return there != null
+        && there.servers().stream().anyMatch(server -> !server.up() && used.contains(server.key()));
+  }
+
   private static boolean isProven(Service service) {
     return service.servers().stream().anyMatch(server -> server.up() && !server.presumed());
   }
