@@ -113,7 +113,8 @@ class SessionTableTest {
     }
 
     void turn(Router other) {
-      while (other.sent.poll() instanceof ControlPacket packet) {
+      while (!other.sent.isEmpty()) {
+        ControlPacket packet = other.sent.remove();
         if (table.sessions().isEmpty()
             && table.callerRefusal(packet.state(), false, false, 255) == null) {
           table.addCaller(other.address, address, "eth0");

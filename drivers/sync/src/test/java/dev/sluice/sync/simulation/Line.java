@@ -145,7 +145,8 @@ final class Line {
     if (o.toReceiver.deliver()) {
       o.heardAt = now;
     }
-    while (!o.waits && o.toReceiver.reader.next() instanceof Message message) {
+    Message message;
+    while (!o.waits && (message = o.toReceiver.reader.next()) != null) {
       follow(o, receiver.onMessage(message, o.toSender));
       if (message instanceof Message.End && inStep()) {
         Map<Long, Integer> all = taking.store.all();
@@ -167,7 +168,8 @@ final class Line {
   private void senderActs(Open o) throws IOException {
     o.toSender.deliver();
     Scan scan = giving.scan;
-    while (o.toSender.reader.next() instanceof Message message) {
+    Message message;
+    while ((message = o.toSender.reader.next()) != null) {
       if (o.sender == null) {
         o.sender =
             Objects.requireNonNull(giving.receivers.accept(taking.address, message, o.toReceiver));
