@@ -16,6 +16,7 @@ module dev.sluice.sim {
   exports dev.sluice.sim.cluster;
   exports dev.sluice.sim.invariant;
   exports dev.sluice.sim.plane;
+  exports dev.sluice.sim.preview;
   exports dev.sluice.sim.search;
   exports dev.sluice.sim.story;
   exports dev.sluice.sim.world;

@@ -15,6 +15,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall.Predicates;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaConstructorCall;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.properties.HasName;
 import com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With;
@@ -335,6 +336,23 @@ class ArchitectureTest {
   void noCyclesBetweenThePackagesOf(String module) {
     // The pattern takes the module's root package as a slice, too.
     slices().matching("dev.sluice.(**)").should().beFreeOfCycles().check(classesOf(module));
+  }
+
+  /** A second harness would answer users from a model that the invariants never see. */
+  @Test
+  void thereIsOneSimulatedWorld() {
+    for (String module : List.of("sim", "cli")) {
+      noClasses()
+          .that()
+          .doNotHaveFullyQualifiedName("dev.sluice.sim.world.World")
+          .should()
+          .callConstructorWhere(
+              DescribedPredicate.describe(
+                  "it makes a Cluster",
+                  (JavaConstructorCall call) ->
+                      call.getTargetOwner().getName().equals("dev.sluice.sim.cluster.Cluster")))
+          .check(classesOf(module));
+    }
   }
 
   /** The simulator runs the director: the same inputs have to give the same effects. */

@@ -1,9 +1,11 @@
 package dev.sluice.cli.simulate;
 
-import dev.sluice.cli.simulate.ConnectionCount.Break;
-import dev.sluice.cli.simulate.ConnectionCount.Fate;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.preview.ConnectionCount;
+import dev.sluice.sim.preview.ConnectionCount.Break;
+import dev.sluice.sim.preview.ConnectionCount.Fate;
+import dev.sluice.sim.world.SteadyClients;
 import io.avaje.json.JsonWriter;
 import java.util.List;
 
@@ -16,7 +18,7 @@ public record ConnectionReport(List<ConnectionCount> counts, List<String> omitte
       return "";
     }
     var text = new StringBuilder("\nconnections");
-    text.append(counts.isEmpty() ? "\n" : " (" + Clients.EACH + " clients a service)\n");
+    text.append(counts.isEmpty() ? "\n" : " (" + SteadyClients.EACH + " clients a service)\n");
     for (ConnectionCount count : counts) {
       text.append(
           "  %s: %d kept%s, %d reset, %d lost\n"
@@ -29,7 +31,7 @@ public record ConnectionReport(List<ConnectionCount> counts, List<String> omitte
       var breaks = new TextTable("  ");
       for (Break one : count.breaks()) {
         breaks.row(
-            Timeline.column(one.from()) + " - " + Timeline.column(one.until()),
+            SimulationReport.column(one.from()) + " - " + SimulationReport.column(one.until()),
             one.connections() + " " + one.fate().word(),
             one.cause());
       }
@@ -79,10 +81,5 @@ public record ConnectionReport(List<ConnectionCount> counts, List<String> omitte
     json.name("cause");
     json.value(one.cause());
     json.endObject();
-  }
-
-  /** The connections of all addresses that ended so. */
-  public int total(Fate fate) {
-    return counts.stream().mapToInt(count -> count.count(fate)).sum();
   }
 }

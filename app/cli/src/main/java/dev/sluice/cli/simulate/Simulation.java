@@ -7,8 +7,9 @@ import dev.sluice.cli.simulate.fabric.FabricSimulation;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.sim.cluster.Physics;
+import dev.sluice.sim.preview.VrrpGroup;
+import dev.sluice.sim.preview.VrrpRun;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import java.util.function.BiConsumer;
 
 /** Plays a planned failure with real configurations. */
 public final class Simulation {
-  private static final long SECOND = 1_000_000_000L;
 
   private Simulation() {}
 
@@ -115,39 +115,20 @@ public final class Simulation {
     long delay = DurationParser.nanos("simulate: --delay", request.delay());
     long until =
         request.until().isEmpty()
-            ? longEnough(group, plan.last())
+            ? group.longEnough(plan.last())
             : DurationParser.nanos("simulate: --until", request.until());
-    SimulationReport report =
-        new VrrpRun(group, new Physics(delay, 0, loss, 0, 0, 0), request.seed())
-            .play(plan.planned(), until);
+    var run =
+        new VrrpRun(group, plan.planned(), new Physics(delay, 0, loss, 0, 0, 0), request.seed());
+    VrrpRun.Result result = run.play(until);
+    var report =
+        new SimulationReport(
+            group, result.timeline(), new ConnectionReport(result.connections(), result.omitted()));
     if (request.json()) {
       out.println(report.json());
     } else {
       out.print(report.text());
     }
     return report.good() ? ExitCode.OK : ExitCode.NO;
-  }
-
-  /** Until the slowest group has settled twice after the last thing that happens. */
-  private static long longEnough(VrrpGroup group, long last) {
-    long down = 0;
-    for (int router = 0; router < group.size(); router++) {
-      Configuration file = group.files().get(router).configuration();
-      ConnectionSync sync = file.connectionSync();
-      long delays =
-          file.global().vrrp().startupDelay().toNanos()
-              + (sync == null ? 0 : sync.syncWait().toNanos());
-      for (VrrpGroup.Instance instance : group.instances(router)) {
-        down =
-            Math.max(
-                down,
-                (instance.settings().downTimerAdverts() + 1)
-                        * instance.settings().advertIntervalNanos()
-                    + instance.settings().preemptDelayNanos()
-                    + delays);
-      }
-    }
-    return Math.ceilDiv(last + Math.max(2 * down, 5 * SECOND), SECOND) * SECOND;
   }
 
   private static SequencedMap<String, Configuration> load(List<Path> paths) {

@@ -1,5 +1,9 @@
 package dev.sluice.cli.simulate;
 
+import dev.sluice.sim.preview.DirectorFile;
+import dev.sluice.sim.preview.PlannedEvent;
+import dev.sluice.sim.preview.PlannedEvent.Planned;
+import dev.sluice.sim.preview.VrrpGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -9,8 +13,6 @@ import java.util.TreeSet;
 
 /** Reads the events of a simulation from the command line. */
 final class SimulationPlan {
-  /** Something at a moment. */
-  record Planned(long atNanos, PlannedEvent event) {}
 
   private final VrrpGroup group;
   private final List<Planned> planned = new ArrayList<>();

@@ -1,16 +1,20 @@
 package dev.sluice.cli.simulate;
 
-import dev.sluice.cli.simulate.Timeline.Line;
-import dev.sluice.cli.simulate.Timeline.Period;
-import dev.sluice.cli.simulate.VrrpGroup.Instance;
-import dev.sluice.cli.simulate.VrrpGroup.VirtualRouter;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.preview.AddressConflicts;
+import dev.sluice.sim.preview.Timeline;
+import dev.sluice.sim.preview.Timeline.Line;
+import dev.sluice.sim.preview.Timeline.Period;
+import dev.sluice.sim.preview.VrrpGroup;
+import dev.sluice.sim.preview.VrrpGroup.Instance;
+import dev.sluice.sim.preview.VrrpGroup.VirtualRouter;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
 import java.io.StringWriter;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /** The result in words, and as JSON. */
@@ -77,10 +81,10 @@ final class SimulationReport {
     TextTable table = new TextTable("");
     for (Line line : timeline.lines()) {
       switch (line) {
-        case Line.Happened(long at, String words) -> table.row(Timeline.column(at), "*", words);
+        case Line.Happened(long at, String words) -> table.row(column(at), "*", words);
         case Line.Changed(long at, Instance instance, var from, var to, String cause) ->
             table.row(
-                Timeline.column(at),
+                column(at),
                 instance.name(),
                 name(instance.router()) + " " + from + " -> " + to + ": " + cause);
       }
@@ -96,8 +100,7 @@ final class SimulationReport {
       List<Period> periods = timeline.periods(v);
       for (int i = 0; i < periods.size(); i++) {
         Period period = periods.get(i);
-        String span =
-            Timeline.column(period.fromNanos()) + " - " + Timeline.column(period.untilNanos());
+        String span = column(period.fromNanos()) + " - " + column(period.untilNanos());
         if (period.masters().isEmpty()) {
           table.row(
               span, "nobody", (i == 0 ? "" : "outage ") + Timeline.millis(period.nanos()) + " ms");
@@ -107,6 +110,11 @@ final class SimulationReport {
       }
     }
     return table.text();
+  }
+
+  /** Seconds for a column of their own: right-aligned up to four digits. */
+  static String column(long nanos) {
+    return String.format(Locale.ROOT, "%8.3f s", nanos / 1e9);
   }
 
   private String name(int router) {

@@ -11,8 +11,6 @@ import java.util.function.Consumer;
 
 /** Sees what happens in a cluster. It must not act at once: use {@link Cluster#at}. */
 public interface Observer {
-  /** Sees nothing. */
-  Observer NONE = new Observer() {};
 
   /** An action of a VRRP instance, before it is carried out. */
   default void vrrp(Machine machine, String instance, Action action) {}

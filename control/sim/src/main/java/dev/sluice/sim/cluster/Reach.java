@@ -4,19 +4,6 @@ import java.net.InetAddress;
 
 /** Which packets the network carries at this moment. The cluster itself knows of power. */
 public interface Reach {
-  /** A network without faults. */
-  Reach ALL =
-      new Reach() {
-        @Override
-        public boolean machines(Machine from, Machine to) {
-          return true;
-        }
-
-        @Override
-        public boolean server(Machine from, InetAddress server) {
-          return true;
-        }
-      };
 
   /** Whether packets of connection sync arrive. */
   boolean machines(Machine from, Machine to);

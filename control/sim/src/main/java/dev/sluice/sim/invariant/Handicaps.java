@@ -32,9 +32,12 @@ final class Handicaps {
   /** Whether no fault or start kept a director from serving any client in this time. */
   boolean isFit(int director, long begin, long end) {
     // An announcement waits for a peer that is missing.
-boolean waits = !story.layout().usesVrrp() && story.any(0, end, fault -> fault.from() < windows.join || fault.director() == director);
-long join = windows.join + (waits ? windows.syncWait : 0);
-if (begin < Story.STARTED + windows.start + join) {
+    boolean waits =
+        !story.layout().usesVrrp()
+            && story.any(
+                0, end, fault -> fault.from() < windows.join || fault.director() == director);
+    long join = windows.join + (waits ? windows.syncWait : 0);
+    if (begin < Story.STARTED + windows.start + join) {
       return false;
     }
     for (Fault fault : story.faults()) {
@@ -52,7 +55,7 @@ if (begin < Story.STARTED + windows.start + join) {
           case FREEZE, SLOW_DIRECTOR, TRACKED_LINK -> windows.margin;
           case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF -> windows.notice;
           case PLANE_REFUSED -> Contact.PLANE_RETRY;
-          case CABLE, ISOLATION, BLIND, SERVER_REMOVED -> windows.rise;
+          case CABLE, ISOLATION, UPLINK, BLIND, SERVER_REMOVED -> windows.rise;
           default -> -1;
         };
     return recovery >= 0 && fault.overlaps(begin - recovery, end);

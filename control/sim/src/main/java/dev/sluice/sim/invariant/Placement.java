@@ -204,7 +204,7 @@ final class Placement implements Watcher {
 
   private boolean silences(Fault fault) {
     return switch (fault.kind()) {
-      case POWER_CUT, CABLE, ISOLATION, SPLIT, FREEZE, TRACKED_LINK, STOP -> true;
+      case POWER_CUT, CABLE, ISOLATION, UPLINK, SPLIT, FREEZE, TRACKED_LINK, STOP -> true;
       case KILL -> !handicaps.isHarmless(fault);
       default -> false;
     };

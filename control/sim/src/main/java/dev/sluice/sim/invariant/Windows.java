@@ -11,8 +11,6 @@ import java.util.List;
 
 /** The times that the configuration needs to get over a fault. Each includes {@link #margin}. */
 final class Windows {
-  /** Until routers miss a director, or have a session with it again. */
-  private static final long SESSION = Time.SECOND;
 
   /** A director reads its plane, and retries a refused table, this often. */
   private static final long TICK = Time.SECOND;
@@ -52,12 +50,14 @@ final class Windows {
   Windows(World world) {
     Story story = world.story();
     long advert = 0;
-    long masterDown = SESSION;
+    long masterDown =
+        Math.max(story.layout().bgp().detectNanos(), story.layout().bgp().sessionNanos());
     long holdUp = 0;
     long leaseSeconds = 0;
     long wait = 0;
     long round = 0;
-    long retries = 0; long timeout = 0;
+    long retries = 0;
+    long timeout = 0;
     for (Machine machine : world.machines()) {
       Configuration file = machine.setup().configuration();
       for (VrrpInstance instance : file.vrrpInstances()) {
@@ -73,7 +73,8 @@ final class Windows {
         wait = Math.max(wait, file.connectionSync().syncWait().toNanos());
       }
       for (Checker check : checks(file)) {
-        Checker.Pace pace = check.pace(); timeout = Math.max(timeout, timeout(check));
+        Checker.Pace pace = check.pace();
+        timeout = Math.max(timeout, timeout(check));
         round = Math.max(round, pace.delayLoop().toNanos() + timeout(check));
         retries =
             Math.max(retries, pace.retry() * (pace.delayBeforeRetry().toNanos() + timeout(check)));
@@ -87,7 +88,7 @@ final class Windows {
     giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
     rise = round + story.answerNanos() + margin;
     // A director that meets its peers again repeats the try that is under way.
-fall = rise + retries + timeout;
+    fall = rise + retries + timeout;
     start = story.physics().planeOpensNanos() + margin;
     join = vrrp ? failover : rise + holdUp + failover;
     lease = leaseSeconds * Time.SECOND + margin;

@@ -4,9 +4,11 @@ import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.cluster.MachineSpec;
 import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.story.Layout.Option;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -41,6 +43,26 @@ public final class Configurations {
       boolean raised,
       boolean shares,
       boolean cluster) {}
+
+  /** The machines at the beginning of a story. */
+  public List<MachineSpec> machines(Story story) {
+    Layout layout = story.layout();
+    if (layout.given() != null) {
+      return layout.given().machines();
+    }
+    List<MachineSpec> specs = new ArrayList<>();
+    for (int i = 0; i < layout.directors(); i++) {
+      var port = new MachineSpec.Port("lan", layout.address(i));
+      specs.add(
+          new MachineSpec(
+              Layout.name(i),
+              of(story, i, -1),
+              List.of(port.source()),
+              List.of(DEVICE, TRACKED),
+              _ -> port));
+    }
+    return specs;
+  }
 
   /** A director's configuration under the reloads that are the case at this time. */
   public Setup of(Story story, int director, long now) {
@@ -138,7 +160,11 @@ public final class Configurations {
               file.shares ? "share_changes" : ""));
     }
     if (layout.has(Option.SLOPPY_TCP)) {
-      text.append(block("lvs_settings", "sloppy_tcp 1"));
+      text.append(
+          block(
+              "lvs_settings",
+              "sloppy_tcp 1",
+              layout.has(Option.SCHEDULE_ICMP) ? "schedule_icmp 1" : ""));
     }
     addresses.forEach(address -> text.append(service(file, address, 80)));
     if (file.added) {

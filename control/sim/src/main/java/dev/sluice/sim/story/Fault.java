@@ -8,8 +8,9 @@ import dev.sluice.linux.Addresses;
  * @param director whom it befalls; of a partition, the last director on the first side
  * @param detail as its kind says
  * @param until {@link Time#NEVER}: for good
+ * @param subject an interface or an instance, as its kind says
  */
-public record Fault(Kind kind, int director, int detail, long from, long until) {
+public record Fault(Kind kind, int director, int detail, long from, long until, String subject) {
   /** The detail of {@link Kind#BLIND} for all servers. */
   public static final int ALL_SERVERS = -1;
 
@@ -25,6 +26,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
   /** How long before the kill of an {@link #UPGRADE} that handover is ordered. */
   public static final long HANDOVER_NANOS = 10 * Time.SECOND;
 
+  /** The name of the script behind a {@link Kind#TRACKER}. */
+  public static final String SCRIPT = "simulated";
+
   /** What happens. In the words, D is the director and X the detail. */
   public enum Kind {
     POWER_CUT("D loses powerX", "D has power again"),
@@ -34,6 +38,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     SLOW_DIRECTOR("the director's thread on D stalls", "the director's thread on D goes on"),
     CABLE("the cable of D is pulled", "the cable of D is back"),
     ISOLATION("the switch blocks the port of D", "the switch opens the port of D"),
+    /** It still reaches its peers and servers. */
+    UPLINK("D is cut off from the routers", "D reaches the routers again"),
+    /** The subject is the instance; a later one replaces an earlier one. */
+    TRACKER("a tracker adds X to a priority of D", "the tracker of D no longer adds X"),
+    /** The subject is the interface, as with {@link #CABLE}. */
     TRACKED_LINK("an interface that D tracks goes down", "the interface that D tracks is up"),
     /** Clients and servers reach both sides. */
     PARTITION("the directors up to D are cut off from the others", "the partition after D heals"),
@@ -124,6 +133,26 @@ public record Fault(Kind kind, int director, int detail, long from, long until) 
     public boolean cutsOff() {
       return this == CABLE || this == ISOLATION;
     }
+  }
+
+  /** With the interfaces of generated files. */
+  public Fault(Kind kind, int director, int detail, long from, long until) {
+    this(
+        kind,
+        director,
+        detail,
+        from,
+        until,
+        switch (kind) {
+          case CABLE -> Configurations.DEVICE;
+          case TRACKED_LINK -> Configurations.TRACKED;
+          default -> "";
+        });
+  }
+
+  /** The same with another end. */
+  public Fault until(long end) {
+    return new Fault(kind, director, detail, from, end, subject);
   }
 
   /** A fault without a detail, with its times in seconds; an infinite one is for good. */

@@ -10,9 +10,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** A cluster's shape. Directors are named a, b, c …; a has the highest priority. */
-public record Layout(Kind kind, int directors, Set<Option> options) {
+/**
+ * A cluster's shape. Generated directors are named a, b, c …; a has the highest priority.
+ *
+ * @param given null: {@link Configurations} generates the files from the options
+ */
+public record Layout(Kind kind, int directors, Set<Option> options, @Nullable Installation given) {
   /** The service that operators change. No client uses it, so the other invariants hold as ever. */
   public static final VirtualServer.Key MANAGED =
       new VirtualServer.Key(InetAddress.ofLiteral("203.0.113.1"), 8080, Protocol.TCP);
@@ -49,6 +54,8 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     NOPREEMPT,
     /** With {@code maglev}; else the scheduler is {@code rr}. */
     SLOPPY_TCP,
+    /** Beside {@link #SLOPPY_TCP}: sync skips the connections that {@code maglev} finds again. */
+    SCHEDULE_ICMP,
     FAST_FAILOVER,
     VIRTUAL_MAC,
     UNICAST,
@@ -90,6 +97,24 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
     options = Collections.unmodifiableSet(ordered);
   }
 
+  /** With generated files. */
+  public Layout(Kind kind, int directors, Set<Option> options) {
+    this(kind, directors, options, null);
+  }
+
+  /**
+   * With given files. Of the options, it has only {@link Option#CONNECTION_SYNC} if they all do.
+   */
+  public static Layout of(Installation given) {
+    Kind kind =
+        !given.all(file -> file.vrrpInstances().isEmpty())
+            ? Kind.VRRP
+            : given.all(file -> file.site() == null) ? Kind.ANNOUNCE : Kind.SITES;
+    boolean syncs = given.all(file -> file.connectionSync() != null);
+    return new Layout(
+        kind, given.machines().size(), syncs ? Set.of(Option.CONNECTION_SYNC) : Set.of(), given);
+  }
+
   /** A layout with these options. */
   public static Layout of(Kind kind, int directors, Option... options) {
     return new Layout(kind, directors, Set.of(options));
@@ -119,11 +144,17 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
 
   /** The site of a director in this layout; empty: it has none. */
   public String siteOf(int director) {
+    if (given != null) {
+      return given.siteOf(director);
+    }
     return kind == Kind.SITES ? site(director) : has(Option.SITE_BY_DNS) ? site(0) : "";
   }
 
   /** A director's own address. */
   public InetAddress address(int director) {
+    if (given != null) {
+      return given.machines().get(director).addresses().getFirst();
+    }
     int network = kind == Kind.SITES ? 1 + director % 2 : 1;
     return host(network, director + 1);
   }
@@ -133,8 +164,11 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
         has(Option.IPV6) ? "fd00:" + network + "::" + number : "10." + network + ".0." + number);
   }
 
-  /** Each has a service on port 80. */
+  /** Those that have clients. */
   public List<InetAddress> virtualAddresses() {
+    if (given != null) {
+      return given.addresses();
+    }
     return usesVrrp()
         ? (has(Option.IPV6) ? VRRP_ADDRESSES_6 : VRRP_ADDRESSES)
             .subList(0, has(Option.SYNC_GROUP) || has(Option.CROSSED) ? 2 : 1)
@@ -143,7 +177,9 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
 
   /** The service that clients use at an address. */
   public VirtualServer.Key serviceAt(InetAddress address) {
-    return new VirtualServer.Key(address, 80, protocol());
+    return given != null
+        ? given.serviceAt(address)
+        : new VirtualServer.Key(address, 80, protocol());
   }
 
   /** The service of {@link Fault.Kind#SERVICE_ADDED}. */
@@ -167,6 +203,9 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
 
   /** The real servers of each service. */
   public List<InetAddress> servers() {
+    if (given != null) {
+      return given.servers();
+    }
     if (has(Option.IPV6)) {
       return kind == Kind.SITES ? SITE_SERVERS_6 : SERVERS_6;
     }
@@ -175,6 +214,10 @@ public record Layout(Kind kind, int directors, Set<Option> options) {
 
   public long advertNanos() {
     return has(Option.FAST_ADVERTS) ? 400 * Time.MILLI : Time.SECOND;
+  }
+
+  public Bgp bgp() {
+    return given == null ? Bgp.USUAL : given.bgp();
   }
 
   @Override

@@ -1,48 +1,41 @@
 package dev.sluice.sim.world;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Loss.Cause;
-import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens busy and idle connections all the time, and more of them whenever an address moves. A lost
- * packet is sent again as TCP does; a reset, or a packet at the wrong server, ends a connection. A
- * UDP client repeats its datagram as a new client does its SYN, and accepts any server.
+ * Takes the packets of clients through routers and directors to the servers, and back. A reset, or
+ * a TCP segment at the wrong server, ends a connection. Subclasses decide when clients send.
  */
-public final class Clients implements Watcher {
-  private static final int MOST_OPEN = 24;
-  private static final long FIRST_RETRANSMISSION = 200 * Time.MILLI;
+public abstract sealed class Clients implements Watcher permits RandomClients, SteadyClients {
 
-  /** A client gives up instead of waiting for longer than this once more. */
-  private static final long LAST_RETRANSMISSION = 13 * Time.SECOND;
-
-  private final World world;
-  private final SplittableRandom random;
-  private final List<VirtualServer.Key> services;
+  final World world;
   private final List<Connection> open = new ArrayList<>();
   private int numbers;
 
-  Clients(World world, SplittableRandom random) {
+  Clients(World world) {
     this.world = world;
-    this.random = random;
-    this.services =
-        world.layout().virtualAddresses().stream().map(world.layout()::serviceAt).toList();
-    world.cluster().at(2 * Time.SECOND, this::arrive);
   }
+
+  /** A packet was answered. */
+  abstract void onAnswer(Connection connection, Segment segment);
+
+  /** A packet was not answered; returns whether the client will send it again. */
+  abstract boolean retries(Connection connection);
+
+  /** Its packets go to another director from now on. */
+  void onMove(Connection connection) {}
 
   /** The connections that are open or opening. */
   public List<Connection> open() {
@@ -86,36 +79,9 @@ public final class Clients implements Watcher {
         && world.network().server(via, server.address());
   }
 
-  // --- what makes clients act
-  // ---------------------------------------------------------------------
-
-  private void arrive() {
-    connect();
-    world.after(random.nextLong(1_400 * Time.MILLI), this::arrive);
-  }
-
-  /** The moments around a change are the ones that matter, so clients crowd there. */
-  private void crowd() {
-    world.after(
-        random.nextLong(random.nextBoolean() ? Time.MILLI : 150 * Time.MILLI), this::connect);
-  }
-
-  @Override
-  public void vrrp(Machine machine, String instance, Action action) {
-    if (action instanceof Action.StateChanged
-        || (action instanceof Action.SendAdvert(int priority) && priority == 0)) {
-      crowd();
-    }
-  }
-
-  @Override
-  public void routesChanged(Machine machine) {
-    world.after(random.nextLong(10 * Time.MILLI), this::connect);
-  }
-
   @Override
   public void fault(Fault fault, boolean begins) {
-    crowd();
+
     if (begins && fault.kind() == Fault.Kind.SERVER_DIES) {
       InetAddress dead = world.layout().servers().get(fault.detail());
       serverStopped(dead);
@@ -137,54 +103,26 @@ public final class Clients implements Watcher {
       connection.via = world.paths().via(connection);
       if (connection.via != from && connection.server != null) {
         world.watchers.moved(connection, from);
-        if (random.nextInt(3) == 0) {
-          sendIn(connection, random.nextLong(2 * Time.MILLI));
-        }
+        onMove(connection);
       }
     }
   }
 
-  // --- one connection
-  // -----------------------------------------------------------------------------
+  int nextNumber() {
+    return numbers++;
+  }
 
-  private void connect() {
-    if (open.size() >= MOST_OPEN || haveLeft()) {
-      return;
-    }
-    var connection = new Connection(numbers++, random.nextInt(Network.GATEWAYS), anyService());
-    boolean busy = random.nextInt(5) < 2;
-    connection.pauseNanos = (busy ? 400 : 12_000) * Time.MILLI;
-    connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * Time.SECOND);
+  /** Sends a connection's first packet. */
+  void begin(Connection connection) {
     connection.via = world.paths().via(connection);
     open.add(connection);
     send(connection);
   }
 
-  private VirtualServer.Key anyService() {
-    boolean added =
-        world
-            .story()
-            .any(world.now(), world.now(), fault -> fault.kind() == Fault.Kind.SERVICE_ADDED);
-    int drawn = random.nextInt(services.size() + (added ? 1 : 0));
-    return drawn < services.size() ? services.get(drawn) : world.layout().addedService();
-  }
-
-  private void sendIn(Connection connection, long nanos) {
-    long at = world.now() + nanos;
-    connection.sendsAt = at;
-    world.after(
-        nanos,
-        () -> {
-          if (connection.sendsAt == at && open.contains(connection)) {
-            send(connection);
-          }
-        });
-  }
-
-  private void send(Connection connection) {
+  void send(Connection connection) {
     world.paths().use(connection);
     Machine via = connection.via;
-    if (via == null || !world.network().gateway(connection.gateway(), via)) {
+    if (via == null || !world.network().gateway(connection.gateway(), via, connection.address())) {
       unanswered(
           connection,
           via == null ? Cause.NO_DIRECTOR : Cause.DIRECTOR_UNREACHABLE,
@@ -196,9 +134,9 @@ public final class Clients implements Watcher {
             ? Segment.SYN
             : world.now() >= connection.closesAt ? Segment.FIN : Segment.DATA;
     connection.closing = segment == Segment.FIN;
-    InetAddress address = connection.service().address();
+    InetAddress address = connection.address();
     boolean opens = connection.isNew() || connection.isUdp();
-    boolean known = connection.isKnownAt(via);
+
     switch (connection.send(via, segment)) {
       case Verdict.Forwarded(var server)
           when !via.routes() && method(connection, via, server).translates() -> {
@@ -210,7 +148,9 @@ public final class Clients implements Watcher {
       }
       // A new entry has a new local port, of which the server knows nothing.
       case Verdict.Forwarded(var server)
-          when !opens && !known && method(connection, via, server) == ForwardingMethod.FULLNAT ->
+          when !opens
+              && connection.entry == null
+              && method(connection, via, server) == ForwardingMethod.FULLNAT ->
           fail(connection, Cause.RESET, connection.server);
 
       case Verdict.Forwarded(var server) when !opens && !server.equals(connection.server) ->
@@ -257,25 +197,20 @@ public final class Clients implements Watcher {
     } else {
       connection.establishedAt = Math.min(connection.establishedAt, world.now());
     }
-    connection.backoffNanos = 0;
+    connection.answeredAt = world.now();
     world.watchers.forwarded(connection, via);
-    switch (segment) {
-      case SYN -> sendIn(connection, 1 + random.nextLong(20 * Time.MILLI));
-      case DATA ->
-          sendIn(connection, random.nextLong(connection.pauseNanos / 4, connection.pauseNanos));
-      case FIN, RST -> open.remove(connection);
+    if (segment == Segment.FIN) {
+      open.remove(connection);
     }
+    onAnswer(connection, segment);
   }
 
   private void unanswered(
       Connection connection, Cause cause, ServiceTable.@Nullable RealKey server) {
-    connection.backoffNanos = Math.max(FIRST_RETRANSMISSION, 2 * connection.backoffNanos);
-    boolean patient = !connection.isNew() && !connection.isUdp();
-    if (connection.backoffNanos > (patient ? LAST_RETRANSMISSION : Time.SECOND)) {
+    if (!retries(connection)) {
       fail(connection, cause, server);
     } else {
       world.watchers.lost(new Loss(connection, cause, connection.via, server, false));
-      sendIn(connection, connection.backoffNanos);
     }
   }
 

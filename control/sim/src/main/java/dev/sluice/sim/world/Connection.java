@@ -8,8 +8,10 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
+import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
+import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
 /** A client's TCP connection or UDP flow. Only {@link Clients} changes it. */
@@ -17,11 +19,19 @@ public final class Connection {
   private final int number;
   private final int gateway;
   private final VirtualServer.Key service;
+  private final InetAddress address;
   private final InetAddress client;
+  private final int port;
+
+  /** Its hash in routers that divide a range, 0 to 1; empty: they go by its number. */
+  OptionalDouble position = OptionalDouble.empty();
+
+  @Nullable RealKey entry;
 
   @Nullable Machine via;
   @Nullable RealKey server;
   long openedAt;
+  long answeredAt;
   long establishedAt = Time.NEVER;
 
   /** Between its packets. */
@@ -35,12 +45,21 @@ public final class Connection {
   long backoffNanos;
 
   Connection(int number, int gateway, VirtualServer.Key service) {
+    this(
+        number,
+        gateway,
+        new Installation.Target(service.address(), service),
+        1 + number % 250,
+        1024 + number);
+  }
+
+  Connection(int number, int gateway, Installation.Target target, int host, int port) {
     this.number = number;
     this.gateway = gateway;
-    this.service = service;
-    this.client =
-        InetAddress.ofLiteral(
-            (service.ipv6() ? "2001:db8:c::" : "203.0.113.") + (1 + number % 250));
+    this.service = target.service();
+    this.address = target.address();
+    this.port = port;
+    this.client = InetAddress.ofLiteral((service.ipv6() ? "2001:db8:c::" : "203.0.113.") + host);
   }
 
   public int number() {
@@ -64,6 +83,21 @@ public final class Connection {
     return service;
   }
 
+  /** The virtual address by which it is routed; a service by firewall mark does not say it. */
+  public InetAddress address() {
+    return address;
+  }
+
+  /** Whether its last packet was its FIN. */
+  public boolean isClosing() {
+    return closing;
+  }
+
+  /** The server in the entry that its last packet found at a director; null: there was none. */
+  public @Nullable RealKey entry() {
+    return entry;
+  }
+
   /** The machine that its packets are sent to; null: none. */
   public @Nullable Machine via() {
     return via;
@@ -82,9 +116,7 @@ public final class Connection {
   /** Whether a machine's plane has it, with its server. */
   public boolean isKnownAt(Machine machine) {
     MemoryPlane plane = machine.plane();
-    return plane != null
-        && server != null
-        && server.equals(plane.serverOf(service, client, port()));
+    return plane != null && server != null && server.equals(plane.serverOf(service, client, port));
   }
 
   /** The same, that server is in the plane's table, and the client has not sent its FIN. */
@@ -105,23 +137,20 @@ public final class Connection {
   /** Whether a machine's plane has it, and has not learned of the end of its handshake. */
   public boolean isHalfOpenAt(Machine machine) {
     MemoryPlane plane = machine.plane();
-    return plane != null && plane.isHalfOpen(service, client, port());
+    return plane != null && plane.isHalfOpen(service, client, port);
   }
 
   /** What a machine does with a packet of it. */
   Verdict send(Machine to, Segment segment) {
     MemoryPlane plane = to.plane();
-    return plane == null ? new Verdict.Passed() : plane.packet(service, client, port(), segment);
+    entry = plane == null ? null : plane.serverOf(service, client, port);
+    return plane == null ? new Verdict.Passed() : plane.packet(service, client, port, segment);
   }
 
   /** Whether a machine passes a server's reply on to the client. */
   boolean reply(Machine to, RealKey from) {
     MemoryPlane plane = to.plane();
-    return plane != null && to.routes() && plane.reply(service, client, port(), from);
-  }
-
-  private int port() {
-    return 1024 + number;
+    return plane != null && to.routes() && plane.reply(service, client, port, from);
   }
 
   @Override

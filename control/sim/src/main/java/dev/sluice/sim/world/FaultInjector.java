@@ -10,9 +10,14 @@ import dev.sluice.sim.cluster.RestartDrainFile;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import dev.sluice.vrrp.machine.EffectivePriority;
+import dev.sluice.vrrp.machine.MachineEvent;
+import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** Starts the daemons, and does to the machines what the faults say. Faults may overlap. */
@@ -21,6 +26,7 @@ final class FaultInjector {
   private final Story story;
   private final Configurations files;
   private final Deployment deployment;
+  private final List<Operator> operators;
   private int orders;
   private int weight = 1;
 
@@ -29,27 +35,39 @@ final class FaultInjector {
     this.story = world.story();
     this.files = files;
     this.deployment = new Deployment(world);
+    this.operators =
+        world.machines().stream()
+            .map(one -> new Operator(one, world, (order, done) -> give(one, order, done)))
+            .toList();
   }
 
   void plan(SplittableRandom random) {
     for (Fault fault : story.faults()) {
-      world.cluster().at(fault.from(), () -> change(fault, true));
+      world.cluster().at(fault.from(), () -> turn(fault, true));
       if (fault.isUpgrade()) {
         Machine machine = world.machines().get(fault.director());
         world.cluster().at(fault.from() - Fault.HANDOVER_NANOS, () -> handOver(machine));
       }
+    }
+    // Ends come second: a fault that ends as another begins leaves no gap.
+    for (Fault fault : story.faults()) {
       if (fault.until() != Time.NEVER) {
-        world.cluster().at(fault.until(), () -> change(fault, false));
+        world.cluster().at(fault.until(), () -> turn(fault, false));
       }
     }
-    for (Machine machine : world.machines()) {
-      world.cluster().at(1 + random.nextLong(Story.STARTED), () -> followLife(machine));
+    Installation given = story.layout().given();
+    if (given == null || given.starts()) {
+      for (Machine machine : world.machines()) {
+        world
+            .cluster()
+            .at(given == null ? 1 + random.nextLong(Story.STARTED) : 0, () -> followLife(machine));
+      }
     }
   }
 
-  private void change(Fault fault, boolean begins) {
+  void turn(Fault fault, boolean begins) {
     Machine machine = world.machines().get(fault.director());
-    world.network().follow(world.now());
+    world.network().turn(fault, begins);
     world.watchers.fault(fault, begins);
     boolean on = world.has(fault.kind(), machine);
     switch (fault.kind()) {
@@ -58,11 +76,18 @@ final class FaultInjector {
           machine.replace();
         }
         followLife(machine);
+        operators.get(machine.index()).follow();
       }
       case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT -> override(machine, fault, begins);
       case SLOW_DIRECTOR -> machine.holdDirector(fault.until() - world.now());
-      case CABLE -> machine.device(Configurations.DEVICE, !on);
-      case TRACKED_LINK -> machine.device(Configurations.TRACKED, !on);
+      case CABLE, TRACKED_LINK -> machine.device(fault.subject(), latest(fault).isEmpty());
+      case TRACKER ->
+          machine.term(
+              fault.subject(),
+              new MachineEvent.TermSet(
+                  EffectivePriority.Source.SCRIPT,
+                  Fault.SCRIPT,
+                  latest(fault).map(Fault::detail).orElse(0)));
       case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF, BLOCK_REMOVED ->
           machine.reload(files.of(story, machine.index(), world.now()));
       case API_LOST -> {}
@@ -73,7 +98,7 @@ final class FaultInjector {
       case DISK_FULL -> machine.diskFull(on);
       case CLOCK_STEP -> machine.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> order(machine, fault, begins);
-      case ISOLATION, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
+      case ISOLATION, UPLINK, PARTITION, SPLIT, ADVERTS_FILTERED, SYNC_FILTERED, ONE_WAY -> {}
       case SERVER_DIES, BLIND, SERVER_SHUTS_DOWN, CLIENTS_LEAVE -> {}
       case DRAIN_SERVER,
           MAINTAIN_SERVER,
@@ -86,6 +111,14 @@ final class FaultInjector {
           LOCAL_UNDRAIN ->
           deployment.change(fault, begins);
     }
+  }
+
+  /** Of the active faults that have this one's kind, director and subject. */
+  private Optional<Fault> latest(Fault like) {
+    return world.network().active().reversed().stream()
+        .filter(fault ->
+            fault.is(like.kind(), like.director()) && fault.subject().equals(like.subject()))
+        .findFirst();
   }
 
   private void followLife(Machine machine) {
@@ -145,6 +178,13 @@ final class FaultInjector {
   }
 
   private void order(Machine machine, Fault fault, boolean begins) {
+    if (story.layout().given() != null
+        && fault.kind() != Kind.SWITCHOVER
+        && fault.detail() == Fault.FORCED) {
+      // A user who plans a drain wants to see it, even if the daemon is down at that moment.
+      operators.get(machine.index()).drain(fault, begins);
+      return;
+    }
     if (!machine.runs()) {
       return;
     }
@@ -160,8 +200,17 @@ final class FaultInjector {
           default -> new Order.DrainDirector(drain);
         };
 
+    give(machine, order, () -> {});
+  }
+
+  private void give(Machine machine, Order order, Runnable answered) {
     int number = orders++;
     world.watchers.ordered(machine, number, order);
-    machine.order(order, outcome -> world.watchers.answered(machine, number, outcome));
+    machine.order(
+        order,
+        outcome -> {
+          world.watchers.answered(machine, number, outcome);
+          answered.run();
+        });
   }
 }

@@ -40,7 +40,7 @@ final class Gateways implements Paths {
   Gateways(World world, SplittableRandom random) {
     this.world = world;
     for (int gateway = 0; gateway < delays.length; gateway++) {
-      delays[gateway] = 1 + random.nextLong(MOST_DELAY_NANOS);
+      delays[gateway] = world.layout().given() != null ? 0 : 1 + random.nextLong(MOST_DELAY_NANOS);
       for (InetAddress address : world.layout().virtualAddresses()) {
         neighbours.add(new Neighbour(gateway, address));
       }
@@ -51,7 +51,7 @@ final class Gateways implements Paths {
   public void gratuitousArp(Machine machine, InetAddress address) {
     for (Neighbour neighbour : neighbours) {
       if (neighbour.address.equals(address)
-          && world.network().gateway(neighbour.gateway, machine)) {
+          && world.network().gateway(neighbour.gateway, machine, address)) {
         world.after(delays[neighbour.gateway], () -> learn(neighbour, machine));
       }
     }
@@ -74,8 +74,7 @@ final class Gateways implements Paths {
 
   private Neighbour neighbour(int gateway, Connection connection) {
     for (Neighbour neighbour : neighbours) {
-      if (neighbour.gateway == gateway
-          && neighbour.address.equals(connection.service().address())) {
+      if (neighbour.gateway == gateway && neighbour.address.equals(connection.address())) {
         return neighbour;
       }
     }
@@ -117,6 +116,7 @@ final class Gateways implements Paths {
   }
 
   private boolean answers(Machine machine, Neighbour neighbour) {
-    return machine.holds(neighbour.address) && world.network().gateway(neighbour.gateway, machine);
+    return machine.holds(neighbour.address)
+        && world.network().gateway(neighbour.gateway, machine, neighbour.address);
   }
 }

@@ -5,7 +5,11 @@ import dev.sluice.sim.cluster.Reach;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Story;
 import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** Who reaches whom under the faults of this moment. */
 public final class Network implements Reach {
@@ -16,14 +20,36 @@ public final class Network implements Reach {
   static final int SERVERS = GATEWAYS;
 
   private final Story story;
-  private List<Fault> active = List.of();
+  private final List<Fault> active = new ArrayList<>();
+
+  /**
+   * Under these faults. One for a whole site is one for each of its servers, so they can be many.
+   */
+  private final Map<Way, Boolean> reached = new HashMap<>();
+
+  private record Way(Machine from, InetAddress server) {}
 
   Network(Story story) {
     this.story = story;
   }
 
-  void follow(long now) {
-    active = story.faults().stream().filter(fault -> fault.overlaps(now, now)).toList();
+  void turn(Fault fault, boolean begins) {
+    boolean _ = begins ? active.add(fault) : active.remove(fault);
+    reached.clear();
+  }
+
+  /** In the order in which they began. */
+  List<Fault> active() {
+    return active;
+  }
+
+  boolean has(Fault.Kind kind, Machine machine) {
+    for (Fault fault : active) {
+      if (fault.is(kind, machine.index())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   @Override
@@ -48,9 +74,14 @@ public final class Network implements Reach {
 
   @Override
   public boolean server(Machine from, InetAddress server) {
+    return active.isEmpty()
+        || reached.computeIfAbsent(
+            new Way(from, server), _ -> reaches(from, story.layout().servers().indexOf(server)));
+  }
+
+  private boolean reaches(Machine from, int server) {
     for (Fault fault : active) {
-      if (cutsOff(fault, from)
-          || fault.hides(story.layout().servers().indexOf(server), from.index())) {
+      if (cutsOff(fault, from) || fault.hides(server, from.index())) {
         return false;
       }
     }
@@ -67,13 +98,41 @@ public final class Network implements Reach {
     for (Fault fault : active) {
       boolean firstSide = machine.index() <= fault.director();
       if (cutsOff(fault, machine)
+          || fault.is(Fault.Kind.UPLINK, machine.index())
           || (fault.kind() == Fault.Kind.SPLIT
               && gateway != SERVERS
               && firstSide != (gateway == 0))) {
         return false;
       }
     }
-    return machine.powered();
+    return machine.linked();
+  }
+
+  /** The same for a virtual address, which needs the interface of its instance. */
+  boolean gateway(int gateway, Machine machine, InetAddress address) {
+    for (Fault fault : active) {
+      if (fault.is(Fault.Kind.TRACKED_LINK, machine.index())
+          && isOn(machine, fault.subject(), address)) {
+        return false;
+      }
+    }
+    return gateway(gateway, machine);
+  }
+
+  private static boolean isOn(Machine machine, String device, InetAddress address) {
+    return machine.setup().configuration().vrrpInstances().stream()
+        .filter(instance -> device.equals(instance.interfaceName()))
+        .flatMap(instance ->
+            Stream.concat(
+                instance.held().addresses().stream(), instance.held().excludedAddresses().stream()))
+        .anyMatch(held -> held.address().equals(address));
+  }
+
+  /** Whether a machine has power and a link to the routers. */
+  boolean uplink(Machine machine) {
+    return !has(Fault.Kind.POWER_CUT, machine)
+        && !has(Fault.Kind.UPLINK, machine)
+        && active.stream().noneMatch(fault -> cutsOff(fault, machine));
   }
 
   private static boolean cutsOff(Fault fault, Machine machine) {

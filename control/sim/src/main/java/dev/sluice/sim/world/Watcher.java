@@ -21,14 +21,17 @@ public interface Watcher extends Observer {
   /** A connection's packets go to another machine from now on: {@link Connection#via}. */
   default void moved(Connection connection, @Nullable Machine from) {}
 
+  /** The routers have a session with a director again, or have missed it. */
+  default void session(Machine machine, boolean established) {}
+
+  /** {@link Routers#shares} may have changed. */
+  default void rerouted() {}
+
   /** A packet has reached the connection's server. */
   default void forwarded(Connection connection, Machine by) {}
 
   /** A packet was not served. */
   default void lost(Loss loss) {}
-
-  /** A {@code drain --wait} that began at {@code since} has succeeded. */
-  default void reportedDrained(Machine machine, int server, long since) {}
 
   /** An {@code undrain --wait} that began at {@code since} has succeeded. */
   default void reportedUp(Machine machine, int server, long since) {}

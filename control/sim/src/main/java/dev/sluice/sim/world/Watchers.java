@@ -24,6 +24,34 @@ final class Watchers implements Watcher {
   }
 
   @Override
+  public void session(Machine machine, boolean established) {
+    for (Watcher watcher : all) {
+      watcher.session(machine, established);
+    }
+  }
+
+  @Override
+  public void rerouted() {
+    for (Watcher watcher : all) {
+      watcher.rerouted();
+    }
+  }
+
+  @Override
+  public void refused(Machine to, String instance, Machine from, String why) {
+    for (Watcher watcher : all) {
+      watcher.refused(to, instance, from, why);
+    }
+  }
+
+  @Override
+  public void bfdTimedOut(Machine machine, Machine neighbour) {
+    for (Watcher watcher : all) {
+      watcher.bfdTimedOut(machine, neighbour);
+    }
+  }
+
+  @Override
   public void vrrp(Machine machine, String instance, Action action) {
     for (Watcher watcher : all) {
       watcher.vrrp(machine, instance, action);
@@ -125,13 +153,6 @@ final class Watchers implements Watcher {
   public void changed(Machine machine, ServiceChange change, boolean local) {
     for (Watcher watcher : all) {
       watcher.changed(machine, change, local);
-    }
-  }
-
-  @Override
-  public void reportedDrained(Machine machine, int server, long since) {
-    for (Watcher watcher : all) {
-      watcher.reportedDrained(machine, server, since);
     }
   }
 

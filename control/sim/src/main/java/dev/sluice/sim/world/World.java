@@ -3,27 +3,27 @@ package dev.sluice.sim.world;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sim.cluster.Cluster;
 import dev.sluice.sim.cluster.Machine;
-import dev.sluice.sim.cluster.MachineSpec;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.InstanceState;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** A story as it is played. */
+/** A story as it is played, be it drawn from a seed, scripted or given on the command line. */
 public final class World {
   final Watchers watchers = new Watchers();
   private final Story story;
   private final Network network;
   private final Cluster cluster;
   private final Paths paths;
+  private final FaultInjector injector;
   private final Clients clients;
   private final Provider provider;
   private final @Nullable ApiServer apiServer;
@@ -33,21 +33,15 @@ public final class World {
     this.story = story;
     this.network = new Network(story);
     Layout layout = story.layout();
-    List<MachineSpec> specs = new ArrayList<>();
-    for (int i = 0; i < layout.directors(); i++) {
-      var port = new MachineSpec.Port("lan", layout.address(i));
-      specs.add(
-          new MachineSpec(
-              Layout.name(i),
-              files.of(story, i, -1),
-              List.of(port.source()),
-              List.of(Configurations.DEVICE, Configurations.TRACKED),
-              _ -> port));
-    }
+    Installation given = layout.given();
     var random = new SplittableRandom(~story.seed());
-    this.cluster = new Cluster(specs, story.physics(), network, random.nextLong(), watchers);
+    long seed = given == null ? random.nextLong() : story.seed();
+    this.cluster = new Cluster(files.machines(story), story.physics(), network, seed, watchers);
     this.paths = layout.usesVrrp() ? new Gateways(this, random.split()) : new Routers(this);
-    this.clients = new Clients(this, random.split());
+    this.clients =
+        given == null
+            ? new RandomClients(this, random.split())
+            : new SteadyClients(this, given.targets());
     watchers.add(paths);
     watchers.add(clients);
     this.provider = new Provider(this, new SplittableRandom(story.seed() + 2));
@@ -56,7 +50,13 @@ public final class World {
     if (apiServer != null) {
       watchers.add(apiServer);
     }
-    new FaultInjector(this, files).plan(random);
+    this.injector = new FaultInjector(this, files);
+    injector.plan(random);
+  }
+
+  /** Begins or ends a fault now, for a script whose steps depend on each other. */
+  public void turn(Fault fault, boolean begins) {
+    injector.turn(fault, begins);
   }
 
   /** Adds a watcher. */
@@ -84,6 +84,11 @@ public final class World {
     return network;
   }
 
+  /** Of a layout that announces. */
+  public Routers routers() {
+    return (Routers) paths;
+  }
+
   public Clients clients() {
     return clients;
   }
@@ -103,7 +108,7 @@ public final class World {
 
   /** Whether a fault of this kind is the case on a machine now. */
   public boolean has(Fault.Kind kind, Machine machine) {
-    return story.any(now(), now(), fault -> fault.is(kind, machine.index()));
+    return network.has(kind, machine);
   }
 
   /** Whether packets of a service would reach the machine's plane, and find the service there. */
@@ -124,7 +129,8 @@ public final class World {
     return paths;
   }
 
-  void after(long nanos, Runnable task) {
+  /** Plans a task. */
+  public void after(long nanos, Runnable task) {
     cluster.at(now() + nanos, task);
   }
 }

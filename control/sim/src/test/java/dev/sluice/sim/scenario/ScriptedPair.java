@@ -13,16 +13,21 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Cluster;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.MachineSpec;
-import dev.sluice.sim.cluster.Observer;
 import dev.sluice.sim.cluster.Physics;
-import dev.sluice.sim.cluster.Reach;
 import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.BareEnvironment;
+import dev.sluice.sim.story.Bgp;
+import dev.sluice.sim.story.Configurations;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Watcher;
+import dev.sluice.sim.world.World;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -54,6 +59,8 @@ final class ScriptedPair {
       """;
 
   private static final InetAddress CLIENT = InetAddress.ofLiteral("10.98.0.9");
+  private static final List<InetAddress> SERVERS =
+      IntStream.range(11, 100).mapToObj(host -> InetAddress.ofLiteral("10.98.0." + host)).toList();
   private static final Physics DELAYS =
       new Physics(200_000, 200_000, 0, 50 * Time.MILLI, 500 * Time.MILLI, 0.0001);
 
@@ -72,7 +79,9 @@ final class ScriptedPair {
   /** The changes of state so far, as "a web MASTER: CAUSE". */
   final List<String> changes = new ArrayList<>();
 
+  private final World world;
   private final Cluster cluster;
+  private List<Fault> faults = List.of();
   private final List<Verdict> firstVerdicts = new ArrayList<>();
 
   /** No daemon runs yet. */
@@ -82,39 +91,21 @@ final class ScriptedPair {
 
   /** The same with other delays. */
   ScriptedPair(long seed, String fileOfA, String fileOfB, Physics delays) {
-    var reach =
-        new Reach() {
-          @Override
-          public boolean machines(Machine from, Machine to) {
-            return connected;
-          }
 
-          @Override
-          public boolean server(Machine from, InetAddress server) {
-            return true;
-          }
-
-          @Override
-          public boolean isHealthy(InetAddress server) {
-            return !shuttingDown.contains(server);
-          }
-        };
     List<MachineSpec> specs = List.of(spec("a", 1, fileOfA), spec("b", 2, fileOfB));
-    cluster =
-        new Cluster(
-            specs,
-            delays,
-            reach,
-            seed,
-            new Observer() {
-              @Override
-              public void vrrp(Machine machine, String instance, Action action) {
-                if (action instanceof Action.StateChanged changed) {
-                  changes.add(
-                      "%s %s %s: %s".formatted(machine, instance, changed.to(), changed.cause()));
-                }
-              }
-            });
+    Layout layout = Layout.of(new Installation(specs, List.of(), SERVERS, Bgp.USUAL, false));
+    world = new World(new Story(seed, layout, delays, 0, List.of()), new Configurations());
+    cluster = world.cluster();
+    world.watch(
+        new Watcher() {
+          @Override
+          public void vrrp(Machine machine, String instance, Action action) {
+            if (action instanceof Action.StateChanged changed) {
+              changes.add(
+                  "%s %s %s: %s".formatted(machine, instance, changed.to(), changed.cause()));
+            }
+          }
+        });
     a = cluster.machines().getFirst();
     b = cluster.machines().getLast();
   }
@@ -154,18 +145,19 @@ final class ScriptedPair {
   }
 
   void pass(int seconds) {
-    cluster.runUntil(cluster.now() + seconds * Time.SECOND);
+    underFaults().runUntil(cluster.now() + seconds * Time.SECOND);
   }
 
   void millis(int millis) {
-    cluster.runUntil(cluster.now() + millis * Time.MILLI);
+    underFaults().runUntil(cluster.now() + millis * Time.MILLI);
   }
 
   /** Lets time pass; the condition must hold at every moment. */
   void stays(String what, int seconds, BooleanSupplier condition) {
-    cluster.runUntil(
-        cluster.now() + seconds * Time.SECOND,
-        () -> assertThat(condition.getAsBoolean()).as("%s at %s", what, now()).isTrue());
+    underFaults()
+        .runUntil(
+            cluster.now() + seconds * Time.SECOND,
+            () -> assertThat(condition.getAsBoolean()).as("%s at %s", what, now()).isTrue());
   }
 
   /** Lets time pass until the condition holds, a minute at most. */
@@ -173,8 +165,24 @@ final class ScriptedPair {
     long end = cluster.now() + 60 * Time.SECOND;
     while (!condition.getAsBoolean()) {
       assertThat(cluster.now()).as("%s by %s", what, now()).isLessThan(end);
-      cluster.runUntil(cluster.now() + Time.MILLI);
+      underFaults().runUntil(cluster.now() + Time.MILLI);
     }
+  }
+
+  /** The cluster, under the faults that the test has set since time last passed. */
+  private Cluster underFaults() {
+    List<Fault> wanted = new ArrayList<>();
+    if (!connected) {
+      wanted.add(new Fault(Fault.Kind.PARTITION, 0, 0, 0, Time.NEVER));
+    }
+    for (InetAddress server : shuttingDown) {
+      wanted.add(
+          new Fault(Fault.Kind.SERVER_SHUTS_DOWN, 0, SERVERS.indexOf(server), 0, Time.NEVER));
+    }
+    wanted.stream().filter(one -> !faults.contains(one)).forEach(one -> world.turn(one, true));
+    faults.stream().filter(one -> !wanted.contains(one)).forEach(one -> world.turn(one, false));
+    faults = wanted;
+    return cluster;
   }
 
   private String now() {

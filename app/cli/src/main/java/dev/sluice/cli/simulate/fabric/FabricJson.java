@@ -1,8 +1,13 @@
 package dev.sluice.cli.simulate.fabric;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.cli.simulate.ConnectionCount.Fate;
+import dev.sluice.cli.simulate.ConnectionReport;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.preview.ConnectionCount.Fate;
+import dev.sluice.sim.preview.Delays;
+import dev.sluice.sim.preview.Fabric;
+import dev.sluice.sim.preview.Outcome;
+import dev.sluice.sim.preview.RandomRuns;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
 import java.io.StringWriter;
@@ -30,7 +35,7 @@ final class FabricJson {
           to.objects("events", outcome.lines(), to::line);
           to.objects("addresses", outcome.periods().keySet(), a -> to.address(a, outcome));
           to.objects("findings", outcome.findings(), to::finding);
-          outcome.connections().json(to.json);
+          new ConnectionReport(outcome.connections(), fabric.clients().omitted()).json(to.json);
         });
   }
 
@@ -39,7 +44,7 @@ final class FabricJson {
    *
    * @param always options that each run was played with
    */
-  static String of(Fabric fabric, Search search, String always) {
+  static String of(Fabric fabric, RandomRuns search, String always) {
     return document(
         fabric,
         FabricText.unplayed(fabric),
@@ -50,7 +55,7 @@ final class FabricJson {
           to.count("runs_with_nobody", search.uncarried());
           to.count("runs_with_a_part_unserved", search.partly());
           to.count("runs_with_skew", search.skewed());
-          Search.Example slowest = search.slowest();
+          RandomRuns.Example slowest = search.slowest();
           to.millis("longest_outage_ms", slowest == null ? 0 : slowest.longestOutage());
           to.text(
               "longest_outage_options",
@@ -59,7 +64,7 @@ final class FabricJson {
             to.count(
                 "connections_" + fate.name().toLowerCase(Locale.ROOT), search.connections(fate));
           }
-          Search.Example costliest = search.costliest();
+          RandomRuns.Example costliest = search.costliest();
           to.text(
               "most_broken_options",
               costliest == null ? null : FabricText.options(costliest, always));

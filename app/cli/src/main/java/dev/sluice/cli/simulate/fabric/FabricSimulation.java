@@ -5,9 +5,15 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.simulate.Simulation;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.sim.preview.Fabric;
+import dev.sluice.sim.preview.FabricRun;
+import dev.sluice.sim.preview.NamedFault;
+import dev.sluice.sim.preview.Outcome;
+import dev.sluice.sim.preview.RandomRuns;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.stream.Collectors;
 
 /** Plays faults, planned or drawn, with the files of directors that announce. */
 public final class FabricSimulation {
@@ -30,25 +36,31 @@ public final class FabricSimulation {
       }
     }
     Fabric fabric = Fabric.of(files, DurationParser.nanos("simulate: --detect", request.detect()));
-    List<Fault> faults = FaultPlan.of(fabric, request.items());
+    for (String name : files.keySet()) {
+      if (fabric.servers().containsValue(name) || fabric.sites().containsKey(name)) {
+        throw CommandException.usage(
+            "simulate: "
+                + name
+                + " is the name of a file, and of a site or a server: rename the file");
+      }
+    }
+    List<NamedFault> faults = FaultPlan.of(fabric, request.items());
     if (request.given().contains("--runs")) {
-      return search(fabric, request, out);
+      return search(fabric, faults, request, out);
     }
     long until =
         request.until().isEmpty()
-            ? Run.longEnough(fabric, faults)
+            ? fabric.longEnough(faults)
             : DurationParser.nanos("simulate: --until", request.until());
-    Outcome outcome = Run.play(fabric, faults, request.seed(), until);
-    boolean good =
-        outcome.findings().isEmpty()
-            && outcome.periods().values().stream()
-                .allMatch(all -> !all.isEmpty() && all.getLast().spread().lost() == 0);
+    Outcome outcome = FabricRun.play(fabric, faults, request.seed(), until);
+    boolean good = outcome.good();
     out.print(
         request.json() ? FabricJson.of(fabric, outcome, good) : FabricText.of(fabric, outcome));
     return good ? ExitCode.OK : ExitCode.NO;
   }
 
-  private static int search(Fabric fabric, Simulation.Request request, PrintStream out) {
+  private static int search(
+      Fabric fabric, List<NamedFault> faults, Simulation.Request request, PrintStream out) {
     for (String option : List.of("--until", "--start")) {
       if (request.given().contains(option)) {
         throw CommandException.usage(
@@ -64,8 +76,12 @@ public final class FabricSimulation {
       throw CommandException.usage(
           "simulate: --runs '" + word + "': expected a number from 1 to " + MOST_RUNS);
     }
-    Search search = Search.of(fabric, request.items(), request.seed(), runs);
-    String always = request.given().contains("--detect") ? " --detect " + request.detect() : "";
+    RandomRuns search = RandomRuns.of(fabric, faults, request.seed(), runs);
+    String always =
+        (request.given().contains("--detect") ? " --detect " + request.detect() : "")
+            + request.items().stream()
+                .map(item -> " " + item.option() + " " + item.text())
+                .collect(Collectors.joining());
     out.print(
         request.json()
             ? FabricJson.of(fabric, search, always)

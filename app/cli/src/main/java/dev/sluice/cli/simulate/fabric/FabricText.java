@@ -1,14 +1,22 @@
 package dev.sluice.cli.simulate.fabric;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.cli.simulate.ConnectionCount.Fate;
-import dev.sluice.cli.simulate.fabric.Outcome.Finding;
-import dev.sluice.cli.simulate.fabric.Outcome.Period;
-import dev.sluice.cli.simulate.fabric.Outcome.Share;
-import dev.sluice.cli.simulate.fabric.Outcome.Spread;
+import dev.sluice.cli.simulate.ConnectionReport;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.preview.ConnectionCount.Fate;
+import dev.sluice.sim.preview.Delays;
+import dev.sluice.sim.preview.Fabric;
+import dev.sluice.sim.preview.NamedFault;
+import dev.sluice.sim.preview.Outcome;
+import dev.sluice.sim.preview.Outcome.Finding;
+import dev.sluice.sim.preview.Outcome.Period;
+import dev.sluice.sim.preview.Outcome.Share;
+import dev.sluice.sim.preview.Outcome.Spread;
+import dev.sluice.sim.preview.RandomRuns;
+import dev.sluice.sim.story.Time;
+import java.math.BigDecimal;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +51,8 @@ final class FabricText {
         "\n",
         head(fabric),
         lines.text(),
-        clients.text() + outcome.connections().text(),
+        clients.text()
+            + new ConnectionReport(outcome.connections(), fabric.clients().omitted()).text(),
         warnings.isEmpty() ? "no warnings\n" : "warnings\n" + indented(warnings));
   }
 
@@ -52,12 +61,12 @@ final class FabricText {
    *
    * @param always options that each run was played with
    */
-  static String of(Fabric fabric, Search search, String always) {
+  static String of(Fabric fabric, RandomRuns search, String always) {
     var text = new StringBuilder(head(fabric));
     text.append(
         "\n%d runs with %d faults; in %d the maglev tables differed for a time\n"
             .formatted(search.runs(), search.faults(), search.skewed()));
-    Search.Example slowest = search.slowest();
+    RandomRuns.Example slowest = search.slowest();
     if (slowest != null) {
       text.append("the longest outage while a director could serve: ")
           .append(seconds(slowest.longestOutage()))
@@ -70,7 +79,7 @@ final class FabricText {
       text.append(
           "\nbeyond the times above, no client went unserved while a director could serve\n");
     }
-    for (Search.Example example : search.examples()) {
+    for (RandomRuns.Example example : search.examples()) {
       text.append(
               example.uncarried()
                   ? "\nin %d runs nobody carried an address".formatted(search.uncarried())
@@ -84,7 +93,7 @@ final class FabricText {
     return text + (unplayed.isEmpty() ? "" : "\nwarnings\n" + indented(unplayed));
   }
 
-  private static String connections(Fabric fabric, Search search, String always) {
+  private static String connections(Fabric fabric, RandomRuns search, String always) {
     var text = new StringBuilder();
     if (!fabric.clients().targets().isEmpty()) {
       text.append(
@@ -94,7 +103,7 @@ final class FabricText {
                   search.connections(Fate.RESET),
                   search.connections(Fate.LOST)));
     }
-    Search.Example costliest = search.costliest();
+    RandomRuns.Example costliest = search.costliest();
     if (costliest != null) {
       text.append(
           "the most that broke in one run: %d\n  %s\n"
@@ -105,13 +114,24 @@ final class FabricText {
   }
 
   /** What plays the run again, after the names of the files. */
-  static String options(Search.Example example, String always) {
+  static String options(RandomRuns.Example example, String always) {
     return "--announced --seed "
         + example.seed()
         + always
-        + example.items().stream()
-            .map(item -> " " + item.option() + " " + item.text())
-            .collect(Collectors.joining());
+        + example.drawn().stream().map(FabricText::option).collect(Collectors.joining());
+  }
+
+  private static String option(NamedFault fault) {
+    return " %s %s@%s%s"
+        .formatted(
+            fault.kind().option(),
+            fault.who(),
+            time(fault.from()),
+            fault.until() == Time.NEVER ? "" : ".." + time(fault.until()));
+  }
+
+  private static String time(long nanos) {
+    return BigDecimal.valueOf(nanos, 9).stripTrailingZeros().toPlainString() + "s";
   }
 
   static List<String> warnings(Fabric fabric, Outcome outcome) {

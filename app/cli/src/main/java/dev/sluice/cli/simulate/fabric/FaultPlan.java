@@ -3,7 +3,10 @@ package dev.sluice.cli.simulate.fabric;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.simulate.Simulation;
 import dev.sluice.cli.simulate.TimedItem;
-import dev.sluice.cli.simulate.fabric.Fault.Kind;
+import dev.sluice.sim.preview.Fabric;
+import dev.sluice.sim.preview.NamedFault;
+import dev.sluice.sim.preview.NamedFault.Kind;
+import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -20,8 +23,8 @@ final class FaultPlan {
   private FaultPlan() {}
 
   /** The faults; a {@code --start} is the end of one. */
-  static List<Fault> of(Fabric fabric, List<Simulation.Item> items) {
-    List<Fault> faults = new ArrayList<>();
+  static List<NamedFault> of(Fabric fabric, List<Simulation.Item> items) {
+    List<NamedFault> faults = new ArrayList<>();
     List<TimedItem> starts = new ArrayList<>();
     for (Simulation.Item item : items) {
       if (item.option().equals("--start")) {
@@ -35,7 +38,7 @@ final class FaultPlan {
     return faults;
   }
 
-  private static Fault fault(Fabric fabric, TimedItem item) {
+  private static NamedFault fault(Fabric fabric, TimedItem item) {
     Kind kind =
         Arrays.stream(Kind.values())
             .filter(k -> k.option().equals(item.option()))
@@ -45,29 +48,30 @@ final class FaultPlan {
         kind == Kind.PARTITION
             ? sides(fabric, item)
             : List.of(machines(fabric, item, item.what(), kind == Kind.KILL));
-    return new Fault(
-        kind, item.what(), sides, item.from(), item.until() < 0 ? Delays.NEVER : item.until());
+    return new NamedFault(
+        kind, item.what(), sides, item.from(), item.until() < 0 ? Time.NEVER : item.until());
   }
 
   /** One whose first word is its start has no power until then. */
-  private static void start(Fabric fabric, TimedItem start, List<Fault> faults) {
+  private static void start(Fabric fabric, TimedItem start, List<NamedFault> faults) {
     Set<String> machines = machines(fabric, start, start.what(), true);
-    List<Fault> earlier =
+    List<NamedFault> earlier =
         faults.stream()
             .filter(f -> f.kind().endsByStart() && f.from() <= start.from())
             .filter(f -> machines.stream().anyMatch(f::hits))
             .toList();
     if (earlier.isEmpty()) {
-      faults.add(new Fault(Kind.KILL, start.what(), List.of(machines), 0, start.from()));
+      faults.add(new NamedFault(Kind.KILL, start.what(), List.of(machines), 0, start.from()));
     }
-    for (Fault f : earlier) {
+    for (NamedFault f : earlier) {
       if (f.until() > start.from()) {
         if (!machines.containsAll(f.sides().getFirst())) {
           throw start.bad(
               "'%s %s' ends as a whole: start %s".formatted(f.kind().option(), f.who(), f.who()));
         }
         faults.set(
-            faults.indexOf(f), new Fault(f.kind(), f.who(), f.sides(), f.from(), start.from()));
+            faults.indexOf(f),
+            new NamedFault(f.kind(), f.who(), f.sides(), f.from(), start.from()));
       }
     }
   }

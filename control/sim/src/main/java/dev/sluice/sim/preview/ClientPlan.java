@@ -1,8 +1,9 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.sim.story.Installation.Target;
 import java.net.InetAddress;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 public record ClientPlan(List<Target> targets, List<String> omitted) {
   /** More would take time and tell nothing new. */
   private static final int MOST_SERVICES = 20;
-
-  /** A service, and the virtual address by which its clients are routed. */
-  record Target(InetAddress address, VirtualServer.Key service) {}
 
   /** The TCP services of these addresses: first one of each address, then further ones. */
   public static ClientPlan of(List<DirectorFile> files, Collection<InetAddress> addresses) {

@@ -1,10 +1,11 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.sim.story.Time;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -18,24 +19,16 @@ import java.util.stream.Stream;
  * @param lease until the addresses of a dead daemon are gone
  * @param announcing from a living server to the announcement: {@code sync_wait}, {@code hold_up}
  */
-record Delays(long checks, long lease, long announcing) {
-  static final long MILLI = 1_000_000;
-  static final long SECOND = 1000 * MILLI;
-
-  /** A time that never comes. */
-  static final long NEVER = Long.MAX_VALUE;
-
-  /** From an address on a device to the route in the router. */
-  static final long ROUTE = 10 * MILLI;
+public record Delays(long checks, long lease, long announcing) {
 
   /** From a link that is back to the BGP session. */
-  static final long SESSION = 5 * SECOND;
+  public static final long SESSION = 5 * Time.SECOND;
 
   /** The answer of a server that lives. */
-  private static final long ANSWER = MILLI;
+  private static final long ANSWER = Time.MILLI;
 
   /** Between two looks of the daemon at its addresses. */
-  private static final long LOOK = SECOND;
+  private static final long LOOK = Time.SECOND;
 
   static Delays of(Configuration file, Announce announce, List<VirtualServer> pools) {
     long checks =
@@ -48,7 +41,7 @@ record Delays(long checks, long lease, long announcing) {
     ConnectionSync sync = file.connectionSync();
     return new Delays(
         checks + LOOK,
-        announce.vipLeaseSeconds() * SECOND,
+        announce.vipLeaseSeconds() * Time.SECOND,
         announce.holdUp().toNanos() + (sync == null ? 0 : sync.syncWait().toNanos() + LOOK));
   }
 

@@ -1,7 +1,7 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
-import dev.sluice.cli.simulate.VrrpGroup.Instance;
-import dev.sluice.cli.simulate.VrrpGroup.VirtualRouter;
+import dev.sluice.sim.preview.VrrpGroup.Instance;
+import dev.sluice.sim.preview.VrrpGroup.VirtualRouter;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.Action;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** Records which router was MASTER when, and warns of what an operator should know. */
-final class Timeline {
+public final class Timeline {
   /** More than this often MASTER and no longer, with nothing happening: it flaps. */
   private static final int FLAPS = 1;
 
@@ -35,7 +35,7 @@ final class Timeline {
   private final List<Instance> leaving = new ArrayList<>();
 
   /** Something that happened, or that an instance did about it. */
-  sealed interface Line {
+  public sealed interface Line {
     /** The time since the start. */
     long atNanos();
 
@@ -53,13 +53,13 @@ final class Timeline {
    *
    * @param masters the routers; empty: nobody
    */
-  record Period(long fromNanos, long untilNanos, SortedSet<Integer> masters) {
-    Period {
+  public record Period(long fromNanos, long untilNanos, SortedSet<Integer> masters) {
+    public Period {
       masters = Collections.unmodifiableSortedSet(new TreeSet<>(masters));
     }
 
     /** The duration. */
-    long nanos() {
+    public long nanos() {
       return untilNanos - fromNanos;
     }
   }
@@ -101,7 +101,9 @@ final class Timeline {
     int router = instance.router();
     switch (action) {
       case Action.StateChanged(VrrpState from, VrrpState to, String cause) -> {
-        lines.add(new Line.Changed(atNanos, instance, from, to, cause));
+        lines.add(
+            from == VrrpState.INIT ? afterStart(atNanos, router) : lines.size(),
+            new Line.Changed(atNanos, instance, from, to, cause));
         master(atNanos, instance, to == VrrpState.MASTER);
         if (from == VrrpState.MASTER && fallen.merge(instance, 1, Integer::sum) > FLAPS) {
           warnings.add(
@@ -118,6 +120,20 @@ final class Timeline {
       case Action.Ended _ -> master(atNanos, instance, false);
       case Action _ -> {}
     }
+  }
+
+  /** Where a router's first states go: under its start, before other events of that moment. */
+  private int afterStart(long atNanos, int router) {
+    int place =
+        lines.lastIndexOf(new Line.Happened(atNanos, new PlannedEvent.Start(router).words(group)))
+            + 1;
+    if (place == 0) {
+      return lines.size();
+    }
+    while (place < lines.size() && lines.get(place) instanceof Line.Changed) {
+      place++;
+    }
+    return place;
   }
 
   private void master(long at, Instance instance, boolean is) {
@@ -216,13 +232,8 @@ final class Timeline {
         / 10;
   }
 
-  /** Seconds for a column of their own: right-aligned up to four digits. */
-  static String column(long nanos) {
-    return String.format(Locale.ROOT, "%8.3f s", nanos / 1e9);
-  }
-
   /** Milliseconds; a fraction only below 10. */
-  static String millis(long nanos) {
+  public static String millis(long nanos) {
     return nanos < 10_000_000L
         ? String.format(Locale.ROOT, "%.1f", nanos / 1e6)
         : Long.toString(Math.round(nanos / 1e6));
@@ -233,33 +244,33 @@ final class Timeline {
   }
 
   /** The virtual routers, in the order of the spec. */
-  List<VirtualRouter> virtualRouters() {
+  public List<VirtualRouter> virtualRouters() {
     return virtual;
   }
 
   /** Everything that happened. */
-  List<Line> lines() {
+  public List<Line> lines() {
     return Collections.unmodifiableList(lines);
   }
 
   /** The MASTER at each time, from the start to the end without a gap. */
-  List<Period> periods(int virtualRouter) {
+  public List<Period> periods(int virtualRouter) {
     return Collections.unmodifiableList(periods.get(virtualRouter));
   }
 
   /** Times without a master after the first one. */
-  List<Period> outages(int virtualRouter) {
+  public List<Period> outages(int virtualRouter) {
     List<Period> all = periods.get(virtualRouter);
     return all.stream().skip(1).filter(period -> period.masters().isEmpty()).toList();
   }
 
   /** The masters at the end. */
-  SortedSet<Integer> mastersAtEnd(int virtualRouter) {
+  public SortedSet<Integer> mastersAtEnd(int virtualRouter) {
     return Collections.unmodifiableSortedSet(masters.get(virtualRouter));
   }
 
   /** Findings for the operator, in words. */
-  List<String> warnings() {
+  public List<String> warnings() {
     return List.copyOf(warnings);
   }
 }

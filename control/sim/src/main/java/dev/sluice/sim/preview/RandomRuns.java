@@ -1,7 +1,6 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
-import dev.sluice.cli.simulate.ConnectionCount.Fate;
-import dev.sluice.cli.simulate.Simulation.Item;
+import dev.sluice.sim.preview.ConnectionCount.Fate;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param slowest the run with the longest outage; null: there was none
  * @param costliest the run in which most connections broke; null: none did
  */
-record Search(
+public record RandomRuns(
     int runs,
     long faults,
     int uncarried,
@@ -35,21 +34,21 @@ record Search(
   private static final int BATCH = 32;
 
   /** The connections of all runs that ended so. */
-  long connections(Fate fate) {
+  public long connections(Fate fate) {
     return fates.getOrDefault(fate, 0L);
   }
 
   /** A run, without the faults that it can do without. */
-  record Example(long seed, List<Item> items, Outcome outcome) {
-    long longestOutage() {
+  public record Example(long seed, List<NamedFault> drawn, Outcome outcome) {
+    public long longestOutage() {
       return outcome.periods().keySet().stream().mapToLong(outcome::longestOutage).max().orElse(0);
     }
 
-    int broken() {
-      return outcome.connections().total(Fate.RESET) + outcome.connections().total(Fate.LOST);
+    public int broken() {
+      return outcome.total(Fate.RESET) + outcome.total(Fate.LOST);
     }
 
-    boolean uncarried() {
+    public boolean uncarried() {
       return outcome.findings().stream().anyMatch(Outcome.Finding::nobody);
     }
 
@@ -63,7 +62,7 @@ record Search(
    *
    * @param given happens in each run
    */
-  static Search of(Fabric fabric, List<Item> given, long firstSeed, int runs) {
+  public static RandomRuns of(Fabric fabric, List<NamedFault> given, long firstSeed, int runs) {
     long faults = 0;
     int uncarried = 0;
     int partly = 0;
@@ -78,19 +77,19 @@ record Search(
         batch = drawn(fabric, given, firstSeed + i, Math.min(BATCH, runs - i));
       }
       Example run = batch.get(i % BATCH);
-      faults += run.items.size() - given.size();
+      faults += run.drawn.size();
       for (Fate fate : Fate.values()) {
-        fates.merge(fate, (long) run.outcome.connections().total(fate), Long::sum);
+        fates.merge(fate, (long) run.outcome.total(fate), Long::sum);
       }
       if (run.broken() > (costliest == null ? 0 : costliest.broken())) {
         costliest = run;
       }
       if (run.uncarried()) {
         if (uncarried++ == 0) {
-          examples.addFirst(shortened(fabric, run, given.size(), Example::uncarried));
+          examples.addFirst(shortened(fabric, run, given, Example::uncarried));
         }
       } else if (run.against() && partly++ == 0) {
-        examples.add(shortened(fabric, run, given.size(), r -> r.against() && !r.uncarried()));
+        examples.add(shortened(fabric, run, given, r -> r.against() && !r.uncarried()));
       }
       if (run.outcome.periods().values().stream()
           .flatMap(List::stream)
@@ -103,38 +102,38 @@ record Search(
     }
     if (slowest != null) {
       long outage = slowest.longestOutage();
-      slowest = shortened(fabric, slowest, given.size(), r -> r.longestOutage() == outage);
+      slowest = shortened(fabric, slowest, given, r -> r.longestOutage() == outage);
     }
     if (costliest != null) {
       int broken = costliest.broken();
-      costliest = shortened(fabric, costliest, given.size(), r -> r.broken() == broken);
+      costliest = shortened(fabric, costliest, given, r -> r.broken() == broken);
     }
-    return new Search(runs, faults, uncarried, partly, skewed, examples, slowest, fates, costliest);
+    return new RandomRuns(
+        runs, faults, uncarried, partly, skewed, examples, slowest, fates, costliest);
   }
 
-  private static List<Example> drawn(Fabric fabric, List<Item> given, long firstSeed, int runs) {
+  private static List<Example> drawn(
+      Fabric fabric, List<NamedFault> given, long firstSeed, int runs) {
     return IntStream.range(0, runs)
         .parallel()
-        .mapToObj(i ->
-            play(
-                fabric,
-                Stream.concat(given.stream(), RandomFaults.of(fabric, firstSeed + i).stream())
-                    .toList(),
-                firstSeed + i))
+        .mapToObj(i -> play(fabric, given, FaultDraw.of(fabric, firstSeed + i), firstSeed + i))
         .toList();
   }
 
-  private static Example play(Fabric fabric, List<Item> items, long seed) {
-    List<Fault> faults = FaultPlan.of(fabric, items);
-    return new Example(seed, items, Run.play(fabric, faults, seed, Run.longEnough(fabric, faults)));
+  private static Example play(
+      Fabric fabric, List<NamedFault> given, List<NamedFault> drawn, long seed) {
+    List<NamedFault> faults = Stream.concat(given.stream(), drawn.stream()).toList();
+    return new Example(
+        seed, drawn, FabricRun.play(fabric, faults, seed, fabric.longEnough(faults)));
   }
 
-  private static Example shortened(Fabric fabric, Example run, int kept, Predicate<Example> still) {
+  private static Example shortened(
+      Fabric fabric, Example run, List<NamedFault> given, Predicate<Example> still) {
     Example shortest = run;
-    for (int i = run.items.size() - 1; i >= kept; i--) {
-      List<Item> fewer = new ArrayList<>(shortest.items);
+    for (int i = run.drawn.size() - 1; i >= 0; i--) {
+      List<NamedFault> fewer = new ArrayList<>(shortest.drawn);
       fewer.remove(i);
-      Example tried = play(fabric, fewer, run.seed);
+      Example tried = play(fabric, given, fewer, run.seed);
       if (still.test(tried)) {
         shortest = tried;
       }

@@ -1,4 +1,4 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -18,13 +18,13 @@ public final class ConnectionCount {
     /** The client got no answer any more. */
     LOST;
 
-    String word() {
+    public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   /** Connections that broke for one cause; the times are of the first and the last. */
-  record Break(long from, long until, Fate fate, int connections, String cause) {}
+  public record Break(long from, long until, Fate fate, int connections, String cause) {}
 
   private final InetAddress address;
   private final List<Break> breaks = new ArrayList<>();
@@ -51,11 +51,11 @@ public final class ConnectionCount {
     breaks.add(new Break(now, now, fate, 1, cause));
   }
 
-  InetAddress address() {
+  public InetAddress address() {
     return address;
   }
 
-  List<Break> breaks() {
+  public List<Break> breaks() {
     return breaks;
   }
 
@@ -67,7 +67,7 @@ public final class ConnectionCount {
   }
 
   /** Those of the kept ones that went on at another director. */
-  int moved() {
+  public int moved() {
     return moved;
   }
 }

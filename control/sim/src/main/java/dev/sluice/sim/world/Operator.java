@@ -1,12 +1,14 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.world;
 
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Time;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +19,7 @@ final class Operator {
   private final Machine machine;
   private final String site;
   private final World world;
-  private final BooleanSupplier daemonRuns;
+  private final BiConsumer<Order, Runnable> terminal;
   private final List<Fault> drains = new ArrayList<>();
 
   /** What the director has confirmed; null: a command's answer never came. */
@@ -26,39 +28,41 @@ final class Operator {
   private @Nullable Boolean siteDrained = false;
   private boolean waiting;
 
-  Operator(Machine machine, String site, World world, BooleanSupplier daemonRuns) {
-    this.daemonRuns = daemonRuns;
+  /** {@code terminal} gives an order, and calls back when it is answered. */
+  Operator(Machine machine, World world, BiConsumer<Order, Runnable> terminal) {
+    this.terminal = terminal;
     this.machine = machine;
-    this.site = site;
+    this.site = world.layout().siteOf(machine.index());
     this.world = world;
   }
 
   void drain(Fault order, boolean begins) {
     boolean _ = begins ? drains.add(order) : drains.remove(order);
-  }
-
-  void daemonEnded() {
-    waiting = false;
+    world.after(0, this::follow);
   }
 
   /** A reboot forgets the order for the director; that for its site it learns from its peers. */
-  void rebooted() {
-    daemonEnded();
-    drains.removeIf(this::isForDirector);
-    directorDrained = false;
+  private boolean followDaemon() {
+    if (!machine.powered()) {
+      drains.removeIf(this::isForDirector);
+      directorDrained = false;
+    }
+    boolean lives = machine.runs() && !world.has(Fault.Kind.STOP, machine);
+    waiting &= lives;
+    return lives && !machine.frozen();
   }
 
   private boolean isForDirector(Fault order) {
-    return order.who().equals(machine.name());
+    return order.kind() == Fault.Kind.DRAIN;
   }
 
   /** Gives the next command that is due. */
   void follow() {
-    if (waiting || !daemonRuns.getAsBoolean()) {
+    if (!followDaemon() || waiting) {
       return;
     }
     if (machine.stopping()) {
-      world.after(100 * Delays.MILLI, this::follow);
+      world.after(100 * Time.MILLI, this::follow);
       return;
     }
     boolean director = drains.stream().anyMatch(this::isForDirector);
@@ -78,9 +82,9 @@ final class Operator {
 
   private void give(Order order, Runnable confirmed) {
     waiting = true;
-    machine.order(
+    terminal.accept(
         order,
-        _ -> {
+        () -> {
           waiting = false;
           confirmed.run();
           world.after(0, this::follow);

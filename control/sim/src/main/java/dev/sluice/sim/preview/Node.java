@@ -1,29 +1,32 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.cli.simulate.fabric.Fault.Kind;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sim.story.Bgp;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.world.RouterSession;
+import dev.sluice.sim.world.World;
 import java.net.InetAddress;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 
-/** A director's machine in a fabric: what the faults do to it, and by when it has to have acted. */
+/** A director's machine in a fabric: what it could do, and by when it has to have acted. */
 final class Node {
   final Fabric.Director spec;
-  final RouterSession session;
+  private final RouterSession session;
   private final Machine machine;
   private final World world;
-  private final Operator operator;
   private Set<InetAddress> unreached = Set.of();
 
   /** Whether it has a daemon that no fault holds up. */
   private boolean runs;
 
-  private boolean stopped;
+  private boolean hadPlane;
+  private boolean hadRoutes;
   private long serversChanged;
   private long began;
   private long halted;
@@ -35,84 +38,50 @@ final class Node {
     this.spec = spec;
     this.machine = machine;
     this.world = world;
-    this.session = new RouterSession(spec.name(), world, machine::announced);
-    this.operator = new Operator(machine, spec.site(), world, () -> runs);
+    this.session = world.routers().sessionOf(machine);
   }
 
   String name() {
     return spec.name();
   }
 
-  /** Becomes what the faults of this moment make of it. */
-  void followFaults() {
-    Set<InetAddress> now = new HashSet<>();
-    world
-        .fabric
-        .servers()
-        .forEach((address, server) -> {
-          if (!world.connects(name(), server)) {
-            now.add(address);
-          }
-        });
-    if (!now.equals(unreached)) {
-      // What it finds when the power comes is no change that it could be late for.
-      serversChanged = machine.plane() == null ? serversChanged : world.now();
-      unreached = now;
+  /** Notes how the faults of this moment find it. */
+  void beforeFaults() {
+    hadPlane = machine.plane() != null;
+    hadRoutes = machine.frozen() || !machine.announced().isEmpty();
+  }
+
+  /** Notes what they have made of it. */
+  void afterFaults() {
+    Set<InetAddress> now =
+        world.layout().servers().stream()
+            .filter(server -> !world.network().server(machine, server))
+            .collect(Collectors.toSet());
+    // What it finds when the power comes is no change that it could be late for.
+    if (hadPlane && !now.equals(unreached)) {
+      serversChanged = world.now();
     }
-    boolean power = !world.has(Kind.KILL, name());
-    session.link(power && !world.has(Kind.CUT, name()));
+    unreached = now;
     boolean ran = runs;
-    runs = followDaemonFaults(power);
+    runs = !isStopped() && !hangs();
     if (runs && !ran) {
       began = world.now();
-      inherited = machine.frozen() || !machine.announced().isEmpty();
-      machine.thaw();
-      machine.start();
+      inherited = hadRoutes;
     } else if (ran && !runs) {
       halted = world.now();
     }
-    operator.follow();
   }
 
-  /** Returns whether the daemon is to run. */
-  private boolean followDaemonFaults(boolean power) {
-    stopped = !power || world.has(Kind.STOP, name());
-    if (!power) {
-      machine.powerOff();
-      operator.rebooted();
-      return false;
-    }
-    machine.powerOn();
-    if (stopped) {
-      machine.thaw();
-      machine.stop();
-      operator.daemonEnded();
-    } else if (world.has(Kind.CRASH, name())) {
-      machine.kill();
-      operator.daemonEnded();
-    } else if (world.has(Kind.FREEZE, name())) {
-      machine.freeze();
-    } else {
-      return true;
-    }
-    return false;
+  private boolean isStopped() {
+    return world.has(Kind.POWER_CUT, machine) || world.has(Kind.STOP, machine);
   }
 
-  /** Takes an operator's order, or its end. */
-  void drain(Fault order, boolean begins) {
-    operator.drain(order, begins);
+  /** Whether its daemon has left its addresses to their leases. */
+  boolean hangs() {
+    return !isStopped() && (world.has(Kind.KILL, machine) || world.has(Kind.FREEZE, machine));
   }
 
-  /** The kernel has other addresses to be announced. */
-  void routesChanged() {
-    if (!runs && !stopped && machine.announced().isEmpty()) {
-      world.tell("the leases of " + name() + " end");
-    }
-    session.export();
-    world.change();
-  }
-
-  boolean reaches(InetAddress server) {
+  private boolean reaches(InetAddress server) {
     return !unreached.contains(server);
   }
 
@@ -152,20 +121,20 @@ final class Node {
     return Math.max(
             Math.max(began, serversChanged) + delays.checks() + delays.announcing(),
             session.linkedSince() + Delays.SESSION)
-        + Delays.ROUTE;
+        + Bgp.ROUTE_NANOS;
   }
 
   /** Until when the routers may send clients here in vain. */
   long excusedUntil(RouteClass routed) {
     if (!session.linked()) {
-      return session.linkedSince() + world.fabric.detectNanos();
+      return session.linkedSince() + world.layout().bgp().detectNanos();
     }
     if (!runs) {
-      return Math.max(halted + spec.delays().lease(), session.exportedAt()) + Delays.ROUTE;
+      return Math.max(halted + spec.delays().lease(), session.exportedAt()) + Bgp.ROUTE_NANOS;
     }
     // A daemon that begins afresh has no excuse for taking clients away from others.
     boolean unaware = inherited || !routed.wantsClients();
     long checked = Math.max(serversChanged, unaware ? began : 0) + spec.delays().checks();
-    return Math.max(checked, session.exportedAt()) + Delays.ROUTE;
+    return Math.max(checked, session.exportedAt()) + Bgp.ROUTE_NANOS;
   }
 }

@@ -1,4 +1,4 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.ConnectionSync;

@@ -1,8 +1,8 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
-import dev.sluice.cli.simulate.VrrpGroup.Instance;
-import dev.sluice.cli.simulate.VrrpGroup.VirtualRouter;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.preview.VrrpGroup.Instance;
+import dev.sluice.sim.preview.VrrpGroup.VirtualRouter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -14,7 +14,7 @@ import java.util.Set;
  * Checks what no state machine sees: whether the routers of a virtual router have the same
  * addresses, and whether an address belongs to two virtual routers, which then both answer for it.
  */
-final class AddressConflicts {
+public final class AddressConflicts {
   private final VrrpGroup group;
   private final Timeline timeline;
   private final List<String> warnings = new ArrayList<>();
@@ -23,7 +23,8 @@ final class AddressConflicts {
   /** An address and the router that has it. */
   private record Holder(int virtualRouter, Instance instance) {}
 
-  AddressConflicts(VrrpGroup group, Timeline timeline) {
+  /** Of a run that has ended. */
+  public AddressConflicts(VrrpGroup group, Timeline timeline) {
     this.group = group;
     this.timeline = timeline;
     Map<String, List<Holder>> holders = new LinkedHashMap<>();
@@ -40,12 +41,12 @@ final class AddressConflicts {
   }
 
   /** In words, for the operator. */
-  List<String> warnings() {
+  public List<String> warnings() {
     return List.copyOf(warnings);
   }
 
   /** Whether exactly one router answers for each address at the end. */
-  boolean good() {
+  public boolean good() {
     return good;
   }
 

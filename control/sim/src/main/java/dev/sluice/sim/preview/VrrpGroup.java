@@ -1,10 +1,12 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.sim.cluster.MachineSpec;
+import dev.sluice.sim.story.Time;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import dev.sluice.vrrp.machine.Tracked;
@@ -34,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * one, its {@code unicast_src_ip} or {@code mcast_src_ip}, the one that the others list as their
  * peer, else 192.0.2.N or fe80::N for the N-th router.
  */
-final class VrrpGroup {
+public final class VrrpGroup {
   private static final String NO_LINK = "the network";
 
   /**
@@ -45,7 +47,7 @@ final class VrrpGroup {
    * @param address the source of its adverts
    * @param devices the interfaces that it runs on or tracks
    */
-  record Instance(
+  public record Instance(
       int router,
       VrrpInstance config,
       InstanceSettings settings,
@@ -53,7 +55,7 @@ final class VrrpGroup {
       InetAddress address,
       List<String> devices) {
 
-    String name() {
+    public String name() {
       return config.name();
     }
 
@@ -69,7 +71,7 @@ final class VrrpGroup {
    *
    * @param name what its first router calls it
    */
-  record VirtualRouter(
+  public record VirtualRouter(
       String name, int family, int virtualRouterId, String link, List<Instance> instances) {}
 
   private record Id(int family, int virtualRouterId) {
@@ -92,7 +94,8 @@ final class VrrpGroup {
    *
    * @param given the addresses of routers, at most one of each family
    */
-  VrrpGroup(SequencedMap<String, Configuration> named, Map<String, List<InetAddress>> given) {
+  public VrrpGroup(
+      SequencedMap<String, Configuration> named, Map<String, List<InetAddress>> given) {
     configurations = List.copyOf(named.values());
     Set<Id> ambiguous = ambiguous();
     Map<Id, String> links = new HashMap<>();
@@ -135,30 +138,52 @@ final class VrrpGroup {
         router, config, InstanceSettings.of(config, group != null), link, address, devices);
   }
 
-  List<DirectorFile> files() {
+  public List<DirectorFile> files() {
     return files;
   }
 
-  int size() {
+  public int size() {
     return files.size();
   }
 
-  String name(int router) {
+  public String name(int router) {
     return files.get(router).name();
   }
 
-  Collection<Instance> instances(int router) {
+  public Collection<Instance> instances(int router) {
     return instances.get(router).values();
   }
 
   /** Null: the router has none of this name. */
-  @Nullable Instance instance(int router, String name) {
+  public @Nullable Instance instance(int router, String name) {
     return instances.get(router).get(name);
   }
 
   /** In the order of their first mention. */
   List<VirtualRouter> virtualRouters() {
     return virtualRouters;
+  }
+
+  /** Until the slowest group has settled twice after the last thing that happens. */
+  public long longEnough(long last) {
+    long down = 0;
+    for (int router = 0; router < size(); router++) {
+      Configuration file = files().get(router).configuration();
+      ConnectionSync sync = file.connectionSync();
+      long delays =
+          file.global().vrrp().startupDelay().toNanos()
+              + (sync == null ? 0 : sync.syncWait().toNanos());
+      for (Instance instance : instances(router)) {
+        down =
+            Math.max(
+                down,
+                (instance.settings().downTimerAdverts() + 1)
+                        * instance.settings().advertIntervalNanos()
+                    + instance.settings().preemptDelayNanos()
+                    + delays);
+      }
+    }
+    return Math.ceilDiv(last + Math.max(2 * down, 5 * Time.SECOND), Time.SECOND) * Time.SECOND;
   }
 
   /** The machine of a router, with every interface that its instances name. */

@@ -1,13 +1,17 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
-import dev.sluice.cli.command.CommandException;
-import dev.sluice.cli.simulate.ClientPlan;
-import dev.sluice.cli.simulate.DirectorFile;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sim.cluster.MachineSpec;
+import dev.sluice.sim.cluster.Physics;
+import dev.sluice.sim.story.Bgp;
+import dev.sluice.sim.story.Installation;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,7 +30,7 @@ import java.util.Set;
  * @param sites the machines of each
  * @param detectNanos how long a router takes to miss a director that has fallen silent
  */
-record Fabric(
+public record Fabric(
     List<Director> directors,
     Map<InetAddress, String> servers,
     Map<String, Set<String>> sites,
@@ -40,15 +44,15 @@ record Fabric(
    * @param site empty: its file names none
    * @param pools the virtual servers of its announced addresses
    */
-  record Director(
+  public record Director(
       DirectorFile file, String site, Announce announce, List<VirtualServer> pools, Delays delays) {
-    String name() {
+    public String name() {
       return file.name();
     }
   }
 
   /** Of the configuration of each director, by its name. */
-  static Fabric of(SequencedMap<String, Configuration> files, long detectNanos) {
+  public static Fabric of(SequencedMap<String, Configuration> files, long detectNanos) {
     List<Director> directors = new ArrayList<>();
     Map<InetAddress, String> servers = new LinkedHashMap<>();
     Map<String, Set<String>> sites = new LinkedHashMap<>();
@@ -86,14 +90,7 @@ record Fabric(
         sites.values().forEach(site -> site.remove(server));
       }
     }
-    for (String name : files.keySet()) {
-      if (servers.containsValue(name) || sites.containsKey(name)) {
-        throw CommandException.usage(
-            "simulate: "
-                + name
-                + " is the name of a file, and of a site or a server: rename the file");
-      }
-    }
+
     return new Fabric(
         directors,
         servers,
@@ -104,7 +101,7 @@ record Fabric(
   }
 
   /** The machines of the real servers with this {@code name}. */
-  Set<String> serversNamed(String name) {
+  public Set<String> serversNamed(String name) {
     Set<String> all = new LinkedHashSet<>();
     directors.stream()
         .flatMap(director -> director.pools().stream())
@@ -127,8 +124,45 @@ record Fabric(
     return List.copyOf(pools.values());
   }
 
-  List<String> directorNames() {
+  public List<String> directorNames() {
     return directors.stream().map(Director::name).toList();
+  }
+
+  /** The story of these faults; the seed draws the first round of each check, and BFD's timers. */
+  public Story story(List<NamedFault> faults, long seed) {
+    var given =
+        new Installation(
+            directors.stream().map(Fabric::machine).toList(),
+            clients.targets(),
+            List.copyOf(servers.keySet()),
+            new Bgp(detectNanos, Delays.SESSION),
+            true);
+    return new Story(
+        seed,
+        Layout.of(given),
+        Physics.EXACT,
+        0,
+        faults.stream().flatMap(fault -> fault.parts(this).stream()).toList());
+  }
+
+  private static MachineSpec machine(Director director) {
+    DirectorFile file = director.file();
+    return new MachineSpec(
+        file.name(),
+        file.setup(),
+        List.of(file.address()),
+        List.of("eth0"),
+        _ -> new MachineSpec.Port("eth0", file.address()));
+  }
+
+  /** The time by which everything has come to rest after the last fault, with a margin. */
+  public long longEnough(List<NamedFault> faults) {
+    long last =
+        faults.stream()
+            .mapToLong(f -> f.until() == Time.NEVER ? f.from() : f.until())
+            .max()
+            .orElse(0);
+    return (Math.ceilDiv(last + restsWithin(), Time.SECOND) + 1) * Time.SECOND;
   }
 
   /** The time within which everything has come to rest after any change. */

@@ -1,9 +1,10 @@
-package dev.sluice.cli.simulate;
+package dev.sluice.sim.preview;
 
+import dev.sluice.sim.story.Fault;
 import java.util.Locale;
 
 /** Something that the command line makes happen to a VRRP group. Routers go by their position. */
-sealed interface PlannedEvent {
+public sealed interface PlannedEvent {
 
   /** It gets power if it has none, and its daemon starts. */
   record Start(int router) implements PlannedEvent {}
@@ -24,10 +25,10 @@ sealed interface PlannedEvent {
   record Device(int router, String name, boolean up) implements PlannedEvent {}
 
   /** A tracker adds this to the priority; 0: nothing. */
-  record Priority(int router, String instance, int change) implements PlannedEvent {
-    /** The tracker's name. */
-    static final String SCRIPT = "simulated";
-  }
+  record Priority(int router, String instance, int change) implements PlannedEvent {}
+
+  /** An event at a moment. */
+  record Planned(long atNanos, PlannedEvent event) {}
 
   /** A sentence about it: "a is killed". */
   default String words(VrrpGroup group) {
@@ -46,7 +47,7 @@ sealed interface PlannedEvent {
               Locale.ROOT,
               "%s: script %s adds %+d to %s",
               group.name(r),
-              Priority.SCRIPT,
+              Fault.SCRIPT,
               change,
               instance);
     };

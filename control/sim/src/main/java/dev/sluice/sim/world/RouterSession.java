@@ -1,34 +1,31 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.world;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Bgp;
 import java.net.InetAddress;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the routers believe of a director. A link is lost in silence, which is the slower case: its
  * routes stay until BFD's time is over.
  */
-final class RouterSession {
-  private final String director;
+public final class RouterSession {
+  private final Machine director;
   private final World world;
-  private final Supplier<Map<InetAddress, RouteClass>> leased;
+  private final Runnable onChange;
   private Map<InetAddress, RouteClass> routes = Map.of();
   private boolean linked = true;
   private boolean established = true;
   private long linkedSince;
   private long exportedAt;
 
-  /**
-   * One that is established.
-   *
-   * @param leased the addresses on the director's devices, as they are at each moment
-   */
-  RouterSession(String director, World world, Supplier<Map<InetAddress, RouteClass>> leased) {
+  /** One that is established. */
+  RouterSession(Machine director, World world, Runnable onChange) {
     this.director = director;
     this.world = world;
-    this.leased = leased;
+    this.onChange = onChange;
   }
 
   /** Null: the routers have no route by this director. */
@@ -36,17 +33,17 @@ final class RouterSession {
     return routes.get(address);
   }
 
-  boolean linked() {
+  public boolean linked() {
     return linked;
   }
 
   /** Since when {@link #linked} is as it is. */
-  long linkedSince() {
+  public long linkedSince() {
     return linkedSince;
   }
 
   /** When the last news left for the routers. */
-  long exportedAt() {
+  public long exportedAt() {
     return exportedAt;
   }
 
@@ -62,14 +59,11 @@ final class RouterSession {
       return;
     }
     world.after(
-        up ? Delays.SESSION : world.fabric.detectNanos(),
+        up ? world.layout().bgp().sessionNanos() : world.layout().bgp().detectNanos(),
         () -> {
           if (linkedSince == since) {
             established = up;
-            world.tell(
-                up
-                    ? director + " has established its BGP session"
-                    : "the routers detect the loss of " + director);
+            world.watchers.session(director, up);
             learn(Map.of());
             export();
           }
@@ -80,13 +74,13 @@ final class RouterSession {
   void export() {
     if (linked && established) {
       exportedAt = world.now();
-      Map<InetAddress, RouteClass> sent = Map.copyOf(leased.get());
-      world.after(Delays.ROUTE, () -> learn(established ? sent : Map.of()));
+      Map<InetAddress, RouteClass> sent = Map.copyOf(director.announced());
+      world.after(Bgp.ROUTE_NANOS, () -> learn(established ? sent : Map.of()));
     }
   }
 
   private void learn(Map<InetAddress, RouteClass> now) {
     routes = now;
-    world.change();
+    onChange.run();
   }
 }

@@ -1,25 +1,28 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
-import static dev.sluice.cli.simulate.fabric.Delays.MILLI;
+import static dev.sluice.sim.story.Time.MILLI;
 
-import dev.sluice.cli.simulate.Simulation.Item;
-import dev.sluice.cli.simulate.fabric.Fault.Kind;
-import java.math.BigDecimal;
+import dev.sluice.sim.preview.NamedFault.Kind;
+import dev.sluice.sim.story.Time;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
 
-/** Draws faults in the words of the command line, so that each run can be typed again. */
-final class RandomFaults {
+/** Draws faults that the command line can name, so that each run can be typed again. */
+final class FaultDraw {
   private static final int MOST = 6;
 
+  private final Fabric fabric;
   private final SplittableRandom random;
   private final List<String> directors;
   private final List<String> servers;
   private final List<String> sites;
   private final long restMillis;
 
-  private RandomFaults(Fabric fabric, long seed) {
+  private FaultDraw(Fabric fabric, long seed) {
+    this.fabric = fabric;
     random = new SplittableRandom(seed).split();
     directors = fabric.directorNames();
     servers = List.copyOf(fabric.servers().values());
@@ -27,22 +30,22 @@ final class RandomFaults {
     restMillis = fabric.restsWithin() / MILLI;
   }
 
-  static List<Item> of(Fabric fabric, long seed) {
-    var draw = new RandomFaults(fabric, seed);
-    List<Item> items = new ArrayList<>();
+  static List<NamedFault> of(Fabric fabric, long seed) {
+    var draw = new FaultDraw(fabric, seed);
+    List<NamedFault> faults = new ArrayList<>();
     for (int left = draw.random.nextInt(MOST); left >= 0; left--) {
-      items.add(draw.fault());
+      faults.add(draw.fault());
     }
-    return items;
+    return faults;
   }
 
-  private Item fault() {
+  private NamedFault fault() {
     // A third are about servers: that is where directors come to different tables.
     if (!servers.isEmpty() && random.nextInt(3) == 0) {
       return switch (random.nextInt(3)) {
         case 0 -> timed(Kind.KILL, any(servers));
-        case 1 -> timed(Kind.PARTITION, directorOrSite() + "/" + any(servers));
-        default -> timed(Kind.PARTITION, directorOrSite() + "/" + String.join(",", servers));
+        case 1 -> partition(directorOrSite(), List.of(any(servers)));
+        default -> partition(directorOrSite(), servers);
       };
     }
     Kind kind = any(List.of(Kind.values()));
@@ -52,7 +55,7 @@ final class RandomFaults {
     List<String> others =
         new ArrayList<>(sites.size() > 1 && random.nextBoolean() ? sites : directors);
     String one = others.remove(random.nextInt(others.size()));
-    return timed(kind, one + "/" + any(others));
+    return partition(one, List.of(any(others)));
   }
 
   private String directorOrSite() {
@@ -63,15 +66,28 @@ final class RandomFaults {
     return of.get(random.nextInt(of.size()));
   }
 
-  /** Blips that nobody notices are as likely as faults that outlast every timer. */
-  private Item timed(Kind kind, String who) {
-    long from = random.nextLong(2 * restMillis);
-    long lasts = (long) (50 * Math.pow(2 * restMillis / 50.0, Math.sqrt(random.nextDouble())));
-    String until = random.nextInt(4) == 0 ? "" : ".." + seconds(from + lasts);
-    return new Item(kind.option(), who + "@" + seconds(from) + until);
+  private Set<String> machines(List<String> names) {
+    return names.stream()
+        .flatMap(name -> fabric.sites().getOrDefault(name, Set.of(name)).stream())
+        .collect(Collectors.toSet());
   }
 
-  private static String seconds(long millis) {
-    return BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + "s";
+  private NamedFault partition(String one, List<String> others) {
+    return timed(
+        Kind.PARTITION,
+        one + "/" + String.join(",", others),
+        List.of(machines(List.of(one)), machines(others)));
+  }
+
+  private NamedFault timed(Kind kind, String who) {
+    return timed(kind, who, List.of(machines(List.of(who))));
+  }
+
+  /** Blips that nobody notices are as likely as faults that outlast every timer. */
+  private NamedFault timed(Kind kind, String who, List<Set<String>> sides) {
+    long from = random.nextLong(2 * restMillis);
+    long lasts = (long) (50 * Math.pow(2 * restMillis / 50.0, Math.sqrt(random.nextDouble())));
+    long until = random.nextInt(4) == 0 ? Time.NEVER : (from + lasts) * MILLI;
+    return new NamedFault(kind, who, sides, from * MILLI, until);
   }
 }

@@ -1,14 +1,16 @@
-package dev.sluice.cli.simulate.fabric;
+package dev.sluice.sim.preview;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.cli.simulate.fabric.Outcome.Finding;
-import dev.sluice.cli.simulate.fabric.Outcome.Period;
-import dev.sluice.cli.simulate.fabric.Outcome.Share;
-import dev.sluice.cli.simulate.fabric.Outcome.Spread;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.director.peer.TableDigest;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.scheduler.SchedulerKind;
+import dev.sluice.sim.preview.Outcome.Finding;
+import dev.sluice.sim.preview.Outcome.Period;
+import dev.sluice.sim.preview.Outcome.Share;
+import dev.sluice.sim.preview.Outcome.Spread;
+import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Routers;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,32 +18,29 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the clients of one address, and holds them against the rule: while a director could serve
- * them, they are served, but for the {@link Delays}. Routers take the best class there is, and
- * spread clients evenly over the sites that have it, and within a site over its directors.
+ * them, they are served, but for the {@link Delays}.
  */
-final class Judge {
+final class Availability {
   private final InetAddress address;
-  private final World world;
+  private final FabricRun run;
   private final List<Period> periods = new ArrayList<>();
   private final List<Finding> findings = new ArrayList<>();
   private Spread spread = new Spread(List.of(), false, false);
   private long since;
 
   /** From when it is against the rule that things are as they are. */
-  private long overdue = Delays.NEVER;
+  private long overdue = Time.NEVER;
 
   private String cause = "";
 
-  Judge(InetAddress address, World world) {
+  Availability(InetAddress address, FabricRun run) {
     this.address = address;
-    this.world = world;
+    this.run = run;
   }
 
   InetAddress address() {
@@ -56,53 +55,26 @@ final class Judge {
     return findings;
   }
 
-  /**
-   * The director that the routers send a client to; null: they have no route.
-   *
-   * @param position the client's hash, from 0 to 1
-   */
-  @Nullable String director(double position) {
-    double upTo = 0;
-    for (Share share : spread.shares()) {
-      upTo += share.part();
-      if (position < upTo) {
-        return share.director();
-      }
-    }
-    return null;
-  }
-
   /** Takes how things are from now on. */
   void look() {
-    close(world.now());
-    RouteClass best =
-        world.nodes.stream()
-            .map(d -> d.session.route(address))
-            .filter(Objects::nonNull)
-            .min(Comparator.comparingInt(RouteClass::metric))
-            .orElse(RouteClass.UP);
+    close(run.now());
     Map<String, List<Node>> sites = new LinkedHashMap<>();
-    for (Node d : world.nodes) {
-      if (d.session.route(address) == best) {
-        sites.computeIfAbsent(d.spec.site(), _ -> new ArrayList<>()).add(d);
-      }
-    }
     List<Share> shares = new ArrayList<>();
     List<Node> inVain = new ArrayList<>();
-    for (List<Node> site : sites.values()) {
-      for (Node d : site) {
-        boolean served = d.serves(address);
-        shares.add(new Share(d.name(), best, 1.0 / sites.size() / site.size(), served));
-        if (!served) {
-          inVain.add(d);
-        }
+    for (Routers.Share share : run.world.routers().shares(address)) {
+      Node d = run.node(share.director());
+      sites.computeIfAbsent(d.spec.site(), _ -> new ArrayList<>()).add(d);
+      boolean served = d.serves(address);
+      shares.add(new Share(d.name(), share.of(), share.part(), served));
+      if (!served) {
+        inVain.add(d);
       }
     }
-    List<Node> able = world.nodes.stream().filter(d -> d.could(address)).toList();
+    List<Node> able = run.nodes.stream().filter(d -> d.could(address)).toList();
     spread = new Spread(shares, !able.isEmpty(), sites.values().stream().anyMatch(this::skewed));
-    overdue = Delays.NEVER;
+    overdue = Time.NEVER;
     if (!able.isEmpty() && (shares.isEmpty() || !inVain.isEmpty())) {
-      blame(able, inVain, best);
+      blame(able, inVain, shares.isEmpty() ? RouteClass.UP : shares.getFirst().of());
     }
   }
 
@@ -156,7 +128,7 @@ final class Judge {
             .flatMap(pool -> pool.realServers().stream())
             .filter(real -> real.address().equals(server))
             .toList();
-    String name = world.fabric.servers().get(server);
+    String name = run.fabric.servers().get(server);
     if (written.isEmpty()) {
       return "does not reach the sorry server " + name + ", which nothing checks";
     }

@@ -1,0 +1,124 @@
+package dev.sluice.sim.world;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.plane.Segment;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Time;
+import dev.sluice.vrrp.machine.Action;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Opens busy and idle connections all the time, and more of them whenever an address moves. A lost
+ * packet is sent again as TCP does. A UDP client repeats its datagram as a new client does its SYN.
+ */
+final class RandomClients extends Clients {
+  private static final int MOST_OPEN = 24;
+  private static final long FIRST_RETRANSMISSION = 200 * Time.MILLI;
+
+  /** A client gives up instead of waiting for longer than this once more. */
+  private static final long LAST_RETRANSMISSION = 13 * Time.SECOND;
+
+  private final SplittableRandom random;
+  private final List<VirtualServer.Key> services;
+
+  RandomClients(World world, SplittableRandom random) {
+    super(world);
+    this.random = random;
+    this.services =
+        world.layout().virtualAddresses().stream().map(world.layout()::serviceAt).toList();
+    world.cluster().at(2 * Time.SECOND, this::arrive);
+  }
+
+  private void arrive() {
+    connect();
+    world.after(random.nextLong(1_400 * Time.MILLI), this::arrive);
+  }
+
+  /** The moments around a change are the ones that matter, so clients crowd there. */
+  private void crowd() {
+    world.after(
+        random.nextLong(random.nextBoolean() ? Time.MILLI : 150 * Time.MILLI), this::connect);
+  }
+
+  @Override
+  public void vrrp(Machine machine, String instance, Action action) {
+    if (action instanceof Action.StateChanged
+        || (action instanceof Action.SendAdvert(int priority) && priority == 0)) {
+      crowd();
+    }
+  }
+
+  @Override
+  public void routesChanged(Machine machine) {
+    world.after(random.nextLong(10 * Time.MILLI), this::connect);
+  }
+
+  @Override
+  public void fault(Fault fault, boolean begins) {
+    crowd();
+    super.fault(fault, begins);
+  }
+
+  private void connect() {
+    if (open().size() >= MOST_OPEN || haveLeft()) {
+      return;
+    }
+    var connection = new Connection(nextNumber(), random.nextInt(Network.GATEWAYS), anyService());
+    boolean busy = random.nextInt(5) < 2;
+    connection.pauseNanos = (busy ? 400 : 12_000) * Time.MILLI;
+    connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * Time.SECOND);
+    begin(connection);
+  }
+
+  private VirtualServer.Key anyService() {
+    boolean added =
+        world
+            .story()
+            .any(world.now(), world.now(), fault -> fault.kind() == Fault.Kind.SERVICE_ADDED);
+    int drawn = random.nextInt(services.size() + (added ? 1 : 0));
+    return drawn < services.size() ? services.get(drawn) : world.layout().addedService();
+  }
+
+  private void sendIn(Connection connection, long nanos) {
+    long at = world.now() + nanos;
+    connection.sendsAt = at;
+    world.after(
+        nanos,
+        () -> {
+          if (connection.sendsAt == at && open().contains(connection)) {
+            send(connection);
+          }
+        });
+  }
+
+  @Override
+  void onMove(Connection connection) {
+    if (random.nextInt(3) == 0) {
+      sendIn(connection, random.nextLong(2 * Time.MILLI));
+    }
+  }
+
+  @Override
+  void onAnswer(Connection connection, Segment segment) {
+    connection.backoffNanos = 0;
+    switch (segment) {
+      case SYN -> sendIn(connection, 1 + random.nextLong(20 * Time.MILLI));
+      case DATA ->
+          sendIn(connection, random.nextLong(connection.pauseNanos / 4, connection.pauseNanos));
+      case FIN, RST -> {}
+    }
+  }
+
+  @Override
+  boolean retries(Connection connection) {
+    connection.backoffNanos = Math.max(FIRST_RETRANSMISSION, 2 * connection.backoffNanos);
+    boolean patient = !connection.isNew() && !connection.isUdp();
+    if (connection.backoffNanos > (patient ? LAST_RETRANSMISSION : Time.SECOND)) {
+      return false;
+    }
+    sendIn(connection, connection.backoffNanos);
+    return true;
+  }
+}
