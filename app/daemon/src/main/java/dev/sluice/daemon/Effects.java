@@ -29,7 +29,7 @@ final class Effects {
       case Effect.HoldResets e -> to.plane.holdResets(e.hold());
       case Effect.RunChecks e -> to.checks.apply(e.targets());
       case Effect.RetryChecks _ -> to.checks.tryDownAgain();
-      case Effect.Recheck e when e.number() <= 0 -> to.checks.verify(e.resumed());
+      case Effect.Recheck e when e.number() == 0 -> to.checks.verify(e.resumed());
       case Effect.Recheck e ->
           to.checks.recheck(
               e.resumed(), () -> to.director.postResult(new Input.Rechecked(e.number())));

@@ -132,7 +132,6 @@ public final class Director {
       case Input.Checked checked -> parts.services().on(checked.result());
       case Input.Rechecked done -> {
         parts.waits().on(done);
-        parts.servers().on(done);
         parts.services().hurry();
       }
       case Input.BfdSession session -> parts.services().on(session);

@@ -4,7 +4,6 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
-import dev.sluice.check.CheckId;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
@@ -35,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -51,9 +51,6 @@ public final class ServerDrains {
 
   /** The period where many services are read, for each of them. */
   private static final long NANOS_PER_SERVICE = 500_000;
-
-  /** The checks of a server that leaves maintenance begin after the turn of the change. */
-  private static final long RECHECK_DELAY_NANOS = Moment.SECOND / 10;
 
   private final ServiceSources sources;
   private final ServiceCatalog catalog;
@@ -76,10 +73,6 @@ public final class ServerDrains {
   private boolean stale;
   private long addressChanges;
   private long countAt;
-  private long recheckAt = Moment.NEVER;
-
-  /** Counts down, as the rechecks of {@code Waits} count up. */
-  private long rechecks;
 
   /** Connects the parts. */
   public ServerDrains(
@@ -111,14 +104,6 @@ public final class ServerDrains {
     counters = read.services();
   }
 
-  /** Checks have been tried again. */
-  public void on(Input.Rechecked done) {
-    if (done.number() < 0) {
-      watched.values().forEach(server -> server.confirmed |= server.recheck == done.number());
-      stale = true;
-    }
-  }
-
   /** The state of the peers has changed. */
   public void peersChanged() {
     peersChanged = true;
@@ -147,9 +132,7 @@ public final class ServerDrains {
       addressChanges = changes;
       refresh(now);
     }
-    if (now.nanos() >= recheckAt) {
-      recheck();
-    }
+
     if (now.nanos() >= countAt) {
       count(now);
     }
@@ -222,7 +205,6 @@ public final class ServerDrains {
     counters = null;
     stale = true;
     countAt = now.nanos();
-    recheckAt = next.isEmpty() ? Moment.NEVER : now.nanos() + RECHECK_DELAY_NANOS;
   }
 
   private Map<RealKey, RealServer> servers(VirtualServer.Key service) {
@@ -232,27 +214,6 @@ public final class ServerDrains {
       pool.config().realServers().forEach(server -> servers.put(key(server), server));
     }
     return servers;
-  }
-
-  /** A verdict from before a deployment says nothing about the new version. */
-  private void recheck() {
-    recheckAt = Moment.NEVER;
-    Set<CheckId> checks = new HashSet<>();
-    for (WatchedServer server : watched.values()) {
-      RealServer config = server.config;
-      if (config != null
-          && config.admin() == null
-          && server.recheck == 0
-          && !config.checkers().isEmpty()) {
-        server.recheck = rechecks - 1;
-        for (int i = 0; i < config.checkers().size(); i++) {
-          checks.add(new CheckId(server.id.service(), config.address(), config.port(), i));
-        }
-      }
-    }
-    if (!checks.isEmpty()) {
-      out.add(new Effect.Recheck(--rechecks, checks));
-    }
   }
 
   private void count(Moment now) {
@@ -295,6 +256,7 @@ public final class ServerDrains {
             sample(pool, id, read), server.serves, server.admin() != null, idle, now.nanos());
       }
       server.servedBy(pool != null && serves(id.service()), peerUse.serving(id).keySet());
+      server.unforwarded = pool == null ? null : unforwarded(id.service());
       server.judge(
           states.computeIfAbsent(id.service(), this::states).get(id.server()),
           isSuspended(id),
@@ -314,6 +276,14 @@ public final class ServerDrains {
   private boolean serves(VirtualServer.Key pool) {
     return catalog.plan().members(pool).stream()
         .anyMatch(service -> !addresses.isElsewhere(service));
+  }
+
+  private @Nullable String unforwarded(VirtualServer.Key pool) {
+    return catalog.plan().members(pool).stream()
+        .map(plane::unforwarded)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
   }
 
   private boolean isSuspended(ServerId id) {
@@ -357,7 +327,7 @@ public final class ServerDrains {
     if (watched.isEmpty()) {
       return Moment.NEVER;
     }
-    return counters != null ? 0 : Math.min(countAt, recheckAt);
+    return counters != null ? 0 : countAt;
   }
 
   /** What the peers hear. */

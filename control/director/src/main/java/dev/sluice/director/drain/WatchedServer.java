@@ -28,11 +28,6 @@ final class WatchedServer {
   /** The address left while it had connections. */
   boolean stranded;
 
-  /** The recheck that is to confirm that it is up; 0: none has begun. */
-  long recheck;
-
-  boolean confirmed;
-
   /** Why this director cannot forward its service; null: it can. */
   @Nullable String unforwarded;
 
@@ -66,8 +61,6 @@ final class WatchedServer {
       cutOff = isEnded() ? count.connections() : 0;
       count = ClusterCount.UNCOUNTED;
       traffic.restart();
-      recheck = 0;
-      confirmed = false;
     }
   }
 

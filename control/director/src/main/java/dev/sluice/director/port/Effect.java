@@ -87,7 +87,7 @@ public sealed interface Effect {
   /**
    * The same, because their verdicts are in doubt; {@link Input.Rechecked} follows.
    *
-   * @param number 0 or less: only {@code resumed} are tried, and no input follows
+   * @param number 0: only {@code resumed} are tried, and no input follows
    * @param resumed checks that are tried whatever their state: they were suspended, have no verdict
    *     yet, or their server waits for them
    */

@@ -262,7 +262,7 @@ class ServerDrainsTest {
         .endsWith("has not passed a check yet");
     assertThat(director.last(Effect.Recheck.class).resumed()).hasSize(1);
     director.check(false, Blocks.ONE);
-    director.rechecked();
+    director.pass(500);
     assertThat(up(director).waitingFor()).singleElement().asString().endsWith("is down: refused");
     director.check(true, Blocks.ONE);
     director.pass(500);
@@ -275,7 +275,6 @@ class ServerDrainsTest {
     drain(pair.a);
     up(pair.b);
     pair.pass(1_000);
-    pair.b.rechecked();
     assertThat(up(pair.b).waitingFor()).singleElement().asString().contains("still drained on lb1");
   }
 
