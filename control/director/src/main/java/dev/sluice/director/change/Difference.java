@@ -3,6 +3,7 @@ package dev.sluice.director.change;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
+import dev.sluice.director.plan.TableResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,5 +26,15 @@ record Difference(
     var words = new ArrayList<>(OverrideText.differences(before, after));
     words.addAll(OverrideText.deadlines(old, next, file));
     return new Difference(before, after, words);
+  }
+
+  /** Why the plane has not taken it; empty: it has, or no service differs. */
+  List<String> refusals(TableResult result) {
+    var reasons = new ArrayList<>(result.shortage().lines());
+    reasons.addAll(result.unsupported());
+    if (!result.refusal().isEmpty()) {
+      reasons.add(result.refusal());
+    }
+    return reasons.isEmpty() || before.equals(after) ? List.of() : reasons;
   }
 }

@@ -21,7 +21,6 @@ import dev.sluice.director.override.OverrideText;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.override.ServerAddresses;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
@@ -29,7 +28,6 @@ import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.sync.SharedChange.Item;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -321,10 +319,7 @@ public final class RuntimeChanges {
     Trial tried = trial;
     trial = null;
     if (tried != null) {
-      List<String> refusals =
-          tried.difference.before().equals(tried.difference.after())
-              ? List.of()
-              : refusals(services.result());
+      List<String> refusals = tried.difference.refusals(services.result());
       if (!refusals.isEmpty()) {
         sources.overrides(tried.before);
         refuse(tried.order, false, String.join("; ", refusals));
@@ -335,15 +330,6 @@ public final class RuntimeChanges {
     }
     store();
     shared.confirm(now);
-  }
-
-  private static List<String> refusals(TableResult result) {
-    var reasons = new ArrayList<>(result.shortage().lines());
-    reasons.addAll(result.unsupported());
-    if (!result.refusal().isEmpty()) {
-      reasons.add(result.refusal());
-    }
-    return reasons;
   }
 
   private void accept(Trial tried, Moment now) {
