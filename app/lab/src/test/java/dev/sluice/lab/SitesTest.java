@@ -228,6 +228,7 @@ class SitesTest {
     var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
     Place north = sites.north();
     sites.both().forEach(place -> serve(place.servers()));
+    north.directors().forEach(each -> each.sysctl("net.ipv4.ip_forward", "1"));
     Host host = north.directors().getFirst();
     Path key = lab.folder("etc").resolve("sync.key");
     String _ = host.exec(Requirements.launcher().toString(), "sync-key", key.toString());
