@@ -115,6 +115,14 @@ class SimulateTest {
   }
 
   @Test
+  void aRebootEndsAFreezeEvenIfItTakesNoTime() {
+    CommandLine result =
+        simulate("a.conf", "b.conf", "--freeze", "a@5s", "--kill", "a@10s", "--start", "a@10s");
+    assertThat(result.out()).contains("13.414 s  VI_1  a BACKUP -> MASTER");
+    assertThat(result.exitCode()).isEqualTo(ExitCode.OK);
+  }
+
+  @Test
   void aPartitionThatStaysIsTheAnswerNo() {
     CommandLine result = simulate("a.conf", "b.conf", "--partition", "a,b@5s", "--until", "15s");
     assertThat(result.exitCode()).isEqualTo(ExitCode.NO);

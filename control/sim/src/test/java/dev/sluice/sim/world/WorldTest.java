@@ -69,11 +69,12 @@ class WorldTest {
   void aSlowUpgradeFailsNoClientAndTheMasterComesBack(Option option) {
     Layout layout = pair(Option.CONNECTION_SYNC, option);
     InetAddress address = layout.virtualAddresses().getFirst();
-    int master = play(layout).machines().getFirst().holds(address) ? 0 : 1;
-    World world = play(layout, Fault.of(Kind.KILL, master, Fault.UPGRADE, 26, 39));
+    // With nopreempt, the director that starts first is master.
+    Fault late = Fault.of(Kind.STOP, 1, 0, 2);
+    World world = play(layout, late, Fault.of(Kind.KILL, 0, Fault.UPGRADE, 26, 39));
     world.cluster().runUntil(60 * Time.SECOND);
     assertThat(losses).noneMatch(Loss::fatal);
-    assertThat(world.isMaster(world.machines().get(master), address)).isTrue();
+    assertThat(world.isMaster(world.machines().getFirst(), address)).isTrue();
   }
 
   @Test
