@@ -81,8 +81,8 @@ final class MasterVerdicts {
 
   /**
    * When two directors meet again, both count as returned, and the peer may be the one that was cut
-   * off. So a director that is serving clients keeps the verdicts that it has, and a peer without a
-   * quorum takes out no server that has passed a check here.
+   * off. So a director that is serving clients keeps the verdicts that it has, and servers that
+   * have passed a check here stay if the quorum needs them.
    */
   private Map<RealKey, Boolean> credible(ServicePool pool, ServiceHealth.Service ofMaster) {
     Map<RealKey, Boolean> theirs = new HashMap<>();
@@ -97,9 +97,19 @@ final class MasterVerdicts {
       Boolean up =
           theirs.get(catalog.plan().groups().place(pool.key(), ofMaster.key(), real.key()));
       boolean unknown = real.state() == RealState.UNCHECKED || presumed.contains(real.key());
-      if (up != null && (unknown || (!serving && (up || ofMaster.quorum())))) {
+      if (up != null && (unknown || !serving)) {
         verdicts.put(real.key(), up);
       }
+    }
+    long left =
+        status.reals().stream()
+            .filter(real -> verdicts.getOrDefault(real.key(), real.alive()))
+            .mapToLong(PoolStatus.Real::effectiveWeight)
+            .sum();
+    if (left < Math.max(1, status.quorum())) {
+      status.reals().stream()
+          .filter(real -> real.alive() && !presumed.contains(real.key()))
+          .forEach(real -> verdicts.remove(real.key(), false));
     }
     return verdicts;
   }
