@@ -32,7 +32,8 @@ final class CountableConnections {
     List<Connection> all = new ArrayList<>();
     for (Connection connection : world.clients().open()) {
       Machine via = connection.via();
-      if (via == null) {
+      // A drain moves UDP clients with their next datagram.
+if (via == null || connection.isUdp()) {
         continue;
       }
       if (!connection.goesOnAt(via) || wasCutOff(via) || connection.establishedAt() == Time.NEVER) {

@@ -220,7 +220,7 @@ final class Custodies implements Watcher {
 
   private boolean isUndisturbed(long now) {
     long begin = now - windows.syncWait - story.checksNanos();
-    return now > Story.STARTED + Contact.RECONNECT
+    return now > Story.STARTED + windows.start + windows.join
         && !story.any(
             begin, now, fault -> !fault.kind().isOrder() || fault.detail() == Fault.FORCED);
   }
@@ -319,7 +319,7 @@ final class Custodies implements Watcher {
     }
     // A director that returns announces only when it has the connections.
     if (!story.layout().usesVrrp()
-        && last.established < last.until - Contact.SCAN
+        
         && story.any(
             last.until - Contact.RECONNECT,
             now,

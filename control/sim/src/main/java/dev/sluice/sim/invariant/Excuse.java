@@ -16,7 +16,7 @@ public enum Excuse {
   TWO_MASTERS,
   /** Its server has failed, and the checks cannot have noticed yet. */
   CHECKS_PENDING,
-  /** Without {@code alpha} a server counts as up until checked, and no peer knew better. */
+  /** Its director has only begun to check the servers, and no peer knew better. */
   FIRST_CHECK,
   /** The server of its connection has failed, or too many servers have. */
   SERVER_DOWN,

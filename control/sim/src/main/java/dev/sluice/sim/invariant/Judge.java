@@ -74,7 +74,7 @@ public final class Judge {
     long lastFault = world.story().lastChange();
     while (true) {
       world.cluster().runUntil(world.now() + random.nextLong(2 * Time.SECOND));
-      if (random.nextInt(4) == 0) {
+      servers.audit(); if (random.nextInt(4) == 0) {
         recompute(world.machines().get(random.nextInt(world.machines().size())));
         audit();
       }
@@ -100,7 +100,6 @@ public final class Judge {
   }
 
   private void audit() {
-    servers.audit();
     if (recovery.calmNanos() > Time.SECOND) {
       truth.audit();
     }

@@ -103,7 +103,10 @@ final class Placement implements Watcher {
     return world.isMaster(machine, address) || machine.announced().get(address) == RouteClass.UP;
   }
 
-  private Arrival arrival(Machine machine, InetAddress address) {
+  /** Whether a director has had an address all the time since then. */
+boolean hasServed(Machine machine, InetAddress address, long since) { return serves(machine, address) && arrival(machine, address).at < since; }
+
+private Arrival arrival(Machine machine, InetAddress address) {
     return arrivals.getOrDefault(
         new Seat(machine.index(), address), new Arrival(0, false, List.of()));
   }
@@ -166,8 +169,7 @@ final class Placement implements Watcher {
     if (layout.usesVrrp()) {
       return contact.isUp(from.index(), other.index(), since, now);
     }
-    return serves(other, address)
-        && arrival(other, address).at < now - windows.margin
+    return hasServed(other, address, now - windows.margin)
         && handicaps
             .of(
                 from.index(),
@@ -179,7 +181,7 @@ final class Placement implements Watcher {
   /** Why a client reaches no director that has its address; null: there is no reason. */
   @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
     long now = world.now();
-    long since = now - windows.failover;
+    long since = now - (hasBfd() ? windows.fastFailover : windows.failover);
     // The failure of a successor begins the window anew.
     if (story.any(since, now, fault -> fault.from() > since && silences(fault))
         && (at == null
@@ -202,7 +204,12 @@ final class Placement implements Watcher {
     return fit ? null : Excuse.NO_FIT_DIRECTOR;
   }
 
-  private boolean silences(Fault fault) {
+  /** Whether BFD had the time to come up before the only fault so far. */
+private boolean hasBfd() {
+return layout.has(Option.FAST_FAILOVER) && story.faults().stream().filter(fault -> fault.from() <= world.now()).count() == 1
+&& !story.any(0, Story.STARTED + windows.start + 2 * windows.failover, _ -> true); }
+
+private boolean silences(Fault fault) {
     return switch (fault.kind()) {
       case POWER_CUT, CABLE, ISOLATION, UPLINK, SPLIT, FREEZE, TRACKED_LINK, STOP -> true;
       case KILL -> !handicaps.isHarmless(fault);

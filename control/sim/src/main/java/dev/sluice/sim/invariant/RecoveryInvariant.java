@@ -135,7 +135,11 @@ final class RecoveryInvariant implements Watcher {
             .anyMatch(server -> world.network().server(machine, server.address()));
   }
 
-  /** Whether a director rightly leaves the clients to another one. */
+  /** The drain of an upgrade ends by itself, unless a fault that stays has the return refused. */
+private boolean mayBeDrained() {
+return world.story().faults().stream().anyMatch(fault -> fault.kind().isOrder() || fault.until() == Time.NEVER); }
+
+/** Whether a director rightly leaves the clients to another one. */
   private boolean lacksPartOf(Machine machine, Machine other) {
     return world.layout().has(Option.CONNECTION_SYNC)
         && !served(machine).containsAll(served(other));
@@ -169,7 +173,7 @@ final class RecoveryInvariant implements Watcher {
       if (state != null
           && state.effectivePriority() > priority
           && !world.layout().has(Layout.Option.NOPREEMPT)
-          && !state.standsBack()
+          && !(state.standsBack() && mayBeDrained())
           && canServe(other)
           && !lacksPartOf(other, master)) {
         return "stays with " + master + ", although " + other + " has the higher priority";
@@ -189,8 +193,10 @@ final class RecoveryInvariant implements Watcher {
       boolean drains =
           world.has(Kind.CABLE, machine)
               && world.story().any(0, world.now(), fault -> ServerOrders.isOne(fault));
-      if (!drains && canServe(machine) != machine.announced().containsKey(address)) {
-        return "is " + RouteClass.word(machine.announced().get(address)) + " at " + machine;
+      RouteClass route = machine.announced().get(address);
+boolean sorry = route == RouteClass.LAST && world.layout().has(Option.SORRY_SERVER);
+if ((!drains && !sorry && canServe(machine) != (route != null)) || (route != RouteClass.UP && !mayBeDrained())) {
+        return "is " + RouteClass.word(route) + " at " + machine;
       }
     }
     return null;

@@ -61,7 +61,8 @@ final class ServerExcuses {
     if (death.from() > since) {
       return Excuse.CHECKS_PENDING;
     }
-    boolean told =
+    if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, client.service().address(), since)) { return Excuse.FIRST_CHECK; }
+boolean told =
         placement.tookKnowingly(
             at, client.service().address(), death.from() + windows.fall, false, _ -> true);
     return !layout.has(Option.ALPHA)
@@ -108,7 +109,7 @@ final class ServerExcuses {
     }
     for (Fault fault : story.faults()) {
       boolean removes = fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server;
-      boolean fails =
+      boolean fails = !layout.has(Option.INHIBIT_ON_FAILURE) &&
           fault.failsChecks(server, director)
               && !(fault.kind().cutsOff() && mustRecheck)
               && !(fault.kind() == Kind.SERVER_SHUTS_DOWN
@@ -120,9 +121,9 @@ final class ServerExcuses {
               && placement.tookKnowingly(
                   at,
                   client.service().address(),
-                  fault.from() + (removes ? windows.notice : windows.fall),
-                  false,
-                  _ -> true))) {
+                  fault.from() + (removes ? windows.notice : windows.fall), false,
+// Another site may have other servers.
+ other -> !removes || layout.siteOf(other).equals(layout.siteOf(director))))) {
         return removes ? Excuse.GIVEN_UP : Excuse.SERVER_DOWN;
       }
     }
@@ -134,7 +135,8 @@ final class ServerExcuses {
     int director = at.index();
     long now = world.now();
     long since = handicaps.tableSince(director, windows.rise + afterwards);
-    int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
+    if (layout.has(Option.SORRY_SERVER) && afterwards == 0) { return null; }
+int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
     int down = 0;
     int ordered = 0;
     int promised = 0;
@@ -172,7 +174,8 @@ final class ServerExcuses {
     if (usable + hidden < quorum) {
       return down > 0 ? Excuse.SERVER_DOWN : Excuse.GIVEN_UP;
     }
-    if (layout.has(Option.ALPHA)
+    if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, address, since)) { return Excuse.FIRST_CHECK; }
+if (layout.has(Option.ALPHA)
         && hasStarted(director, since)
         && !placement.tookKnowingly(at, address, since, false, _ -> true)) {
       return Excuse.FIRST_CHECK;

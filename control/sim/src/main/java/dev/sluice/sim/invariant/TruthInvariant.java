@@ -1,5 +1,7 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.linux.Addresses;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
@@ -72,14 +74,14 @@ final class TruthInvariant {
         machine,
         forwards
             || outdated
-            || !story.layout().usesVrrp()
+            || !story.layout().usesVrrp() || !machine.routes()
             || view.problems().stream().anyMatch(p -> p.is(ProblemCode.CANNOT_FORWARD)),
         "no trouble, and cannot forward");
     require(
         machine,
         (view.serving(service) == Serving.MASTER) == world.isMaster(machine, address),
         "another role than VRRP has");
-    if (!forwards) {
+    auditSite(machine, view, address, forwards); if (!forwards) {
       require(
           machine,
           !view.holds(address, Purpose.HEALTH).isEmpty(),
@@ -89,7 +91,15 @@ final class TruthInvariant {
     }
   }
 
-  private void auditServers(Machine machine, DirectorView view, InetAddress address) {
+  /** Name servers send clients by this. */
+private void auditSite(Machine machine, DirectorView view, InetAddress address, boolean forwards) {
+SiteReport site = view.site();
+if (site != null && site.addresses().stream().anyMatch(one -> one.healthy() && one.address().equals(Addresses.text(address)))) {
+require(machine, forwards, "a healthy site, and cannot forward");
+require(machine, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
+require(machine, story.layout().has(Option.HA_SUSPEND) || story.layout().servers().stream().anyMatch(server -> world.network().server(machine, server)), "a healthy site, and reaches no server"); } }
+
+private void auditServers(Machine machine, DirectorView view, InetAddress address) {
     MemoryPlane plane = Objects.requireNonNull(machine.plane());
     require(machine, view.inForce().equals(plane.table()), "another table than its plane has");
     ServiceTable.Service service =

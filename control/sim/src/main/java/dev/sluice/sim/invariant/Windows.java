@@ -27,7 +27,10 @@ final class Windows {
   /** Until the clients of a director that is gone go elsewhere. */
   final long failover;
 
-  /** The same for one that cannot forward. */
+  /** The same with {@code fast_failover}, whose sessions time out after 150 ms. */
+final long fastFailover;
+
+/** The same for one that cannot forward. */
   final long giveWay;
 
   /** Until a dead server is out of the table. */
@@ -42,8 +45,7 @@ final class Windows {
   /** Until a director that is able to serve does so, if nobody else does. */
   final long join;
 
-  /** Until the addresses of a dead daemon are gone. */
-  final long lease;
+  
 
   final long syncWait;
 
@@ -53,7 +55,7 @@ final class Windows {
     long masterDown =
         Math.max(story.layout().bgp().detectNanos(), story.layout().bgp().sessionNanos());
     long holdUp = 0;
-    long leaseSeconds = 0;
+    
     long wait = 0;
     long round = 0;
     long retries = 0;
@@ -63,11 +65,11 @@ final class Windows {
       for (VrrpInstance instance : file.vrrpInstances()) {
         advert = Math.max(advert, instance.timing().advertInterval().toNanos());
         masterDown = Math.max(masterDown, (instance.timing().downTimerAdverts() + 1) * advert);
-        leaseSeconds = Math.max(leaseSeconds, instance.held().vipLeaseSeconds());
+        
       }
       if (file.announce() != null) {
         holdUp = Math.max(holdUp, file.announce().holdUp().toNanos());
-        leaseSeconds = Math.max(leaseSeconds, file.announce().vipLeaseSeconds());
+        
       }
       if (file.connectionSync() != null) {
         wait = Math.max(wait, file.connectionSync().syncWait().toNanos());
@@ -85,13 +87,13 @@ final class Windows {
     syncWait = wait;
     notice = TICK + margin;
     failover = masterDown + margin;
-    giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
+    fastFailover = 150 * Time.MILLI + margin; giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
     rise = round + story.answerNanos() + margin;
     // A director that meets its peers again repeats the try that is under way.
     fall = rise + retries + timeout;
     start = story.physics().planeOpensNanos() + margin;
     join = vrrp ? failover : rise + holdUp + failover;
-    lease = leaseSeconds * Time.SECOND + margin;
+    
   }
 
   private static List<Checker> checks(Configuration file) {

@@ -1,5 +1,6 @@
 package dev.sluice.sim.search;
 
+import dev.sluice.sim.world.Watcher;
 import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -68,6 +69,18 @@ class SabotageTest {
   }
 
   @Test
+void newClientsThatAreRefusedWithoutAFaultAreAViolation() {
+Simulator simulator = new Simulator(world -> world.cluster().at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
+Simulator.Result result = simulator.play(Story.of(1, PAIR), Detail.NOTHING);
+assertThat(result.violation()).hasMessageContainingAll("new connection", "does not forward"); }
+
+@Test
+void anExceptionOfAWatcherIsNotBlamedOnADirector() {
+var faulty = new Watcher() { @Override public void settled(Machine machine) { throw new IllegalStateException("a bug"); } };
+Simulator.Result result = new Simulator(world -> world.watch(faulty)).play(Story.of(1, PAIR), Detail.NOTHING);
+assertThat(result.violates(Invariant.JUDGE)).as("%s", result.violation()).isTrue(); }
+
+@Test
   void aFailingSeedIsReportedWithTheCommandThatReplaysIt() {
     Simulator simulator = withoutResetHold();
 
