@@ -309,6 +309,7 @@ public final class DirectorView {
   /** Whether addresses leave this director or come to it, or have a moment ago. */
   public boolean isHandingOver() {
     return parts.handover().handsOver()
+        || parts.announcements().isJoining()
         || !parts.contest().lost().isEmpty()
         || parts.floating().isLeaving();
   }

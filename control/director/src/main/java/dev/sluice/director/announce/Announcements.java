@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
 public final class Announcements {
+  /** How long before and after an address gets its class the routers may move connections. */
+  private static final long JOINING_NANOS = 2 * Moment.SECOND;
+
   private final Readiness readiness;
   private final Drains drains;
   private final Peers peers;
@@ -45,6 +48,7 @@ public final class Announcements {
   private Map<InetAddress, List<Held>> holds = Map.of();
   private Map<InetAddress, Condition> unfit = Map.of();
   private long dueAt = Moment.NEVER;
+  private long joiningUntil = Moment.NEVER;
 
   /** Nothing is announced yet. */
   public Announcements(Readiness readiness, Drains drains, Peers peers, Outbox out) {
@@ -99,6 +103,9 @@ public final class Announcements {
 
   /** Judges all addresses, if something has changed. */
   public void reconcile(Moment now) {
+    if (now.nanos() >= joiningUntil) {
+      joiningUntil = Moment.NEVER;
+    }
     Announce block = settings;
     if (block != null) {
       Readiness.Basis next = readiness.basis();
@@ -150,12 +157,18 @@ public final class Announcements {
     Consumer<AnnounceEvent> events = event -> out.event(new JournalEvent.Announce(event));
     Map<InetAddress, AnnouncedAddress> gone = new LinkedHashMap<>(addresses);
     List<Announcement> next = new ArrayList<>();
+    Set<InetAddress> pending = Set.copyOf(pending());
     dueAt = Moment.NEVER;
     for (InetAddress address : configured) {
       AnnouncedAddress one = gone.remove(address);
       if (one != null) {
         next.add(one.settled(refusals.get(address), now.instant(), events));
         long left = one.holdsFor(now.nanos());
+        RouteClass route = next.getLast().announced();
+        boolean joins = left > 0 ? left <= JOINING_NANOS : route != null && route.wantsClients();
+        if (joins && pending.contains(address) && isAnnouncedByPeer(address)) {
+          joiningUntil = now.nanos() + left + JOINING_NANOS;
+        }
         if (left > 0) {
           // Each second, as the time that is left is shown.
           dueAt = Math.min(dueAt, now.nanos() + Math.min(left, Moment.SECOND));
@@ -172,9 +185,19 @@ public final class Announcements {
     on(configured.isEmpty() ? RouterView.NOT_ASKED : router);
   }
 
+  private boolean isAnnouncedByPeer(InetAddress address) {
+    return peers.all().stream()
+        .anyMatch(peer -> peer.summary() != null && peer.summary().announced().contains(address));
+  }
+
+  /** Whether the routers are about to spread the peers' connections anew, or just have. */
+  public boolean isJoining() {
+    return joiningUntil != Moment.NEVER;
+  }
+
   /** When {@code hold_up} needs a look. */
   public long nextDeadline() {
-    return dueAt;
+    return Math.min(dueAt, joiningUntil);
   }
 
   /** The addresses of the class up or backup, but for those that no router hears of. */

@@ -21,7 +21,10 @@ public final class RandomStories {
   private final Set<Option> options = EnumSet.noneOf(Option.class);
 
   private enum Theme {
-    FAULTS(21), RELAY(3), SPLIT(4), PATCH(2),
+    FAULTS(21),
+    RELAY(3),
+    SPLIT(4),
+    PATCH(2),
     HANDICAP(6),
     QUORUM(5),
     RETURN(14),
@@ -86,7 +89,10 @@ public final class RandomStories {
     long at = draft.between(8, 12);
     switch (theme) {
       case FAULTS -> faults.episodes(1 + random.nextInt(3), chance(12) ? 0 : at);
-      case RELAY -> faults.relay(at); case SPLIT -> faults.split(at); case PATCH -> faults.patch(at); case HANDICAP -> faults.lastingHandicap(at);
+      case RELAY -> faults.relay(at);
+      case SPLIT -> faults.split(at);
+      case PATCH -> faults.patch(at);
+      case HANDICAP -> faults.lastingHandicap(at);
       case QUORUM -> faults.loseQuorum(at);
       case RETURN -> faults.comeBack(at);
       case UPGRADE -> faults.upgrade(at);
@@ -129,7 +135,10 @@ public final class RandomStories {
     maybe(Option.SITE_BY_DNS, theme == Theme.SITE_BY_DNS ? 100 : 0);
     maybe(Option.EAGER_BORROWING, kind == Layout.Kind.SITES ? 60 : 0);
     maybe(Option.TRACK_QUORUM, theme == Theme.QUORUM ? 100 : vrrp ? 8 : 0);
-    maybe(Option.HA_SUSPEND, vrrp && theme == Theme.ORDERS && !options.contains(Option.TRACK_QUORUM) ? 20 : 0); maybe(
+    maybe(
+        Option.HA_SUSPEND,
+        vrrp && theme == Theme.ORDERS && !options.contains(Option.TRACK_QUORUM) ? 20 : 0);
+    maybe(
         Option.SHARE_CHANGES,
         switch (theme) {
           case CHANGES, LOCAL_CHANGE, LAST_SERVER -> 100;
@@ -146,6 +155,7 @@ public final class RandomStories {
     maybe(Option.IPV6, 20);
     maybe(Option.UDP, 10);
     maybe(Option.SLOPPY_TCP, kind == Layout.Kind.VRRP ? 20 : 50);
+    maybe(Option.SCHEDULE_ICMP, options.contains(Option.SLOPPY_TCP) ? 60 : 0);
     maybe(Option.INHIBIT_ON_FAILURE, 15);
     maybe(Option.RETRIES, 15);
     maybe(Option.ALPHA, 15);

@@ -1,71 +1,176 @@
 package dev.sluice.sim.search;
 
-import java.util.EnumSet;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
-import dev.sluice.sim.invariant.Findings.Landmark;
-import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.world.Watcher;
-import dev.sluice.sim.world.Loss;
-import dev.sluice.sim.story.Time;
-import dev.sluice.sim.story.Story;
-import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Fault;
-import dev.sluice.sim.invariant.Findings;
-import java.util.ArrayList;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.sim.invariant.Findings;
+import dev.sluice.sim.invariant.Findings.Landmark;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Loss;
+import dev.sluice.sim.world.Watcher;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Directors and servers that return, and orders that add up: no client may notice. */
 class ReturnStoriesTest {
-private static final int A = 0; private static final int B = 1;
-private static final double FOR_GOOD = Double.POSITIVE_INFINITY;
+  private static final int A = 0;
+  private static final int B = 1;
+  private static final double FOR_GOOD = Double.POSITIVE_INFINITY;
 
-private static Layout pair(Option... more) {
-return new Layout(Layout.Kind.VRRP, 2, EnumSet.of(Option.CONNECTION_SYNC, more)); }
+  private static Layout pair(Option... more) {
+    return new Layout(Layout.Kind.VRRP, 2, EnumSet.of(Option.CONNECTION_SYNC, more));
+  }
 
-/** Stricter than the judge: from that second on, not even an excuse counts. */
-private static void assertNoClientFails(double from, Layout layout, Fault... faults) {
-List<String> failed = new ArrayList<>();
-var simulator = new Simulator(world -> world.watch(new Watcher() {
-@Override public void lost(Loss loss) { if (loss.fatal() && world.now() > from * Time.SECOND) { failed.add("seed " + world.story().seed() + ", " + Time.text(world.now()) + ": " + loss); } } }));
-var _ = Stories.assertHolds(simulator, Story.of(1, layout, faults));
-assertThat(failed).isEmpty(); }
+  /** Stricter than the judge: from that second on, not even an excuse counts. */
+  private static void assertNoClientFails(double from, Layout layout, Fault... faults) {
+    List<String> failed = new ArrayList<>();
+    var simulator =
+        new Simulator(world ->
+            world.watch(
+                new Watcher() {
+                  @Override
+                  public void lost(Loss loss) {
+                    if (loss.fatal() && world.now() > from * Time.SECOND) {
+                      failed.add(
+                          "seed "
+                              + world.story().seed()
+                              + ", "
+                              + Time.text(world.now())
+                              + ": "
+                              + loss);
+                    }
+                  }
+                }));
+    var _ = Stories.assertHolds(simulator, Story.of(1, layout, faults));
+    assertThat(failed).isEmpty();
+  }
 
-@ParameterizedTest @EnumSource(names = {"NAT", "FULL_NAT"})
-void aDirectorReturnsWithForwardingOff(Option method) {
-assertNoClientFails(10, pair(method), Fault.of(Kind.POWER_CUT, A, 0, 20), Fault.of(Kind.FORWARDING_OFF, A, 10, 45)); }
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULL_NAT"})
+  void aDirectorReturnsWithForwardingOff(Option method) {
+    assertNoClientFails(
+        10,
+        pair(method),
+        Fault.of(Kind.POWER_CUT, A, 0, 20),
+        Fault.of(Kind.FORWARDING_OFF, A, 10, 45));
+  }
 
-@Test void aDirectorReturnsWithAnOlderFile() {
-assertNoClientFails(11, pair(), Fault.of(Kind.POWER_CUT, A, 0, 20), Fault.of(Kind.SERVICE_ADDED, B, 10, FOR_GOOD), Fault.of(Kind.SERVICE_ADDED, A, 45, FOR_GOOD)); }
+  @Test
+  void aDirectorReturnsWithAnOlderFile() {
+    assertNoClientFails(
+        11,
+        pair(),
+        Fault.of(Kind.POWER_CUT, A, 0, 20),
+        Fault.of(Kind.SERVICE_ADDED, B, 10, FOR_GOOD),
+        Fault.of(Kind.SERVICE_ADDED, A, 45, FOR_GOOD));
+  }
 
-@Test void aDirectorReturnsAfterAServerHasDied() {
-assertNoClientFails(25, pair(Option.RETRIES), Fault.of(Kind.POWER_CUT, A, 0, 26), Fault.of(Kind.SERVER_DIES, A, 2, 8, 50)); }
+  @Test
+  void aDirectorReturnsAfterAServerHasDied() {
+    assertNoClientFails(
+        25,
+        pair(Option.RETRIES),
+        Fault.of(Kind.POWER_CUT, A, 0, 26),
+        Fault.of(Kind.SERVER_DIES, A, 2, 8, 50));
+  }
 
-@ParameterizedTest @EnumSource(names = {"DRAIN_SERVER", "MAINTAIN_SERVER", "REMOVE_REAL"})
-void aServerIsPutBackBeforeItListens(Kind order) {
-assertNoClientFails(46, pair(Option.RETRIES, Option.SHARE_CHANGES), Fault.of(order, A, 1, 8, 47), Fault.of(Kind.SERVER_DIES, A, 1, 45, 52)); }
+  @ParameterizedTest
+  @EnumSource(names = {"DRAIN_SERVER", "MAINTAIN_SERVER", "REMOVE_REAL"})
+  void aServerIsPutBackBeforeItListens(Kind order) {
+    assertNoClientFails(
+        46,
+        pair(Option.RETRIES, Option.SHARE_CHANGES),
+        Fault.of(order, A, 1, 8, 47),
+        Fault.of(Kind.SERVER_DIES, A, 1, 45, 52));
+  }
 
-@ParameterizedTest @EnumSource(names = {"FAST_FAILOVER", "FAST_ADVERTS", "VIRTUAL_MAC", "NOPREEMPT"})
-void theMasterIsUpgradedQuicklyOrSlowly(Option option) {
-for (double back : List.of(21.0, 35.0)) { assertNoClientFails(9, pair(option), Fault.of(Kind.KILL, A, Fault.UPGRADE, 20, back)); } }
+  @ParameterizedTest
+  @EnumSource(names = {"FAST_FAILOVER", "FAST_ADVERTS", "VIRTUAL_MAC", "NOPREEMPT"})
+  void theMasterIsUpgradedQuicklyOrSlowly(Option option) {
+    for (double back : List.of(21.0, 35.0)) {
+      assertNoClientFails(9, pair(option), Fault.of(Kind.KILL, A, Fault.UPGRADE, 20, back));
+    }
+  }
 
-@Test void drainsThatEachKeepAServerMeetAfterAPartition() {
-assertNoClientFails(9, pair(Option.SHARE_CHANGES), Fault.of(Kind.SYNC_FILTERED, A, 10, 20), Fault.of(Kind.DRAIN_KEEPING, A, 0, 14, 40), Fault.of(Kind.DRAIN_KEEPING, A, 1, 15, 40), Fault.of(Kind.DRAIN_KEEPING, B, 2, 16, 40)); }
+  @Test
+  void drainsThatEachKeepAServerMeetAfterAPartition() {
+    assertNoClientFails(
+        9,
+        pair(Option.SHARE_CHANGES),
+        Fault.of(Kind.SYNC_FILTERED, A, 10, 20),
+        Fault.of(Kind.DRAIN_KEEPING, A, 0, 14, 40),
+        Fault.of(Kind.DRAIN_KEEPING, A, 1, 15, 40),
+        Fault.of(Kind.DRAIN_KEEPING, B, 2, 16, 40));
+  }
 
-@ParameterizedTest @EnumSource(names = {"DRAIN_ADDRESS", "MAINTAIN_ADDRESS"})
-void aServiceIsAddedToAMachineThatIsAboutToBeSwitchedOff(Kind order) {
-assertNoClientFails(41, pair(Option.SHARE_CHANGES), Fault.of(order, A, 0, 8, 60), Fault.of(Kind.SERVICE_ADDED, A, 40, FOR_GOOD), Fault.of(Kind.SERVICE_ADDED, B, 40, FOR_GOOD), Fault.of(Kind.SERVER_DIES, A, 0, 50, 55)); }
+  @ParameterizedTest
+  @EnumSource(names = {"DRAIN_ADDRESS", "MAINTAIN_ADDRESS"})
+  void aServiceIsAddedToAMachineThatIsAboutToBeSwitchedOff(Kind order) {
+    assertNoClientFails(
+        41,
+        pair(Option.SHARE_CHANGES),
+        Fault.of(order, A, 0, 8, 60),
+        Fault.of(Kind.SERVICE_ADDED, A, 40, FOR_GOOD),
+        Fault.of(Kind.SERVICE_ADDED, B, 40, FOR_GOOD),
+        Fault.of(Kind.SERVER_DIES, A, 0, 50, 55));
+  }
 
-@Test void theMasterIsDrainedWhileItsDrainedBackupIsAboutToBeSwitchedOff() {
-assertNoClientFails(9, pair(), Fault.of(Kind.DRAIN, B, 10, FOR_GOOD), Fault.of(Kind.DRAIN, A, 15, FOR_GOOD), Fault.of(Kind.POWER_CUT, B, 20, 30)); }
+  @Test
+  void theMasterIsDrainedWhileItsDrainedBackupIsAboutToBeSwitchedOff() {
+    assertNoClientFails(
+        9,
+        pair(),
+        Fault.of(Kind.DRAIN, B, 10, FOR_GOOD),
+        Fault.of(Kind.DRAIN, A, 15, FOR_GOOD),
+        Fault.of(Kind.POWER_CUT, B, 20, 30));
+  }
 
-@Test void checksThatBeganWhileADirectorWasCutOffEndAfterItsReturn() {
-var _ = Stories.assertHolds(Story.of(1, Layout.of(Layout.Kind.SITES, 2, Option.CONNECTION_SYNC), Fault.of(Kind.ISOLATION, A, 12, 25))); }
+  @Test
+  void aDirectorAnnouncesAgainWhileConnectionsOpen() {
+    assertNoClientFails(
+        45,
+        Layout.of(Layout.Kind.ANNOUNCE, 3, Option.CONNECTION_SYNC),
+        Fault.of(Kind.POWER_CUT, A, 0, 45));
+  }
 
-@Test void anUndrainWaitsForADirectorThatForwards() {
-Findings findings = Stories.assertHolds(Story.of(1, pair(Option.SHARE_CHANGES), Fault.of(Kind.PLANE_REFUSED, A, 0, 40), Fault.of(Kind.PLANE_REFUSED, B, 0, 40), Fault.of(Kind.DRAIN_SERVER, A, 0, 8, 15)));
-assertThat(findings.count(Landmark.SERVER_UP)).isZero(); }
+  @Test
+  void aDirectorReachesItsOwnSitesServersBeforeTheOthers() {
+    var _ =
+        Stories.assertHolds(
+            Story.of(
+                1,
+                Layout.of(Layout.Kind.SITES, 2, Option.CONNECTION_SYNC),
+                Fault.of(Kind.BLIND, A, Fault.ALL_SERVERS, 10, 20)));
+  }
+
+  @Test
+  void checksThatBeganWhileADirectorWasCutOffEndAfterItsReturn() {
+    var _ =
+        Stories.assertHolds(
+            Story.of(
+                1,
+                Layout.of(Layout.Kind.SITES, 2, Option.CONNECTION_SYNC),
+                Fault.of(Kind.ISOLATION, A, 12, 25)));
+  }
+
+  @Test
+  void anUndrainWaitsForADirectorThatForwards() {
+    Findings findings =
+        Stories.assertHolds(
+            Story.of(
+                1,
+                pair(Option.SHARE_CHANGES),
+                Fault.of(Kind.PLANE_REFUSED, A, 0, 40),
+                Fault.of(Kind.PLANE_REFUSED, B, 0, 40),
+                Fault.of(Kind.DRAIN_SERVER, A, 0, 8, 15)));
+    assertThat(findings.count(Landmark.SERVER_UP)).isZero();
+  }
 }
