@@ -172,7 +172,7 @@ public final class Director {
     parts.peers().configure(next.connectionSync(), machine.canShare());
     if (configuration == null) {
       tickAt = now.nanos() + Moment.SECOND;
-      if (parts.peers().runs()) {
+      if (parts.peers().runs() || machine.predecessor().adoptable()) {
         parts.services().skipAlphaWarmup();
       }
       // connection_sync has a wait of its own.

@@ -71,7 +71,7 @@ public final class SharingRules {
     out.set(
         new Effect.Share(
             new Sharing(elsewhere, takeovers, changing, tables.sufficient(), !loader.isWanted())));
-    boolean held = peers.runs() && (changing || triesServers || contest.awaitsLoser());
+    boolean held = triesServers || (peers.runs() && (changing || contest.awaitsLoser()));
     boolean armed = !peers.syncWait().isZero();
     out.set(new Effect.HoldResets(new ResetHold(held, armed, contest.count())));
   }

@@ -19,6 +19,7 @@ public final class PlaneLoader {
   private final Outbox out;
   private Environment.Predecessor predecessor = Environment.Predecessor.NONE;
   private boolean wanted;
+  private boolean adopts;
   private boolean loading;
   private Input.@Nullable PlaneOpened opened;
   private Input.@Nullable PlaneFailed failure;
@@ -33,6 +34,7 @@ public final class PlaneLoader {
   /** Takes what is left of the daemon before. */
   public void configure(Environment.Predecessor left) {
     predecessor = left;
+    adopts |= opened == null && left.adoptable();
   }
 
   /** Says whether there is something to forward, after each change of the services. */
@@ -102,6 +104,11 @@ public final class PlaneLoader {
   /** Why the last attempt failed; null: it did not, or no plane is wanted. */
   public @Nullable Diagnosis failure() {
     return failure == null ? null : failure.reason();
+  }
+
+  /** Whether this daemon began with the plane of a killed one. */
+  public boolean adopts() {
+    return adopts;
   }
 
   /** Whether a killed MASTER may go on: only if its plane still forwards, and stays. */

@@ -132,7 +132,9 @@ public final class Waits {
 
   /** Whether such servers are being tried. Their clients are here already. */
   public boolean awaitsResumedChecks() {
-    return rechecked < resumedIn && active.contains(Hold.RECHECK);
+    // Without sync only an adopted plane has connections to such servers.
+    return rechecked < resumedIn
+        && (peers.runs() ? active.contains(Hold.RECHECK) : loader.adopts());
   }
 
   /** The servers have been tried again. */

@@ -76,7 +76,9 @@ final class PlaneAdapter {
   private void reportObstacles(ServiceTable table) {
     Map<VirtualServer.Key, Diagnosis> found = new LinkedHashMap<>();
     for (ServiceTable.Service service : table.services()) {
-      if (!routes && service.reals().stream().anyMatch(real -> real.method().translates())) {
+      var pool = director.view().pool(service.key());
+      var servers = service.reals().isEmpty() && pool != null ? pool.configured() : service.reals();
+      if (!routes && servers.stream().anyMatch(real -> real.method().translates())) {
         found.put(service.key(), Diagnosis.of("IP forwarding is off"));
       }
     }

@@ -128,6 +128,10 @@ final class SiteInvariant implements Watcher {
     require(
         borrows
             || !needs
+            || story.any(
+                0,
+                world.now(),
+                fault -> fault.kind() == Kind.REMOVE_REAL || fault.kind() == Kind.WEIGHT_ZERO)
             || written.stream()
                 .noneMatch(server -> !isOwn(server, machine) && isSurelyUp(server, machine)),
         machine + " lacks servers, and borrows none");

@@ -152,6 +152,17 @@ class ReturnStoriesTest {
   }
 
   @Test
+  void aDaemonWithAlphaAndWithoutSyncKeepsTheConnectionsThatItAdopts() {
+    var _ =
+        Stories.assertHolds(
+            Story.of(
+                    1,
+                    Layout.of(Layout.Kind.VRRP, 2, Option.ALPHA),
+                    Fault.of(Kind.KILL, A, 12, 12.5))
+                .withAnswers(Time.SECOND));
+  }
+
+  @Test
   void checksThatBeganWhileADirectorWasCutOffEndAfterItsReturn() {
     var _ =
         Stories.assertHolds(
