@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
@@ -166,7 +167,7 @@ public final class Announcements {
         long left = one.holdsFor(now.nanos());
         RouteClass route = next.getLast().announced();
         boolean joins = left > 0 ? left <= JOINING_NANOS : route != null && route.wantsClients();
-        if (joins && pending.contains(address) && isAnnouncedByPeer(address)) {
+        if (joins && pending.contains(address)) {
           joiningUntil = now.nanos() + left + JOINING_NANOS;
         }
         if (left > 0) {
@@ -185,14 +186,12 @@ public final class Announcements {
     on(configured.isEmpty() ? RouterView.NOT_ASKED : router);
   }
 
-  private boolean isAnnouncedByPeer(InetAddress address) {
-    return peers.all().stream()
-        .anyMatch(peer -> peer.summary() != null && peer.summary().announced().contains(address));
-  }
-
   /** Whether the routers are about to spread the peers' connections anew, or just have. */
   public boolean isJoining() {
-    return joiningUntil != Moment.NEVER;
+    return joiningUntil != Moment.NEVER
+        && peers.all().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .anyMatch(summary -> summary.announced().stream().anyMatch(addresses::containsKey));
   }
 
   /** When {@code hold_up} needs a look. */

@@ -127,7 +127,7 @@ final class ClientInvariant implements Watcher {
       return ofUnforwarded(client, at);
     }
     if (client.isNew() || client.isUdp()) {
-      return null;
+      return servers.ofShortage(client, at, 0);
     }
     if (lacksService(client, at.index(), client.openedAt())) {
       return Excuse.GIVEN_UP;

@@ -102,6 +102,16 @@ final class Handicaps {
                     && (other.kind().isOrder() || other.until() > ordered - Contact.PLANE_RETRY));
   }
 
+  /** Whether a director may have taken the verdict of a peer that sees a server differently. */
+  boolean mayBeMisled(int server) {
+    long now = world.now();
+    return story.layout().has(Option.CONNECTION_SYNC)
+        && story.any(
+            now - 2 * windows.fall,
+            now,
+            fault -> fault.failsChecks(server, fault.director()) && !fault.failsChecks(server, -1));
+  }
+
   /** Whether one director could have asked another for its services since its last start. */
   boolean couldAsk(int director, int other, long at) {
     return story.layout().has(Option.CONNECTION_SYNC)

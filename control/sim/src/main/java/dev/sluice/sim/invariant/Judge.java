@@ -34,11 +34,12 @@ public final class Judge {
     this.findings = findings;
     this.random = new SplittableRandom(world.story().seed() + 1);
     var orders = new Orders(world, findings);
-    this.truth = new TruthInvariant(world, findings);
+    var windows = new Windows(world);
+    this.truth = new TruthInvariant(world, windows, findings);
     this.recovery = new RecoveryInvariant(world, orders);
     world.watch(orders);
     world.watch(recovery);
-    var windows = new Windows(world);
+
     var serverOrders = new ServerOrders(world, windows);
     world.watch(serverOrders);
     this.servers = new ServerInvariant(world, windows, serverOrders, findings);
@@ -74,7 +75,8 @@ public final class Judge {
     long lastFault = world.story().lastChange();
     while (true) {
       world.cluster().runUntil(world.now() + random.nextLong(2 * Time.SECOND));
-      servers.audit(); if (random.nextInt(4) == 0) {
+      servers.audit();
+      if (random.nextInt(4) == 0) {
         recompute(world.machines().get(random.nextInt(world.machines().size())));
         audit();
       }

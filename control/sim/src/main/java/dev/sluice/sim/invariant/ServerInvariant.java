@@ -77,8 +77,10 @@ final class ServerInvariant implements Watcher {
           server,
           "uses %s, which an order takes out");
     }
-    if (handicaps.of(director, now - windows.margin, Handicaps::stalls).isEmpty()) { auditFile(machine, service, used); }
-if (!handicaps.isFit(director, now - windows.rise, now)
+    if (handicaps.of(director, now - windows.margin, Handicaps::stalls).isEmpty()) {
+      auditFile(machine, service, used);
+    }
+    if (!handicaps.isFit(director, now - windows.rise, now)
         || layout.has(Option.HA_SUSPEND)
         || world.story().lastChange(now, fault -> fault.is(Kind.SERVICE_ADDED, director))
             > now - windows.rise) {
@@ -92,6 +94,7 @@ if (!handicaps.isFit(director, now - windows.rise, now)
                 !world
                     .story()
                     .any(now - windows.rise, now, fault -> fault.failsChecks(i, director)))
+            .filter(i -> !handicaps.mayBeMisled(i))
             .mapToObj(layout.servers()::get)
             .filter(
                 server -> standing(machine, service.key(), server, windows.rise).out().isEmpty())
@@ -103,13 +106,24 @@ if (!handicaps.isFit(director, now - windows.rise, now)
   }
 
   private void auditFile(Machine machine, ServiceTable.Service service, List<InetAddress> used) {
-long now = world.now();
-VirtualServer written = machine.setup().plan().pools().get(service.key());
-if (written == null || world.story().lastChange(now, _ -> true) > now - windows.margin || world.story().any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) { return; }
-for (InetAddress server : used) {
-require(!world.layout().servers().contains(server) || written.realServers().stream().anyMatch(real -> real.address().equals(server)), machine, server, "uses %s, which its file lacks"); } }
+    long now = world.now();
+    VirtualServer written = machine.setup().plan().pools().get(service.key());
+    if (written == null
+        || world.story().lastChange(now, _ -> true) > now - windows.margin
+        || world.story().any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) {
+      return;
+    }
+    for (InetAddress server : used) {
+      require(
+          !world.layout().servers().contains(server)
+              || written.realServers().stream().anyMatch(real -> real.address().equals(server)),
+          machine,
+          server,
+          "uses %s, which its file lacks");
+    }
+  }
 
-private ServerOrders.Standing standing(
+  private ServerOrders.Standing standing(
       Machine machine, VirtualServer.Key service, InetAddress server, long nanos) {
     return orders.of(
         machine.index(),

@@ -1,13 +1,13 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.api.status.SiteReport;
-import dev.sluice.linux.Addresses;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.director.readiness.Purpose;
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sim.cluster.Machine;
@@ -24,9 +24,13 @@ import java.util.Objects;
 final class TruthInvariant {
   private final World world;
   private final Story story;
+  private final Windows windows;
+  private final Handicaps handicaps;
   private final Findings findings;
 
-  TruthInvariant(World world, Findings findings) {
+  TruthInvariant(World world, Windows windows, Findings findings) {
+    this.windows = windows;
+    this.handicaps = new Handicaps(world, windows);
     this.world = world;
     this.story = world.story();
     this.findings = findings;
@@ -74,14 +78,16 @@ final class TruthInvariant {
         machine,
         forwards
             || outdated
-            || !story.layout().usesVrrp() || !machine.routes()
+            || !story.layout().usesVrrp()
+            || !machine.routes()
             || view.problems().stream().anyMatch(p -> p.is(ProblemCode.CANNOT_FORWARD)),
         "no trouble, and cannot forward");
     require(
         machine,
         (view.serving(service) == Serving.MASTER) == world.isMaster(machine, address),
         "another role than VRRP has");
-    auditSite(machine, view, address, forwards); if (!forwards) {
+    auditSite(machine, view, address, forwards);
+    if (!forwards) {
       require(
           machine,
           !view.holds(address, Purpose.HEALTH).isEmpty(),
@@ -92,14 +98,24 @@ final class TruthInvariant {
   }
 
   /** Name servers send clients by this. */
-private void auditSite(Machine machine, DirectorView view, InetAddress address, boolean forwards) {
-SiteReport site = view.site();
-if (site != null && site.addresses().stream().anyMatch(one -> one.healthy() && one.address().equals(Addresses.text(address)))) {
-require(machine, forwards, "a healthy site, and cannot forward");
-require(machine, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
-require(machine, story.layout().has(Option.HA_SUSPEND) || story.layout().servers().stream().anyMatch(server -> world.network().server(machine, server)), "a healthy site, and reaches no server"); } }
+  private void auditSite(
+      Machine machine, DirectorView view, InetAddress address, boolean forwards) {
+    SiteReport site = view.site();
+    if (site != null
+        && site.addresses().stream()
+            .anyMatch(one -> one.healthy() && one.address().equals(Addresses.text(address)))) {
+      require(machine, forwards, "a healthy site, and cannot forward");
+      require(machine, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
+      require(
+          machine,
+          story.layout().has(Option.HA_SUSPEND)
+              || story.layout().servers().stream()
+                  .anyMatch(server -> world.network().server(machine, server)),
+          "a healthy site, and reaches no server");
+    }
+  }
 
-private void auditServers(Machine machine, DirectorView view, InetAddress address) {
+  private void auditServers(Machine machine, DirectorView view, InetAddress address) {
     MemoryPlane plane = Objects.requireNonNull(machine.plane());
     require(machine, view.inForce().equals(plane.table()), "another table than its plane has");
     ServiceTable.Service service =
@@ -109,6 +125,11 @@ private void auditServers(Machine machine, DirectorView view, InetAddress addres
       return;
     }
     for (RealServer server : pool.config().realServers()) {
+      int index = story.layout().servers().indexOf(server.address());
+      if (handicaps.mayBeMisled(index)
+          || story.lastChange(world.now(), _ -> true) > world.now() - windows.fall) {
+        continue;
+      }
       boolean answers =
           world.network().server(machine, server.address())
               && world.network().isHealthy(server.address());
@@ -127,7 +148,10 @@ private void auditServers(Machine machine, DirectorView view, InetAddress addres
     }
     boolean here = machine.holds(address) || machine.announced().containsKey(address);
     // A probe would count as a client of a drained site.
-    if (here && view.holds(address, Purpose.HEALTH).isEmpty() && !world.clients().haveLeft()) {
+    if (here
+        && view.holds(address, Purpose.HEALTH).isEmpty()
+        && !world.clients().haveLeft()
+        && story.lastChange(world.now(), _ -> true) < world.now() - windows.fall) {
       require(
           machine,
           world.clients().areServed(address, machine),
