@@ -1,6 +1,5 @@
 package dev.sluice.sim.invariant;
 
-import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Map;
 
@@ -34,7 +33,7 @@ public final class Findings {
   private final Map<Landmark, Long> landmarks = new EnumMap<>(Landmark.class);
   private final Map<Excuse, Long> excuses = new EnumMap<>(Excuse.class);
 
-  private final long[] applied = new long[Invariant.values().length];
+  private final Map<Invariant, Long> applied = new EnumMap<>(Invariant.class);
 
   /** Nothing yet. */
   public Findings() {}
@@ -45,7 +44,7 @@ public final class Findings {
 
   /** An invariant has met a case in which it could have failed. */
   void apply(Invariant invariant) {
-    applied[invariant.ordinal()]++;
+    applied.merge(invariant, 1L, Long::sum);
   }
 
   void excuse(Excuse excuse) {
@@ -54,7 +53,7 @@ public final class Findings {
 
   /** How often it was applied. */
   public long count(Invariant invariant) {
-    return applied[invariant.ordinal()];
+    return applied.getOrDefault(invariant, 0L);
   }
 
   /** How often it was reached. */
@@ -69,7 +68,7 @@ public final class Findings {
 
   /** Adds those of another run. */
   public void add(Findings other) {
-    Arrays.setAll(applied, i -> applied[i] + other.applied[i]);
+    other.applied.forEach((invariant, count) -> applied.merge(invariant, count, Long::sum));
     other.landmarks.forEach((landmark, count) -> landmarks.merge(landmark, count, Long::sum));
     other.excuses.forEach((excuse, count) -> excuses.merge(excuse, count, Long::sum));
   }

@@ -61,8 +61,11 @@ final class ServerExcuses {
     if (death.from() > since) {
       return Excuse.CHECKS_PENDING;
     }
-    if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, client.service().address(), since)) { return Excuse.FIRST_CHECK; }
-boolean told =
+    if (layout.has(Option.HA_SUSPEND)
+        && !placement.hasServed(at, client.service().address(), since)) {
+      return Excuse.FIRST_CHECK;
+    }
+    boolean told =
         placement.tookKnowingly(
             at, client.service().address(), death.from() + windows.fall, false, _ -> true);
     return !layout.has(Option.ALPHA)
@@ -109,8 +112,9 @@ boolean told =
     }
     for (Fault fault : story.faults()) {
       boolean removes = fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server;
-      boolean fails = !layout.has(Option.INHIBIT_ON_FAILURE) &&
-          fault.failsChecks(server, director)
+      boolean fails =
+          !layout.has(Option.INHIBIT_ON_FAILURE)
+              && fault.failsChecks(server, director)
               && !(fault.kind().cutsOff() && mustRecheck)
               && !(fault.kind() == Kind.SERVER_SHUTS_DOWN
                   && isDrained(client, at, address, fault.from(), now));
@@ -121,9 +125,10 @@ boolean told =
               && placement.tookKnowingly(
                   at,
                   client.service().address(),
-                  fault.from() + (removes ? windows.notice : windows.fall), false,
-// Another site may have other servers.
- other -> !removes || layout.siteOf(other).equals(layout.siteOf(director))))) {
+                  fault.from() + (removes ? windows.notice : windows.fall),
+                  false,
+                  // Another site may have other servers.
+                  other -> !removes || layout.siteOf(other).equals(layout.siteOf(director))))) {
         return removes ? Excuse.GIVEN_UP : Excuse.SERVER_DOWN;
       }
     }
@@ -135,10 +140,11 @@ boolean told =
     int director = at.index();
     long now = world.now();
     long since = handicaps.tableSince(director, windows.rise + afterwards);
-    if (layout.has(Option.SORRY_SERVER) && afterwards == 0) { return null; }
-int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
-    int down = 0;
-    int ordered = 0;
+    if (layout.has(Option.SORRY_SERVER) && afterwards == 0) {
+      return null;
+    }
+    int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
+    Excuse shared = null;
     int promised = 0;
     int hidden = 0;
     int usable = 0;
@@ -149,14 +155,14 @@ int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
           orders.of(director, client.service(), layout.servers().get(i), since, now).out();
       Fault failure = first(since, fault -> fault.failsChecks(server, director));
       if (story.any(since, now, fault -> fault.failsChecks(server, -1))) {
-        down++;
+        shared = Excuse.SERVER_DOWN;
       } else if (out.stream().anyMatch(change -> change.keep() == null)
           || story.any(
               since,
               now,
               fault -> fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server)
           || (layout.has(Option.ALPHA) && isNewInFile(client, director, server, since))) {
-        ordered++;
+        shared = Objects.requireNonNullElse(shared, Excuse.GIVEN_UP);
       } else if (failure != null) {
         hidden++;
         hiddenSince =
@@ -172,10 +178,12 @@ int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
     usable += promised == layout.servers().size() ? 1 : 0;
     InetAddress address = client.service().address();
     if (usable + hidden < quorum) {
-      return down > 0 ? Excuse.SERVER_DOWN : Excuse.GIVEN_UP;
+      return Objects.requireNonNullElse(shared, Excuse.GIVEN_UP);
     }
-    if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, address, since)) { return Excuse.FIRST_CHECK; }
-if (layout.has(Option.ALPHA)
+    if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, address, since)) {
+      return Excuse.FIRST_CHECK;
+    }
+    if (layout.has(Option.ALPHA)
         && hasStarted(director, since)
         && !placement.tookKnowingly(at, address, since, false, _ -> true)) {
       return Excuse.FIRST_CHECK;

@@ -21,6 +21,7 @@ import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A story for each fault that sluice has had between its directors. */
@@ -161,6 +162,16 @@ class RegressionStoriesTest {
             Fault.of(Kind.BLIND, A, Fault.ALL_SERVERS, 10, 25));
 
     var _ = Stories.assertHolds(story);
+  }
+
+  @Test
+  void aMasterWhoseLastAdvertDrawsTheVirtualMacBackResetsNothing() {
+    assertHolds(
+        Layout.of(VRRP, 2, CONNECTION_SYNC, Option.VIRTUAL_MAC),
+        100,
+        IntStream.range(1, 6)
+            .mapToObj(i -> Fault.of(Kind.PRIORITY_RAISED, B, 20 * i, 20 * i + 10))
+            .toArray(Fault[]::new));
   }
 
   @Test

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * MASTER yields to one that leaves at once, and returns a contest: the two have met
  * MASTER wakes after a standstill ..................... a contest: its kernel answers ARP again
  * MASTER hears another master, and offers to leave .... a contest
+ * MASTER with a virtual MAC yields .................... a contest: its last advert draws clients
  * MASTER takes back an offer that was accepted ........ a contest
  * </pre>
  */
@@ -92,7 +93,9 @@ final class ContestDetector {
               && after.phase() instanceof Phase.Backup;
       yieldedUntilNanos = yielded ? now + 2 * settings.advertIntervalNanos() : Long.MIN_VALUE;
       // Its own last advert or announcement may have drawn the clients of the rival here.
-      return event instanceof MachineEvent.AdvertSeen && after.offering() && !before.offering();
+      return event instanceof MachineEvent.AdvertSeen
+          && !before.offering()
+          && (after.offering() || (yielded && settings.virtualMac()));
     }
     StandBack offer = before.standBack();
     if (offer != null) {

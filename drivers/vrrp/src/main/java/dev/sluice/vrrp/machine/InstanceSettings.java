@@ -36,7 +36,8 @@ public record InstanceSettings(
     boolean fastRelief,
     boolean nopreemptStrict,
     int timerExpiredBackup,
-    boolean strict) {
+    boolean strict,
+    boolean virtualMac) {
 
   /** With {@code fast_failover}, three packets of 50 ms. */
   private static final long BFD_DETECTION_NANOS = 150_000_000L;
@@ -74,6 +75,7 @@ public record InstanceSettings(
         false,
         false,
         0,
+        false,
         false);
   }
 
@@ -100,7 +102,8 @@ public record InstanceSettings(
         Boolean.TRUE.equals(instance.timing().fastRelease()) && !instance.election().strict(),
         instance.election().nopreemptStrict() && !instance.election().strict(),
         instance.timing().timerExpiredBackup(),
-        instance.election().strict());
+        instance.election().strict(),
+        instance.link().vmac() != null);
   }
 
   /** These settings under another name. */
@@ -123,7 +126,8 @@ public record InstanceSettings(
         fastRelief,
         nopreemptStrict,
         timerExpiredBackup,
-        strict);
+        strict,
+        virtualMac);
   }
 
   /** For how long after an advert the backups surely wait for the next: a daemon may resume. */

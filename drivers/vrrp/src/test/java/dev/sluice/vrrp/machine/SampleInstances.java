@@ -145,7 +145,8 @@ final class SampleInstances {
           fastRelief,
           nopreemptStrict,
           timerExpiredBackup,
-          strict);
+          strict,
+          false);
     }
   }
 

@@ -132,7 +132,8 @@ final class ClusterScenarios {
               false,
               sits,
               timerExpired && !preempt ? 1 + random.nextInt(254) : 0,
-              strict);
+              strict,
+              false);
       int link = oneLink ? 0 : i;
       list.add(
           new ClusterSpec.Instance(
@@ -328,7 +329,8 @@ final class ClusterScenarios {
                   old.fastRelief(),
                   old.nopreemptStrict(),
                   old.timerExpiredBackup(),
-                  old.strict()));
+                  old.strict(),
+                  false));
     }
     return one(at, new ClusterEvent.Reloaded(r, next));
   }

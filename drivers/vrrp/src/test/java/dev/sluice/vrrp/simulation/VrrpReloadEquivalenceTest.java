@@ -152,7 +152,8 @@ class VrrpReloadEquivalenceTest {
                 old.fastRelief(),
                 false,
                 0,
-                old.strict());
+                old.strict(),
+                false);
         instances.add(
             new ClusterSpec.Instance(
                 next,
