@@ -26,7 +26,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
@@ -107,6 +106,25 @@ public final class Announcements {
     if (now.nanos() >= joiningUntil) {
       joiningUntil = Moment.NEVER;
     }
+    classify(now);
+    for (InetAddress address : pending()) {
+      AnnouncedAddress one = addresses.get(address);
+      long left = one == null ? 0 : one.holdsFor(now.nanos());
+      if (left > 0 && left <= JOINING_NANOS) {
+        join(address, now.nanos() + left);
+      }
+    }
+  }
+
+  /** An address gets its class at that time. */
+  private void join(InetAddress address, long at) {
+    if (peers.all().stream()
+        .anyMatch(peer -> peer.summary() != null && peer.summary().announced().contains(address))) {
+      joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + JOINING_NANOS);
+    }
+  }
+
+  private void classify(Moment now) {
     Announce block = settings;
     if (block != null) {
       Readiness.Basis next = readiness.basis();
@@ -166,9 +184,8 @@ public final class Announcements {
         next.add(one.settled(refusals.get(address), now.instant(), events));
         long left = one.holdsFor(now.nanos());
         RouteClass route = next.getLast().announced();
-        boolean joins = left > 0 ? left <= JOINING_NANOS : route != null && route.wantsClients();
-        if (joins && pending.contains(address)) {
-          joiningUntil = now.nanos() + left + JOINING_NANOS;
+        if (route != null && route.wantsClients() && pending.contains(address)) {
+          join(address, now.nanos());
         }
         if (left > 0) {
           // Each second, as the time that is left is shown.
@@ -188,10 +205,7 @@ public final class Announcements {
 
   /** Whether the routers are about to spread the peers' connections anew, or just have. */
   public boolean isJoining() {
-    return joiningUntil != Moment.NEVER
-        && peers.all().stream()
-            .flatMap(peer -> Stream.ofNullable(peer.summary()))
-            .anyMatch(summary -> summary.announced().stream().anyMatch(addresses::containsKey));
+    return joiningUntil != Moment.NEVER;
   }
 
   /** When {@code hold_up} needs a look. */

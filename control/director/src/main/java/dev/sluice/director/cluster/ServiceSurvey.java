@@ -162,9 +162,11 @@ public final class ServiceSurvey {
       pool.configured().forEach(r -> up.put(groups.place(pool.key(), key, r.key()), unknown));
     }
     for (ServiceTable.Real real : service.reals()) {
+      // A sorry server stands in for suspended servers only until they are checked.
+      boolean standsIn = unknown && !up.containsKey(real.key());
       boolean keepsConnections = real.lost() == Lost.NO || real.lost().isDrained();
       up.put(real.key(), (keepsConnections || unknown) && plane.took(key, real.key()));
-      if (real.weight() > 0) {
+      if (real.weight() > 0 && !standsIn) {
         scheduled.add(real.key());
       }
     }

@@ -6,6 +6,7 @@ import static dev.sluice.sim.story.Layout.Option.HA_SUSPEND;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import org.junit.jupiter.api.Test;
 
@@ -15,6 +16,15 @@ class SuspendedChecksTest {
 
   private static void assertKeepsConnections(Fault fault) {
     Stories.assertHolds(Story.of(1, PAIR, fault));
+  }
+
+  @Test
+  void theSorryServerOfABackupDoesNotKeepItFromPreempting() {
+    Stories.assertHolds(
+        Story.of(
+            1,
+            Layout.of(Layout.Kind.VRRP, 2, CONNECTION_SYNC, HA_SUSPEND, Option.SORRY_SERVER),
+            Fault.of(Kind.STOP, 0, 15, 20)));
   }
 
   @Test
