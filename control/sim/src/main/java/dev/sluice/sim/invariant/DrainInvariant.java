@@ -12,18 +12,21 @@ import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares what directors say of a drained server with its clients. That a failing check breaks
@@ -33,6 +36,9 @@ final class DrainInvariant implements Watcher {
   /** The longest connection, and then {@code drain_idle} for entries that ended unseen. */
   static final long EMPTY_AFTER = 95 * Time.SECOND;
 
+  /** Of {@link Option#SHORT_DRAIN_IDLE}. */
+  private static final long IDLE = 4 * Time.SECOND;
+
   private final World world;
   private final Findings findings;
   private final Story story;
@@ -40,6 +46,9 @@ final class DrainInvariant implements Watcher {
   private final CountableConnections connections;
   private final VirtualServer.Key service;
   private final boolean drains;
+
+  /** When each connection had packets at its present director. */
+  private final Map<Connection, List<Long>> packets = new HashMap<>();
 
   /** By director, the servers that its last daemon had drained. */
   private final Map<Integer, Set<RealKey>> drained = new HashMap<>();
@@ -88,6 +97,7 @@ final class DrainInvariant implements Watcher {
       if (via != null
           && server != null
           && connection.service().equals(service)
+          && !mayBeIdle(connection)
           && isEmpty(machine, server)
           && mustKnow(machine, via, connection)) {
         throw new Violation(
@@ -101,6 +111,27 @@ final class DrainInvariant implements Watcher {
                 + via);
       }
     }
+  }
+
+  @Override
+  public void forwarded(Connection connection, Machine by) {
+    if (drains) {
+      packets.computeIfAbsent(connection, _ -> new ArrayList<>()).add(world.now());
+    }
+  }
+
+  @Override
+  public void moved(Connection connection, @Nullable Machine from) {
+    packets.remove(connection);
+  }
+
+  /** Whether none of its packets within {@code drain_idle} can have been counted. */
+  private boolean mayBeIdle(Connection connection) {
+    long now = world.now();
+    long since = now - IDLE + Time.SECOND / 10;
+    return story.layout().has(Option.SHORT_DRAIN_IDLE)
+        && packets.getOrDefault(connection, List.of()).stream()
+            .noneMatch(at -> at > since && at < now - CountableConnections.COUNTED);
   }
 
   private void noteOverrides(Machine machine) {

@@ -104,9 +104,11 @@ final class Placement implements Watcher {
   }
 
   /** Whether a director has had an address all the time since then. */
-boolean hasServed(Machine machine, InetAddress address, long since) { return serves(machine, address) && arrival(machine, address).at < since; }
+  boolean hasServed(Machine machine, InetAddress address, long since) {
+    return serves(machine, address) && arrival(machine, address).at < since;
+  }
 
-private Arrival arrival(Machine machine, InetAddress address) {
+  private Arrival arrival(Machine machine, InetAddress address) {
     return arrivals.getOrDefault(
         new Seat(machine.index(), address), new Arrival(0, false, List.of()));
   }
@@ -196,6 +198,18 @@ private Arrival arrival(Machine machine, InetAddress address) {
     if (at != null && isStale(client, at)) {
       return Excuse.STALE_ARP;
     }
+    // Two masters each yield to the other if their adverts cross a change of priority.
+    if (story.any(
+        since,
+        now,
+        fault ->
+            fault.kind() == Kind.FREEZE
+                && fault.until() <= now
+                && story.lastChange(
+                        now, reload -> reload.is(Kind.PRIORITY_RAISED, fault.director()))
+                    > fault.from())) {
+      return Excuse.TWO_MASTERS;
+    }
     boolean fit =
         world.machines().stream()
             .anyMatch(one ->
@@ -205,11 +219,13 @@ private Arrival arrival(Machine machine, InetAddress address) {
   }
 
   /** Whether BFD had the time to come up before the only fault so far. */
-private boolean hasBfd() {
-return layout.has(Option.FAST_FAILOVER) && story.faults().stream().filter(fault -> fault.from() <= world.now()).count() == 1
-&& !story.any(0, Story.STARTED + windows.start + 2 * windows.failover, _ -> true); }
+  private boolean hasBfd() {
+    return layout.has(Option.FAST_FAILOVER)
+        && story.faults().stream().filter(fault -> fault.from() <= world.now()).count() == 1
+        && !story.any(0, Story.STARTED + windows.start + 2 * windows.failover, _ -> true);
+  }
 
-private boolean silences(Fault fault) {
+  private boolean silences(Fault fault) {
     return switch (fault.kind()) {
       case POWER_CUT, CABLE, ISOLATION, UPLINK, SPLIT, FREEZE, TRACKED_LINK, STOP -> true;
       case KILL -> !handicaps.isHarmless(fault);

@@ -47,7 +47,7 @@ final class ServerExcuses {
     if (death == null) {
       return null;
     }
-    if (server < 0 || (!client.isNew() && !client.isUdp())) {
+    if (server < 0 || (client.server() != null && client.server().address().equals(address))) {
       return Excuse.SERVER_DOWN;
     }
     // An order that ends later needs a check that begins later.

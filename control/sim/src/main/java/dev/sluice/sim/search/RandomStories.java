@@ -133,6 +133,9 @@ public final class RandomStories {
       drawInstances();
     }
     maybe(Option.SITE_BY_DNS, theme == Theme.SITE_BY_DNS ? 100 : 0);
+    if (theme == Theme.DEPLOYMENT && (!vrrp || chance(30))) {
+      options.add(Option.SHORT_DRAIN_IDLE);
+    }
     maybe(Option.EAGER_BORROWING, kind == Layout.Kind.SITES ? 60 : 0);
     maybe(Option.TRACK_QUORUM, theme == Theme.QUORUM ? 100 : vrrp ? 8 : 0);
     maybe(

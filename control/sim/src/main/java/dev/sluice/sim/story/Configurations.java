@@ -264,6 +264,7 @@ public final class Configurations {
         layout.has(Option.HA_SUSPEND) ? "ha_suspend" : "",
         layout.has(Option.HA_SUSPEND) || layout.has(Option.ALPHA) ? "alpha" : "",
         layout.has(Option.PERSISTENCE) ? "persistence_timeout 10" : "",
+        layout.has(Option.SHORT_DRAIN_IDLE) ? "drain_idle 4" : "",
         layout.has(Option.QUORUM_OF_TWO) ? "quorum 2" : "",
         layout.has(Option.SORRY_SERVER)
             ? "sorry_server " + Addresses.text(layout.host(1, 29)) + " " + port

@@ -88,6 +88,8 @@ public record Layout(Kind kind, int directors, Set<Option> options, @Nullable In
     PERSISTENCE,
     /** One that never fails, and is not among {@link #servers}. */
     SORRY_SERVER,
+    /** {@code drain_idle 4}, which connections outlast. */
+    SHORT_DRAIN_IDLE,
     QUORUM_OF_TWO
   }
 
