@@ -66,7 +66,7 @@ groups:
           (sluice_service_standby and on (job, service)
             (sluice_service_up == 1 unless sluice_service_standby))
           unless on (job, instance) max by (job, instance)
-            (sluice_problems{severity="critical", code=~"clients_.*|server_loops|local_ports_exhausted|address_taken|split_brain|forwarding_off"}) == 0
+            (sluice_problems{severity="critical", code=~"clients_.*|server_loops|local_ports_exhausted|address_taken|split_brain|forwarding_off|local_address_missing|gateway_unreachable"}) == 0
         for: 1m
         labels:
           severity: critical

@@ -170,11 +170,19 @@ class RefusalsTest {
 
   @ParameterizedTest
   @EnumSource
-  void anIdleServerMayBeDownThere(Verb verb) {
+  void anIdleServerMayBeDownOnlyAtAnotherSite(Verb verb) {
     TestPair pair = verb.pair(service());
     pair.a.busy = Set.of(ONE);
     pair.b.check(false, TWO);
-    assertGoesAhead(verb, pair);
+    if (pair.a.told().site() != null) {
+      assertGoesAhead(verb, pair);
+    } else {
+      // It may get a client before the move.
+      assertRefusedUnlessForced(
+          verb,
+          pair,
+          LB2 + "would break connections of 192.0.2.10:80/tcp: 192.0.2.22:80 is down there");
+    }
   }
 
   @ParameterizedTest

@@ -24,6 +24,7 @@ import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.TestDirector;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot;
@@ -64,6 +65,7 @@ class HoldTest {
         director.hear(peer(APART, null));
         director.hear(peer(IN_STEP, null));
       }
+      case MACHINE -> director.give(new Input.Obstacles(Map.of(WEB, Diagnosis.of("off"))));
       case QUORUM -> director.check(false, ONE, TWO);
       case SITE_QUORUM -> director.check(false, TWO);
       case null, default -> {}
@@ -94,13 +96,17 @@ class HoldTest {
                   .contains(Objects.requireNonNull(view.pool(WEB)).state());
       case SITE_HEALTH -> !Objects.requireNonNull(view.site()).addresses().getFirst().healthy();
       case READY -> !view.isReady();
-      case HANDOVER -> isRefusedAsSuccessor(director);
+      case HANDOVER -> isRefusedAsSuccessor(director, hold);
     };
   }
 
-  private static boolean isRefusedAsSuccessor(TestDirector successor) {
+  private static boolean isRefusedAsSuccessor(TestDirector successor, @Nullable Hold hold) {
     TestDirector master = new TestDirector("lb2", Options.DEFAULT).configure(FILE + instance(150));
     master.become(VrrpState.MASTER);
+    if (hold == Hold.SITE_QUORUM) {
+      // Else the server alone would be a reason.
+      master.check(false, TWO);
+    }
     SyncSnapshot.Stage link = successor.peers.getFirst().taking().stage();
     master.hear(peer(link, successor.told()));
     var answer =
