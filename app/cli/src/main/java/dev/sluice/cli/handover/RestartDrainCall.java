@@ -15,9 +15,9 @@ import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ParseResult;
@@ -30,7 +30,9 @@ public final class RestartDrainCall {
   public static final String OPTION = "--until-restart";
 
   /** The daemon still passes on the connections of clients that missed the first gratuitous ARP. */
-  private static final Duration STRAGGLERS = Duration.ofSeconds(7);
+  private static final long STRAGGLERS_NANOS = 7_000_000_000L;
+
+  private static final long PERIOD_NANOS = 500_000_000L;
 
   private RestartDrainCall() {}
 
@@ -59,8 +61,7 @@ public final class RestartDrainCall {
   }
 
   private static DirectorAnswer drain(Verb.Context context) {
-    StatusReport before =
-        DaemonQuestion.ask(context.runtime(), Request.Status.withoutServices(), StatusReport.class);
+    StatusReport before = status(context);
     var drain = new RestartDrain(active(before, true), active(before, false));
     if (before.announce() == null
         ? drain.masters().isEmpty()
@@ -85,14 +86,27 @@ public final class RestartDrainCall {
         store(drain, file);
       }
     }
-    if (!answer.result().equals("refused")) {
-      try {
-        Thread.sleep(STRAGGLERS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
+    return answer.result().equals("done") && !staysAway(context)
+        ? new DirectorAnswer(
+            "nobody", List.of(), "the addresses have come back: 'sluice status' says why", null)
+        : answer;
+  }
+
+  /** Whether the successor keeps the addresses until the last clients have followed them. */
+  private static boolean staysAway(Verb.Context context) {
+    long end = System.nanoTime() + STRAGGLERS_NANOS;
+    while (end - System.nanoTime() > 0) {
+      LockSupport.parkNanos(PERIOD_NANOS);
+      if (!active(status(context), true).isEmpty()) {
+        return false;
       }
     }
-    return answer;
+    return true;
+  }
+
+  private static StatusReport status(Verb.Context context) {
+    return DaemonQuestion.ask(
+        context.runtime(), Request.Status.withoutServices(), StatusReport.class);
   }
 
   /** Older daemons only warn of a successor that is drained. Null: the drain is possible. */

@@ -51,7 +51,7 @@ public final class Fitness {
   private @Nullable Basis basis;
   private Map<Claim, String> losses = Map.of();
   private final Map<Subject, Long> unfitSince = new HashMap<>();
-  
+
   /** Since when a server of another site is down here. It may be out of our reach for good. */
   private Map<Claim, Long> doubtedSince = Map.of();
 

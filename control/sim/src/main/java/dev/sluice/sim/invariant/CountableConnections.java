@@ -33,7 +33,7 @@ final class CountableConnections {
     for (Connection connection : world.clients().open()) {
       Machine via = connection.via();
       // A drain moves UDP clients with their next datagram.
-if (via == null || connection.isUdp()) {
+      if (via == null || connection.isUdp()) {
         continue;
       }
       if (!connection.goesOnAt(via) || wasCutOff(via) || connection.establishedAt() == Time.NEVER) {

@@ -319,7 +319,6 @@ final class Custodies implements Watcher {
     }
     // A director that returns announces only when it has the connections.
     if (!story.layout().usesVrrp()
-        
         && story.any(
             last.until - Contact.RECONNECT,
             now,

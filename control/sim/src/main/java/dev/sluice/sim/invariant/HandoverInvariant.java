@@ -74,13 +74,24 @@ final class HandoverInvariant implements Watcher {
   }
 
   /** The operator is about to switch a drained director off. */
-@Override
-public void forwarded(Connection connection, Machine by) {
-Orders.Given drain = connection.openedAt() == world.now() ? orders.drainOf(by) : null;
-if (drain != null && !story.any(0, world.now(), fault -> fault.isUpgrade() || !(fault.kind() == Kind.DRAIN || (fault.from() > drain.answeredAt && (fault.is(Kind.KILL, by.index()) || fault.is(Kind.STOP, by.index())))))) {
-throw new Violation(Invariant.HANDOVER, by + " is drained, and gets " + connection); } }
+  @Override
+  public void forwarded(Connection connection, Machine by) {
+    Orders.Given drain = connection.openedAt() == world.now() ? orders.drainOf(by) : null;
+    if (drain != null
+        && !story.any(
+            0,
+            world.now(),
+            fault ->
+                fault.isUpgrade()
+                    || !(fault.kind() == Kind.DRAIN
+                        || (fault.from() > drain.answeredAt
+                            && (fault.is(Kind.KILL, by.index())
+                                || fault.is(Kind.STOP, by.index())))))) {
+      throw new Violation(Invariant.HANDOVER, by + " is drained, and gets " + connection);
+    }
+  }
 
-@Override
+  @Override
   public void moved(Connection connection, @Nullable Machine from) {
     Machine to = connection.via();
     Orders.Given order = from == null || to == null ? null : orders.planned();

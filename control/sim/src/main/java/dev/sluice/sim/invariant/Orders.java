@@ -25,7 +25,8 @@ final class Orders implements Watcher {
     final Order order;
     final long at;
     long answeredAt = Time.NEVER;
-    boolean refused; boolean done;
+    boolean refused;
+    boolean done;
 
     Given(Machine machine, Order order, long at) {
       this.machine = machine;
@@ -70,7 +71,8 @@ final class Orders implements Watcher {
           case Order.Drained it -> it.answer().result();
           case Order.Failed _ -> "failed";
         };
-    given.done = result.equals("done"); given.refused = result.equals("refused");
+    given.done = result.equals("done");
+    given.refused = result.equals("refused");
     if (!given.isBack() && result.equals("done")) {
       findings.reach(Findings.Landmark.HANDOVER_DONE);
     } else if (!given.isBack() && given.refused) {
@@ -113,15 +115,25 @@ final class Orders implements Watcher {
   }
 
   /** The drain of a director that is done, and that no other order may have undone; null: none. */
-@Nullable Given drainOf(Machine machine) {
-Given drain = null;
-for (Given given : all) {
-if (given.refused) { continue; }
-if (given.isForced() || !(given.order instanceof Order.DrainDirector) || crossesAnother(given, given.answeredAt)) { return null; }
-if (given.machine == machine) { drain = given.done && !given.isBack() ? given : null; } }
-return drain != null && drain.answeredAt < world.now() - AFTERMATH ? drain : null; }
+  @Nullable Given drainOf(Machine machine) {
+    Given drain = null;
+    for (Given given : all) {
+      if (given.refused) {
+        continue;
+      }
+      if (given.isForced()
+          || !(given.order instanceof Order.DrainDirector)
+          || crossesAnother(given, given.answeredAt)) {
+        return null;
+      }
+      if (given.machine == machine) {
+        drain = given.done && !given.isBack() ? given : null;
+      }
+    }
+    return drain != null && drain.answeredAt < world.now() - AFTERMATH ? drain : null;
+  }
 
-/** An order that a living daemon has not answered; null: there is none. */
+  /** An order that a living daemon has not answered; null: there is none. */
   @Nullable Given unanswered() {
     return underWay().filter(given -> given.answeredAt == Time.NEVER).findFirst().orElse(null);
   }

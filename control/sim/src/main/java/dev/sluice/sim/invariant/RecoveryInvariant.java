@@ -136,10 +136,12 @@ final class RecoveryInvariant implements Watcher {
   }
 
   /** The drain of an upgrade ends by itself, unless a fault that stays has the return refused. */
-private boolean mayBeDrained() {
-return world.story().faults().stream().anyMatch(fault -> fault.kind().isOrder() || fault.until() == Time.NEVER); }
+  private boolean mayBeDrained() {
+    return world.story().faults().stream()
+        .anyMatch(fault -> fault.kind().isOrder() || fault.until() == Time.NEVER);
+  }
 
-/** Whether a director rightly leaves the clients to another one. */
+  /** Whether a director rightly leaves the clients to another one. */
   private boolean lacksPartOf(Machine machine, Machine other) {
     return world.layout().has(Option.CONNECTION_SYNC)
         && !served(machine).containsAll(served(other));
@@ -194,8 +196,9 @@ return world.story().faults().stream().anyMatch(fault -> fault.kind().isOrder() 
           world.has(Kind.CABLE, machine)
               && world.story().any(0, world.now(), fault -> ServerOrders.isOne(fault));
       RouteClass route = machine.announced().get(address);
-boolean sorry = route == RouteClass.LAST && world.layout().has(Option.SORRY_SERVER);
-if ((!drains && !sorry && canServe(machine) != (route != null)) || (route != RouteClass.UP && !mayBeDrained())) {
+      boolean sorry = route == RouteClass.LAST && world.layout().has(Option.SORRY_SERVER);
+      if ((!drains && !sorry && canServe(machine) != (route != null))
+          || (route != RouteClass.UP && !mayBeDrained())) {
         return "is " + RouteClass.word(route) + " at " + machine;
       }
     }

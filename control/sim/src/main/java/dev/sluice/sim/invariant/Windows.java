@@ -28,9 +28,9 @@ final class Windows {
   final long failover;
 
   /** The same with {@code fast_failover}, whose sessions time out after 150 ms. */
-final long fastFailover;
+  final long fastFailover;
 
-/** The same for one that cannot forward. */
+  /** The same for one that cannot forward. */
   final long giveWay;
 
   /** Until a dead server is out of the table. */
@@ -45,8 +45,6 @@ final long fastFailover;
   /** Until a director that is able to serve does so, if nobody else does. */
   final long join;
 
-  
-
   final long syncWait;
 
   Windows(World world) {
@@ -55,7 +53,7 @@ final long fastFailover;
     long masterDown =
         Math.max(story.layout().bgp().detectNanos(), story.layout().bgp().sessionNanos());
     long holdUp = 0;
-    
+
     long wait = 0;
     long round = 0;
     long retries = 0;
@@ -65,11 +63,9 @@ final long fastFailover;
       for (VrrpInstance instance : file.vrrpInstances()) {
         advert = Math.max(advert, instance.timing().advertInterval().toNanos());
         masterDown = Math.max(masterDown, (instance.timing().downTimerAdverts() + 1) * advert);
-        
       }
       if (file.announce() != null) {
         holdUp = Math.max(holdUp, file.announce().holdUp().toNanos());
-        
       }
       if (file.connectionSync() != null) {
         wait = Math.max(wait, file.connectionSync().syncWait().toNanos());
@@ -87,13 +83,13 @@ final long fastFailover;
     syncWait = wait;
     notice = TICK + margin;
     failover = masterDown + margin;
-    fastFailover = 150 * Time.MILLI + margin; giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
+    fastFailover = 150 * Time.MILLI + margin;
+    giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
     rise = round + story.answerNanos() + margin;
     // A director that meets its peers again repeats the try that is under way.
     fall = rise + retries + timeout;
     start = story.physics().planeOpensNanos() + margin;
     join = vrrp ? failover : rise + holdUp + failover;
-    
   }
 
   private static List<Checker> checks(Configuration file) {

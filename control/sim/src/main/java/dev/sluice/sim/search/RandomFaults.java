@@ -111,24 +111,33 @@ final class RandomFaults {
   }
 
   /** A director is drained, patched and undrained. */
-void patch(long at) {
-int director = draft.director();
-long down = at + draft.between(5, 10);
-long up = down + draft.between(0.2, 5);
-draft.put(Kind.DRAIN, director, 0, at, up + draft.between(3, 10));
-draft.put(draft.oneOf(RESTARTS), director, 0, down, up); }
+  void patch(long at) {
+    int director = draft.director();
+    long down = at + draft.between(5, 10);
+    long up = down + draft.between(0.2, 5);
+    draft.put(Kind.DRAIN, director, 0, at, up + draft.between(3, 10));
+    draft.put(draft.oneOf(RESTARTS), director, 0, down, up);
+  }
 
-/** The directors fail one after the other, so connections have to be passed on. */
-void relay(long from) {
-long at = from;
-for (int director = 0; director < 2; director++) {
-long back = at + draft.between(4, 8);
-draft.put(draft.oneOf(List.of(Kind.POWER_CUT, Kind.STOP, Kind.CABLE)), director, 0, at, back);
-at = back + draft.between(7, 10); } }
+  /** The directors fail one after the other, so connections have to be passed on. */
+  void relay(long from) {
+    long at = from;
+    for (int director = 0; director < 2; director++) {
+      long back = at + draft.between(4, 8);
+      draft.put(draft.oneOf(List.of(Kind.POWER_CUT, Kind.STOP, Kind.CABLE)), director, 0, at, back);
+      at = back + draft.between(7, 10);
+    }
+  }
 
-void split(long at) { draft.add(draft.oneOf(List.of(Kind.SPLIT, Kind.ISOLATION, Kind.FREEZE, Kind.PARTITION)), draft.director(), at, at + draft.between(4, 12)); }
+  void split(long at) {
+    draft.add(
+        draft.oneOf(List.of(Kind.SPLIT, Kind.ISOLATION, Kind.FREEZE, Kind.PARTITION)),
+        draft.director(),
+        at,
+        at + draft.between(4, 12));
+  }
 
-/** Operators move addresses, one after the other or at cross purposes. */
+  /** Operators move addresses, one after the other or at cross purposes. */
   void orders(long from) {
     long at = from;
     for (int left = 1 + draft.random.nextInt(3); left > 0; left--) {

@@ -1,6 +1,5 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.world.Watcher;
 import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,6 +12,7 @@ import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.util.Objects;
 import java.util.function.BiConsumer;
@@ -69,18 +69,31 @@ class SabotageTest {
   }
 
   @Test
-void newClientsThatAreRefusedWithoutAFaultAreAViolation() {
-Simulator simulator = new Simulator(world -> world.cluster().at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
-Simulator.Result result = simulator.play(Story.of(1, PAIR), Detail.NOTHING);
-assertThat(result.violation()).hasMessageContainingAll("new connection", "does not forward"); }
+  void newClientsThatAreRefusedWithoutAFaultAreAViolation() {
+    Simulator simulator =
+        new Simulator(world ->
+            world
+                .cluster()
+                .at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
+    Simulator.Result result = simulator.play(Story.of(1, PAIR), Detail.NOTHING);
+    assertThat(result.violation()).hasMessageContainingAll("new connection", "does not forward");
+  }
 
-@Test
-void anExceptionOfAWatcherIsNotBlamedOnADirector() {
-var faulty = new Watcher() { @Override public void settled(Machine machine) { throw new IllegalStateException("a bug"); } };
-Simulator.Result result = new Simulator(world -> world.watch(faulty)).play(Story.of(1, PAIR), Detail.NOTHING);
-assertThat(result.violates(Invariant.JUDGE)).as("%s", result.violation()).isTrue(); }
+  @Test
+  void anExceptionOfAWatcherIsNotBlamedOnADirector() {
+    var faulty =
+        new Watcher() {
+          @Override
+          public void settled(Machine machine) {
+            throw new IllegalStateException("a bug");
+          }
+        };
+    Simulator.Result result =
+        new Simulator(world -> world.watch(faulty)).play(Story.of(1, PAIR), Detail.NOTHING);
+    assertThat(result.violates(Invariant.JUDGE)).as("%s", result.violation()).isTrue();
+  }
 
-@Test
+  @Test
   void aFailingSeedIsReportedWithTheCommandThatReplaysIt() {
     Simulator simulator = withoutResetHold();
 

@@ -15,9 +15,11 @@ public final class Stories {
   private Stories() {}
 
   /** Plays a story with its own seed and the following ones; fails with the story in words. */
-  public static Findings assertHolds(Story story) { return assertHolds(SIMULATOR, story); }
+  public static Findings assertHolds(Story story) {
+    return assertHolds(SIMULATOR, story);
+  }
 
-static Findings assertHolds(Simulator simulator, Story story) {
+  static Findings assertHolds(Simulator simulator, Story story) {
     var findings = new Findings();
     for (int i = 0; i < SEEDS; i++) {
       var next =
