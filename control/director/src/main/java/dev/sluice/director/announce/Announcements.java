@@ -151,9 +151,10 @@ public final class Announcements {
     Map<InetAddress, RouteClass> classes = new LinkedHashMap<>();
     for (Announce.Address a : block.addresses()) {
       List<Condition> conditions = new ArrayList<>();
+      boolean shared = basis != null && basis.obstructedEverywhere().contains(a.address());
       for (Held held : holds.getOrDefault(a.address(), List.of())) {
         // The end of an operator's order does not wait for hold_up.
-        if (held.hold() != Hold.DRAIN) {
+        if (held.hold() != Hold.DRAIN && !(held.hold() == Hold.MACHINE && shared)) {
           conditions.add(held.condition());
         }
       }

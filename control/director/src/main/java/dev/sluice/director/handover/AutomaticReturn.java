@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
@@ -19,11 +20,7 @@ import org.jspecify.annotations.Nullable;
 /** Ends {@code drain director --until-restart}: orders the undrain until it is not refused. */
 public final class AutomaticReturn {
   /** Nobody waits for its answer. */
-  static final Input.Ordered ORDER =
-      new Input.Ordered(
-          Long.MIN_VALUE,
-          new Order.DrainDirector(
-              new DirectorOrder(true, false, true, false, "the restarted daemon")));
+  static final long NUMBER = Long.MIN_VALUE;
 
   private static final long RETRY_NANOS = 5 * Moment.SECOND;
 
@@ -33,6 +30,7 @@ public final class AutomaticReturn {
   private @Nullable Set<String> instances;
 
   private long dueAt;
+  private boolean forced;
   private @Nullable String refusal;
 
   AutomaticReturn(Situation now) {
@@ -44,8 +42,18 @@ public final class AutomaticReturn {
     instances = restored.returning();
   }
 
-  /** An operator's order has taken the place of this one. */
-  void cancel() {
+  /** An order is carried out. An operator's drain or undrain takes the place of this one. */
+  void onStart(Input.@Nullable Ordered started) {
+    if (started != null && started.order() instanceof Order.DrainDirector) {
+      refusal = null;
+      // A forced return may leave other groups behind.
+      if (started.number() != NUMBER || !forced) {
+        cancel();
+      }
+    }
+  }
+
+  private void cancel() {
     instances = null;
     refusal = null;
   }
@@ -54,6 +62,7 @@ public final class AutomaticReturn {
     if (instances == null || time.nanos() < dueAt || !now.instances().isCurrent()) {
       return false;
     }
+    forced = false;
     List<Group> groups = groups();
     if (groups.isEmpty() && now.drains().directorSince() == null) {
       cancel();
@@ -63,6 +72,25 @@ public final class AutomaticReturn {
         && groups.stream()
             .flatMap(group -> group.members().stream())
             .allMatch(AutomaticReturn::hasListened);
+  }
+
+  /** After a refusal, a master that a tracker has lowered is relieved by force. */
+  Input.Ordered order(Moment time) {
+    dueAt = time.nanos() + RETRY_NANOS;
+    forced = refusal != null && groups().stream().anyMatch(this::hasLoweredMaster);
+    return new Input.Ordered(
+        NUMBER,
+        new Order.DrainDirector(
+            new DirectorOrder(true, forced, true, false, "the restarted daemon")));
+  }
+
+  private boolean hasLoweredMaster(Group group) {
+    return group.members().stream()
+        .anyMatch(member ->
+            now.peers().all().stream()
+                .flatMap(Group::mastersAt)
+                .filter(Routers.of(member)::isSame)
+                .anyMatch(master -> now.isLowered(member, master.fullPriority())));
   }
 
   /** Only then is it known whose clients it would take. */
@@ -75,6 +103,7 @@ public final class AutomaticReturn {
     Set<String> names = Objects.requireNonNullElse(instances, Set.of());
     return now.groups().stream()
         .filter(group -> group.standsBack() && !Collections.disjoint(group.names(), names))
+        .filter(group -> !forced || hasLoweredMaster(group))
         .toList();
   }
 

@@ -65,7 +65,7 @@ final class Claims {
   private boolean mustPreempt(Instance instance) {
     Master master = masters.get(instance.name());
     return instance.priority() == OWNER
-        || (master != null && instance.masterPriority() < master.fullPriority);
+        || (master != null && now.isLowered(instance, master.fullPriority));
   }
 
   private void followMasters() {

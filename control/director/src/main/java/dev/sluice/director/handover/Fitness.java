@@ -37,6 +37,8 @@ public final class Fitness {
   /** First checks and a reload of all directors take a moment, which is no problem. */
   private static final long PATIENCE_NANOS = 5 * Moment.SECOND;
 
+  private static final long RESTART_NANOS = 30 * Moment.SECOND;
+
   private final Situation now;
   private final Claims claims;
   private final boolean forwards;
@@ -47,6 +49,7 @@ public final class Fitness {
   /** The last answer of each peer. It outlasts the link: a master may stay without sync. */
   private final Map<InetAddress, Peer> answers = new HashMap<>();
 
+  private final Map<InetAddress, Long> heardAt = new HashMap<>();
   private Map<Claim, Long> claimedSince = Map.of();
   private @Nullable Basis basis;
   private Map<Claim, String> losses = Map.of();
@@ -80,12 +83,12 @@ public final class Fitness {
    */
   public void reconcile(long asked, Moment time) {
     boolean runs = forwards && now.peers().runs();
-    List<Claim> wanted = runs ? claims.find() : List.of();
+    List<Claim> wanted = runs ? withSilentPeers(claims.find(), time) : List.of();
     boolean asks = !wanted.isEmpty() || (runs && now.services().wantsVerdicts());
     if (!asks && question == 0) {
       return;
     }
-    listen(asked != 0 ? asked : question);
+    listen(asked != 0 ? asked : question, time);
     ask(asks, time);
     if (claimedSince.isEmpty() && !wanted.isEmpty()) {
       now.services().tryPresumed();
@@ -98,7 +101,27 @@ public final class Fitness {
     report(time);
   }
 
-  private void listen(long number) {
+  /** A silent peer may only be restarting. If it is dead, the route of last resort serves. */
+  private List<Claim> withSilentPeers(List<Claim> found, Moment time) {
+    List<Claim> all = new ArrayList<>(found);
+    for (Claim claim : losses.keySet()) {
+      if (claim instanceof Claim.Announcement
+          && !found.contains(claim)
+          && hasLasted(claim.subject(), time)
+          && time.nanos() - heardAt.getOrDefault(claim.peer(), 0L) < RESTART_NANOS
+          && !isSettled(claim.peer())) {
+        all.add(claim);
+      }
+    }
+    return all;
+  }
+
+  private boolean isSettled(InetAddress address) {
+    return now.peers().all().stream()
+        .anyMatch(peer -> peer.address().equals(address) && peer.taking().stage() == Stage.IN_STEP);
+  }
+
+  private void listen(long number, Moment time) {
     for (Peer peer : now.peers().all()) {
       ServiceHealth health = Inquiry.health(peer);
       // One that is not in step may still be loading its plane.
@@ -106,6 +129,7 @@ public final class Fitness {
           && health.answers().contains(number)
           && peer.taking().stage() == Stage.IN_STEP) {
         answers.put(peer.address(), peer);
+        heardAt.put(peer.address(), time.nanos());
       }
     }
   }
@@ -114,6 +138,7 @@ public final class Fitness {
     if (!asks) {
       question = 0;
       answers.clear();
+      heardAt.clear();
     } else if (question == 0 || time.nanos() - askedAt >= ASK_AGAIN_NANOS) {
       questions = questions == -1 ? 1 : questions + 1;
       question = questions;

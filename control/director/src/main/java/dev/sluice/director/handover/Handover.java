@@ -130,7 +130,7 @@ public final class Handover {
 
   private @Nullable Stage begin(Moment time) {
     if (queue.isEmpty() && !isOffering() && afterRestart.isDue(time)) {
-      queue.add(AutomaticReturn.ORDER);
+      queue.add(afterRestart.order(time));
     }
     boolean due = giveWay.isDue(time) || !queue.isEmpty();
     if (!due || isOffering()) {
@@ -180,9 +180,7 @@ public final class Handover {
   }
 
   private Stage start(Plan plan, Moment time) {
-    if (ordered != null && ordered.order() instanceof Order.DrainDirector) {
-      afterRestart.cancel();
-    }
+    afterRestart.onStart(ordered);
     reasons.begin(ordered == null ? null : ordered.order(), plan);
     now.instances().explainMoves(reasons.forVrrp(List.of()));
     return plan.preparation() instanceof Plan.Followers
@@ -348,7 +346,7 @@ public final class Handover {
   }
 
   private boolean isAutomatic() {
-    return AutomaticReturn.ORDER.equals(ordered);
+    return ordered != null && ordered.number() == AutomaticReturn.NUMBER;
   }
 
   /** The undrain that follows an upgrade. */

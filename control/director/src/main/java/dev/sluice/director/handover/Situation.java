@@ -110,6 +110,19 @@ public record Situation(
     return Inquiry.Findings.of(found);
   }
 
+  /**
+   * Whether a tracker has lowered the master of an instance, other than one that fails here, too.
+   *
+   * @param fullPriority the master's without that loss
+   */
+  boolean isLowered(Instance instance, int fullPriority) {
+    int loss = fullPriority - instance.masterPriority();
+    return loss > 0
+        && instances.routers().stream()
+            .filter(Routers.of(instance)::isSame)
+            .noneMatch(ours -> ours.fullPriority() - ours.priority() == loss);
+  }
+
   private static boolean outranksMaster(Instance instance) {
     return instance.state() == VrrpState.BACKUP && instance.priority() > instance.masterPriority();
   }

@@ -28,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,12 +85,21 @@ public final class Readiness {
   }
 
   /** All that the holds follow from: while this is equal, they are. */
-  public record Basis(long services, Set<Hold> active, Set<Hold> caused, @Nullable String drain) {}
+  public record Basis(
+      long services,
+      Set<Hold> active,
+      Set<Hold> caused,
+      @Nullable String drain,
+      Set<InetAddress> obstructedEverywhere) {}
 
   /** The present basis. */
   public Basis basis() {
     return new Basis(
-        services.version(), waits.active(), Set.copyOf(waits.caused()), drains.reason());
+        services.version(),
+        waits.active(),
+        Set.copyOf(waits.caused()),
+        drains.reason(),
+        obstructedEverywhere());
   }
 
   /** The holds that keep this director from something at an address. */
@@ -249,23 +259,30 @@ public final class Readiness {
         loader.isWanted() ? barred() : kubernetes.bars());
   }
 
-  /** An obstacle is no reason to leave an address to peers that cannot forward it either. */
   private Map<InetAddress, String> barred() {
-    Map<InetAddress, String> all = unforwarded();
-    if (obstructed.isEmpty()) {
-      return all;
+    Set<InetAddress> shared = obstructedEverywhere();
+    if (shared.isEmpty()) {
+      return unforwarded();
+    }
+    Map<InetAddress, String> rest = new HashMap<>(unforwarded());
+    rest.keySet().removeAll(shared);
+    return rest;
+  }
+
+  /** An obstacle is no reason to leave an address to peers that cannot forward it either. */
+  private Set<InetAddress> obstructedEverywhere() {
+    if (unforwarded().isEmpty()) {
+      return Set.of();
     }
     List<ServiceHealth> others =
         peers.all().stream()
             .flatMap(peer -> Stream.ofNullable(peer.summary()))
             .flatMap(summary -> Stream.ofNullable(summary.health()))
             .toList();
-    Map<InetAddress, String> rest = new HashMap<>(all);
-    obstructed.keySet().stream()
+    return obstructed.keySet().stream()
         .filter(
             a -> !others.isEmpty() && others.stream().allMatch(o -> o.unforwarded().contains(a)))
-        .forEach(rest::remove);
-    return rest;
+        .collect(Collectors.toSet());
   }
 
   /**

@@ -95,6 +95,24 @@ class FitnessTest {
   }
 
   @Test
+  void aTrackerThatFailsOnBothIsNoReasonToPreempt() {
+    ScriptedPair pair = withOldFile("");
+    pair.a.term("web", tracker(-10));
+    pair.b.term("web", tracker(-10));
+    pair.stays("b keeps the address", 20, () -> !pair.a.holds(WEB));
+  }
+
+  @Test
+  void aSettingThatAllLackLowersNoRoute() {
+    String file = NAT + "announce {\nvirtual_ipaddress {\n10.98.0.100\n}\n}\n";
+    var pair = new ScriptedPair(1, file, file).start();
+    pair.a.routes(false);
+    pair.await("a to step back", () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
+    pair.b.routes(false);
+    pair.await("a to announce", () -> pair.a.announced().get(WEB) == RouteClass.UP);
+  }
+
+  @Test
   void aPriorityThatAReloadLowersIsNoTracker() {
     var pair = new ScriptedPair(1, NEW + web(150, ""), OLD + web(100, "")).start();
     pair.a.reload(setup(NEW + web(50, "")));
@@ -139,6 +157,13 @@ class FitnessTest {
     ScriptedPair pair = returning(OLD + announce, NEW + announce);
     pair.stays("a attracts nobody", 40, () -> pair.a.announced().get(WEB) != RouteClass.UP);
     assertThat(pair.a.announced()).containsEntry(WEB, RouteClass.DRAIN);
+    pair.b.kill();
+    pair.pass(6);
+    pair.b.start();
+    pair.stays(
+        "the peer's restart changes nothing",
+        40,
+        () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
     pair.b.powerOff();
     pair.await("a to announce", () -> pair.a.announced().get(WEB) == RouteClass.UP);
   }
@@ -169,6 +194,16 @@ class FitnessTest {
     pair.await("a to come back", () -> pair.a.holds(WEB));
     pair.assertConnectionsGoOn(pair.a);
     pair.stays("another standby lasts", 20, () -> !pair.a.holds(MAIL));
+  }
+
+  @Test
+  void anUnfitUpgradedDirectorRelievesALoweredMaster() {
+    ScriptedPair pair = upgrading("");
+    pair.b.reload(setup(NEW + web(100, "") + mail(100)));
+    pair.a.start();
+    pair.stays("b keeps the address", 30, () -> !pair.a.holds(WEB));
+    pair.b.term("web", tracker(-10));
+    pair.await("a to come back", () -> pair.a.holds(WEB));
   }
 
   @Test
