@@ -21,12 +21,16 @@ import org.jspecify.annotations.Nullable;
  * MASTER wakes after a standstill ..................... a contest: its kernel answers ARP again
  * MASTER hears another master, and offers to leave .... a contest
  * MASTER with a virtual MAC yields .................... a contest: its last advert draws clients
+ * MASTER yields right after its takeover .............. the same, by its gratuitous ARP
  * MASTER takes back an offer that was accepted ........ a contest
  * </pre>
  */
 final class ContestDetector {
   /** Bounds the memory that adverts with ever new sources can take. */
   private static final int MOST_RIVALS = 16;
+
+  /** The gratuitous ARPs of two routers that take over within this time may cross. */
+  private static final long CROSSING_NANOS = 50_000_000L;
 
   /** After a short outage, a link of connection sync may stall this long before it is given up. */
   private static final long STALL_NANOS = 5_000_000_000L;
@@ -43,6 +47,7 @@ final class ContestDetector {
   private long advertDueNanos = Long.MAX_VALUE;
 
   private long stalledUntilNanos = Long.MIN_VALUE;
+  private long announcesUntilNanos = Long.MIN_VALUE;
 
   /** Until then a master's priority 0 belongs to the meeting in which we yielded to it. */
   private long yieldedUntilNanos = Long.MIN_VALUE;
@@ -74,6 +79,7 @@ final class ContestDetector {
         boolean unprepared =
             (backup.released() || releasedElsewhere)
                 && (before.awaitsConnections() || now < stalledUntilNanos);
+        announcesUntilNanos = now + CROSSING_NANOS;
         advertDueNanos = Long.MAX_VALUE;
         boolean contested = hearsSecondMaster(backup, now);
         return onTakeover(settings, backup, now) || unprepared || contested;
@@ -95,7 +101,8 @@ final class ContestDetector {
       // Its own last advert or announcement may have drawn the clients of the rival here.
       return event instanceof MachineEvent.AdvertSeen
           && !before.offering()
-          && (after.offering() || (yielded && settings.virtualMac()));
+          && (after.offering()
+              || (yielded && (settings.virtualMac() || now < announcesUntilNanos)));
     }
     StandBack offer = before.standBack();
     if (offer != null) {
