@@ -34,7 +34,10 @@ final class Placement implements Watcher {
   private final Contact contact;
   private final Map<Seat, Arrival> arrivals = new HashMap<>();
 
-  /** By gateway, the directors whose last gratuitous ARP it has missed. */
+  /**
+   * By gateway, the directors whose last gratuitous ARP it has missed, or replaced by that of a
+   * master whom they could not hear.
+   */
   private final List<Set<Seat>> unheard = new ArrayList<>();
 
   private record Seat(int director, InetAddress address) {}
@@ -77,6 +80,14 @@ final class Placement implements Watcher {
     for (int gateway = 0; gateway < unheard.size(); gateway++) {
       if (world.network().gateway(gateway, machine)) {
         unheard.get(gateway).remove(seat);
+        for (Machine other : world.machines()) {
+          if (other != machine
+              && other.holds(address)
+              && !contact.unbroken(
+                  machine.index(), other.index(), world.now(), world.now() + windows.margin)) {
+            unheard.get(gateway).add(new Seat(other.index(), address));
+          }
+        }
       } else {
         unheard.get(gateway).add(seat);
       }

@@ -5,6 +5,7 @@ import dev.sluice.director.port.Input;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
@@ -62,6 +63,11 @@ final class SenderInvariant implements Watcher {
     }
     findings.apply(Invariant.SENDERS);
     if (from.holds(address) || world.isMaster(from, address)) {
+      return;
+    }
+    // The entries of a service that a reload has removed linger, and belong to no address.
+    MemoryPlane plane = from.plane();
+    if (plane != null && plane.service(connection.server().service()) == null) {
       return;
     }
     // The news passes two queues on its way to the director.

@@ -115,7 +115,7 @@ final class RandomFaults {
     int director = draft.director();
     long down = at + draft.between(5, 10);
     long up = down + draft.between(0.2, 5);
-    draft.put(Kind.DRAIN, director, 0, at, up + draft.between(3, 10));
+    draft.put(Kind.DRAIN, director, 0, at, up + draft.between(6, 12));
     draft.put(draft.oneOf(RESTARTS), director, 0, down, up);
   }
 
@@ -130,6 +130,12 @@ final class RandomFaults {
   }
 
   void split(long at) {
+    if (draft.chance(15)) {
+      // The backup takes over while no gateway hears it.
+      draft.put(Kind.ISOLATION, 1, 0, at, at + draft.between(4, 6));
+      draft.put(Kind.POWER_CUT, 0, 0, at + draft.between(3, 4), at + draft.between(12, 18));
+      return;
+    }
     draft.add(
         draft.oneOf(List.of(Kind.SPLIT, Kind.ISOLATION, Kind.FREEZE, Kind.PARTITION)),
         draft.director(),

@@ -21,10 +21,10 @@ public final class RandomStories {
   private final Set<Option> options = EnumSet.noneOf(Option.class);
 
   private enum Theme {
-    FAULTS(21),
+    FAULTS(19),
     RELAY(3),
     SPLIT(4),
-    PATCH(2),
+    PATCH(4),
     HANDICAP(6),
     QUORUM(5),
     RETURN(14),
@@ -119,7 +119,7 @@ public final class RandomStories {
         switch (theme) {
           case QUORUM, SITE_BY_DNS, SPLIT -> Layout.Kind.VRRP;
           case SITES -> Layout.Kind.SITES;
-          case KUBERNETES -> chance(50) ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;
+          case KUBERNETES, PATCH -> chance(50) ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;
           default ->
               chance(68) ? Layout.Kind.VRRP : chance(70) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
         };
