@@ -100,8 +100,7 @@ final class ClientInvariant implements Watcher {
       case RESET, DROPPED, OTHER_SERVER -> ofBroken(client, at);
       case SERVER_UNREACHABLE, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
-      case REPLY_LOST ->
-          placement.mayBeSplit(at, world.now()) ? Excuse.TWO_MASTERS : ofUnreached(client, at);
+      case REPLY_LOST -> placement.ofReply(client, at);
     };
   }
 

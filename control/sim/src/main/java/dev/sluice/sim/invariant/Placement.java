@@ -53,7 +53,7 @@ final class Placement implements Watcher {
     this.handicaps = handicaps;
     this.orders = orders;
     this.contact = new Contact(story);
-    for (int i = 0; i < Network.GATEWAYS; i++) {
+    for (int i = 0; i <= Network.SERVERS; i++) {
       unheard.add(new HashSet<>());
     }
   }
@@ -165,7 +165,7 @@ final class Placement implements Watcher {
     if (now < Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window) {
       return Excuse.GIVING_WAY;
     }
-    if (isStale(client, at)) {
+    if (isStale(client.gateway(), client.service().address(), at)) {
       return Excuse.STALE_ARP;
     }
     boolean successor =
@@ -206,7 +206,7 @@ final class Placement implements Watcher {
                         && (fault.kind() == Kind.SPLIT || fault.director() == at.index())))) {
       return Excuse.FAILOVER;
     }
-    if (at != null && isStale(client, at)) {
+    if (at != null && isStale(client.gateway(), client.service().address(), at)) {
       return Excuse.STALE_ARP;
     }
     // Two masters each yield to the other if their adverts cross a change of priority.
@@ -245,16 +245,26 @@ final class Placement implements Watcher {
   }
 
   /** With sync, a master repeats its gratuitous ARP when it hears a peer again. */
-  boolean isStale(Connection client, Machine at) {
-    InetAddress address = client.service().address();
+  private boolean isStale(int gateway, InetAddress address, Machine at) {
     long now = world.now();
     return world.machines().stream()
         .anyMatch(master ->
             master != at
                 && master.holds(address)
-                && unheard.get(client.gateway()).contains(new Seat(master.index(), address))
+                && unheard.get(gateway).contains(new Seat(master.index(), address))
                 && !(layout.has(Option.CONNECTION_SYNC)
                     && contact.isUp(master.index(), at.index(), now, now)));
+  }
+
+  /** Why a server's reply does not come back through a director; null: there is no reason. */
+  @Nullable Excuse ofReply(Connection client, Machine at) {
+    if (mayBeSplit(at, world.now())) {
+      return Excuse.TWO_MASTERS;
+    }
+    return world.machines().stream()
+            .anyMatch(back -> isStale(Network.SERVERS, client.service().address(), back))
+        ? Excuse.STALE_ARP
+        : ofUnreached(client, at);
   }
 
   /** Whether a fault may have left an address on two directors since then. */

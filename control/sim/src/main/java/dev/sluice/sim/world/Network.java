@@ -17,7 +17,7 @@ public final class Network implements Reach {
   public static final int GATEWAYS = 2;
 
   /** In place of a gateway: the servers, which reach both sides of a split. */
-  static final int SERVERS = GATEWAYS;
+  public static final int SERVERS = GATEWAYS;
 
   private final Story story;
   private final List<Fault> active = new ArrayList<>();
