@@ -34,6 +34,7 @@ final class HandoverInvariant implements Watcher {
   private final Story story;
   private final Orders orders;
   private final long[] routeChanged;
+  private long firstServed = Time.NEVER;
 
   /** When each director last told VRRP to leave. */
   private final long[] left;
@@ -76,8 +77,11 @@ final class HandoverInvariant implements Watcher {
   /** The operator is about to switch a drained director off. */
   @Override
   public void forwarded(Connection connection, Machine by) {
+    firstServed = Math.min(firstServed, world.now());
     Orders.Given drain = connection.openedAt() == world.now() ? orders.drainOf(by) : null;
+    // A drain never blocks the takeover of an address that nobody serves.
     if (drain != null
+        && drain.at > firstServed
         && !story.any(
             0,
             world.now(),

@@ -64,7 +64,8 @@ class SabotageTest {
             "10.000 s  the switch blocks the port of a",
             "b: web is MASTER",
             "22.000 s  the switch opens the port of a",
-            "VIOLATION: a ",
+            "VIOLATION: connection ",
+            " via a ",
             "violated: safety");
   }
 
