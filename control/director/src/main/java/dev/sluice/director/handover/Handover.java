@@ -71,6 +71,7 @@ public final class Handover {
 
   private boolean advanced;
   private long lingersUntil;
+  private long followedAt = Long.MIN_VALUE;
   private boolean lingers;
 
   /**
@@ -218,7 +219,7 @@ public final class Handover {
     boolean sent =
         tables.areShared(plan.comesBack() ? Peer::taking : Peer::giving, flushing.since());
     // VRRP is told by name, and a reload that it has not answered yet may have changed the names.
-    boolean ready = sent && now.instances().isCurrent();
+    boolean ready = sent && now.instances().isCurrent() && time.nanos() >= followedAt;
     return ready || time.nanos() >= flushing.deadline() ? moveInstances(plan, time) : flushing;
   }
 
@@ -234,6 +235,9 @@ public final class Handover {
     }
     if (!names.isEmpty()) {
       now.instances().move(plan.move(), names);
+      // Until our next advert, a third router may follow the last one of the former master.
+      boolean unsure = plan.comesBack() && now.peers().all().size() > 1;
+      followedAt = time.nanos() + (unsure ? interval * 5 / 4 : 0);
     }
     return new Moving(plan, time.nanos(), time.nanos() + 5 * interval + VRRP_NANOS, Map.of());
   }
