@@ -59,6 +59,7 @@ public record KeepRule(
     List<SharedChange> arrived = new ArrayList<>();
     merged.all().stream()
         .filter(change -> change.item().appliesAt(site) && mayTakeOut(change))
+        .filter(change -> !isOutEitherWay(change.item(), ours, theirs))
         .forEach(change ->
             (change.equals(ours.byItem().get(change.item())) ? own : arrived).add(change));
     List<Race> races = new ArrayList<>();
@@ -77,6 +78,17 @@ public record KeepRule(
       }
     }
     return races;
+  }
+
+  /** Setting such a change aside would also end the one that it replaces. */
+  private static boolean isOutEitherWay(Item item, ChangeSet ours, ChangeSet theirs) {
+    SharedChange here = ours.decisive(item);
+    SharedChange there = theirs.decisive(item);
+    return here != null
+        && there != null
+        && !here.equals(there)
+        && mayTakeOut(here)
+        && mayTakeOut(there);
   }
 
   private static boolean mayTakeOut(SharedChange change) {

@@ -104,6 +104,23 @@ class MergedOrdersTest {
   }
 
   @Test
+  void aServerThatWasOutBeforeThePartitionStaysOut() {
+    String file = SHARES + service("192.0.2.10", "", ONE, TWO, THREE);
+    talk(a.configure(file), b.configure(file));
+    a.change(FIRST);
+    talk(a, b);
+    a.change(SECOND.keeping(1));
+    b.pass(1_000);
+    b.change(real(DRAIN, "192.0.2.23").keeping(1));
+    b.pass(1_000);
+    b.change(real(MAINTENANCE, "192.0.2.21"));
+    talk(a, b);
+    assertThat(a.view().overrides().all())
+        .map(ServiceOverride::real)
+        .containsExactlyInAnyOrder("192.0.2.21:80", "192.0.2.22:80");
+  }
+
+  @Test
   void ordersWithoutAPromiseAddUp() {
     apart(service(), FIRST, SECOND);
     talk(a, b);
