@@ -40,6 +40,8 @@
     <module>app/daemon</module>
     <module>app/lab</module>
     <module>app/cli</module>
+    <module>testing/invariants</module>
+    <module>testing/scenarios</module>
     <module>testing/bench</module>
   </modules>
 
@@ -195,6 +197,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-lab</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-scenarios</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

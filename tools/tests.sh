@@ -123,7 +123,7 @@ select_tests() {
     module=${pom%/pom.xml}
     [ "$name$method" = "$module" ] || [ "$name$method" = "${module#*/}" ] || continue
     selected=$(cd "$module" && find src -path 'src/test/*Test.java' -print -quit)
-    [ -n "$selected" ] || die "the module $name has no tests of its own; the scenarios are in 'lab'"
+    [ -n "$selected" ] || die "the module $name has no tests of its own; the module 'scenarios' tests it"
     return
   done
   mapfile -t files < <(find ./*/*/src/test/java -ipath "*/${name//.//}.java" | LC_ALL=C sort)
@@ -151,9 +151,9 @@ run_selected() {
     provide build
   fi
   lock_tests
-  case $module in */lab | */plane-xdp) fetch_test_tools || true ;; esac
+  case $module in */scenarios | */plane-xdp) fetch_test_tools || true ;; esac
   # The scenarios start ./sluice.
-  if [ "$module" = app/lab ]; then
+  if [ "$module" = testing/scenarios ]; then
     build_if_stale whole
     await_caches
   fi

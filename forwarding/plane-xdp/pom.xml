@@ -31,7 +31,7 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>sluice-lab</artifactId>
+      <artifactId>sluice-scenarios</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

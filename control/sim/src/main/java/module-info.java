@@ -14,10 +14,8 @@ module dev.sluice.sim {
   requires static transitive org.jspecify;
 
   exports dev.sluice.sim.cluster;
-  exports dev.sluice.sim.invariant;
   exports dev.sluice.sim.plane;
   exports dev.sluice.sim.preview;
-  exports dev.sluice.sim.search;
   exports dev.sluice.sim.story;
   exports dev.sluice.sim.world;
 }

@@ -8,6 +8,7 @@ module dev.sluice.bench {
   requires dev.sluice.plane.ipvs;
   requires dev.sluice.linux;
   requires dev.sluice.lab;
+  requires dev.sluice.scenarios;
   requires java.management;
   requires static transitive org.jspecify;
 }

@@ -167,9 +167,12 @@ class ArchitectureTest {
                       "sync",
                       "config",
                       "linux")),
+              Map.entry("invariants", Set.of("sim")),
+              Map.entry("scenarios", Set.of("lab", "linux")),
               Map.entry(
                   "bench",
                   Set.of(
+                      "scenarios",
                       "lab",
                       "check",
                       "lvs",
@@ -209,7 +212,7 @@ class ArchitectureTest {
   @Test
   void everyModuleIsChecked() {
     for (String module : ARROWS.keySet()) {
-      if (!module.equals("bench")) {
+      if (!Set.of("bench", "invariants", "scenarios").contains(module)) {
         assertThat(CLASSES)
             .as(module)
             .anyMatch(c -> c.getPackageName().startsWith("dev.sluice." + module.replace('-', '.')));

@@ -106,7 +106,7 @@ public final class Command {
     }
   }
 
-  static ProcessBuilder resolved(List<String> command) {
+  public static ProcessBuilder resolved(List<String> command) {
     List<String> full = new java.util.ArrayList<>(command);
     if (!full.getFirst().contains("/")) {
       find(full.getFirst()).ifPresent(path -> full.set(0, path.toString()));

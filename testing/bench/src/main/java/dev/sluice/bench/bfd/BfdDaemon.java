@@ -2,9 +2,9 @@ package dev.sluice.bench.bfd;
 
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Director;
-import dev.sluice.lab.Frr;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.LabProcess;
+import dev.sluice.scenarios.Frr;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

@@ -191,7 +191,7 @@ public final class RemovalBench {
     Map<String, String> environment = Map.of();
     if (!Files.exists(Path.of("/proc/net/ip_vs"))) {
       Path stub = folder.resolve("no-ipvs.so");
-      Path source = root.resolve("app/lab/src/test/resources/dev/sluice/lab/no-ipvs.c");
+      Path source = root.resolve("testing/scenarios/src/test/resources/dev/sluice/lab/no-ipvs.c");
       String _ =
           Command.run(List.of("cc", "-shared", "-fPIC", "-o", stub.toString(), source.toString()))
               .orThrow();

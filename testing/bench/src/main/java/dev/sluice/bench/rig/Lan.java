@@ -1,10 +1,10 @@
 package dev.sluice.bench.rig;
 
-import dev.sluice.lab.Capture;
-import dev.sluice.lab.CapturedFrame;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.Segment;
+import dev.sluice.scenarios.Capture;
+import dev.sluice.scenarios.CapturedFrame;
 import java.util.List;
 
 /** A network of a lab, 10.NUMBER.0.0/16, whose hosts have numbers; adverts on it are recorded. */

@@ -1,11 +1,11 @@
 package dev.sluice.bench.rig;
 
 import dev.sluice.lab.Await;
-import dev.sluice.lab.CapturedFrame;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
+import dev.sluice.scenarios.CapturedFrame;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

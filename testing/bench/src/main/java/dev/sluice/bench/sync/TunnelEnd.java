@@ -7,7 +7,8 @@ import java.util.List;
 
 /** Ends tunnels at a server by the scenarios' program, as not every kernel has devices for it. */
 final class TunnelEnd {
-  private static final String SOURCE = "app/lab/src/test/resources/dev/sluice/lab/unwrap.bpf.c";
+  private static final String SOURCE =
+      "testing/scenarios/src/test/resources/dev/sluice/lab/unwrap.bpf.c";
 
   private TunnelEnd() {}
 

@@ -4,7 +4,7 @@ import dev.sluice.bench.rig.RouterPair;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Usage;
-import dev.sluice.lab.CapturedFrame;
+import dev.sluice.scenarios.CapturedFrame;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.sluice.bench.rig.RouterPair;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.lab.Director;
-import dev.sluice.lab.IcmpProbe;
+import dev.sluice.scenarios.IcmpProbe;
 import java.net.Inet4Address;
 import java.util.List;
 
