@@ -64,7 +64,8 @@ class SharedChangesTest {
     // a misses an undrain and a weight.
     a.process().terminate(Lab.PATIENCE);
     b.awaitMaster("web", VIP);
-    lab.await("b to miss a", () -> warnings(b).anyMatch(text -> text.contains("a is down")));
+    lab.await(
+        "b to miss a", () -> warnings(b).anyMatch(text -> text.contains("a does not answer")));
     assertThat(succeeds(b, "undrain", "real", SERVERS[0]).err())
         .contains("(10.98.0.1) is unreachable");
     succeeds(b, "set", "real", SERVERS[1], "weight", "3");
