@@ -38,8 +38,8 @@ if [ -d /run/systemd/system ]; then
     echo "sluice: the previous daemon keeps running. Fix this, then run 'systemctl kill -s KILL --kill-who=main sluice; systemctl start sluice'" >&2
   elif systemctl --quiet is-active sluice.service; then
     # A fit peer serves meanwhile, however long the start takes.
-    /usr/bin/sluice drain director --until-restart >/dev/null 2>&1 ||
-      echo "sluice: no other director takes over, so the daemon is replaced in place" >&2
+    /usr/bin/sluice drain director --until-restart >/dev/null ||
+      echo "sluice: there is no handover, so the daemon is replaced in place" >&2
     # Killed, not stopped: the new daemon takes over addresses, forwarding and connections.
     pid=$(systemctl show -p MainPID --value sluice.service)
     systemctl kill --signal=KILL --kill-who=main sluice.service || :

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -68,6 +69,10 @@ public final class RestartDrainCall {
         : before.announce().drainedSince() != null) {
       return new DirectorAnswer("stays", List.of(), "there is no address to hand over", null);
     }
+    String harm = harm(before, drain.masters());
+    if (harm != null) {
+      return new DirectorAnswer("refused", List.of(), harm, null);
+    }
     Path file = context.runtime().untilRestart();
     if (!Files.isWritable(file.resolveSibling("."))) {
       throw CommandException.failed("drain: cannot write " + file + ": run this as root");
@@ -90,6 +95,27 @@ public final class RestartDrainCall {
         ? new DirectorAnswer(
             "nobody", List.of(), "the addresses have come back: 'sluice status' says why", null)
         : answer;
+  }
+
+  /** Why a handover may fail clients that a restart in place keeps; null: it does not. */
+  private static @Nullable String harm(StatusReport report, Set<String> masters) {
+    if (report.plane().kind().equals("none") && !report.plane().failed()) {
+      return "this director forwards nothing, and connections that end here cannot be handed over";
+    }
+    if (report.floatingAddresses().stream().noneMatch(one -> masters.contains(one.instance()))) {
+      return null;
+    }
+    if (report.plane().kind().equals("ipvs")) {
+      return "IPVS may drop packets until the provider has moved the floating address";
+    }
+    // A backup checks its API token, but older daemons report the result only as text.
+    return report.peers().stream()
+        .filter(peer -> peer.state() == null || !Objects.equals(peer.state().troubleCount(), 0))
+        .map(peer ->
+            peer.address()
+                + " may be unable to take the floating address: see 'sluice status' there")
+        .findFirst()
+        .orElse(null);
   }
 
   /** Whether the successor keeps the addresses until the last clients have followed them. */
