@@ -24,11 +24,25 @@ public record ServiceHealth(
     services = answers.isEmpty() ? List.of() : List.copyOf(services);
   }
 
-  /** A service, as that director sees it. */
+  /**
+   * A service, as that director sees it.
+   *
+   * @param unrouted its replies have no default route, or one whose gateway does not answer; false
+   *     from a version that does not say
+   */
   public record Service(
-      VirtualServer.Key key, boolean forwarded, boolean quorum, List<Server> servers) {
+      VirtualServer.Key key,
+      boolean forwarded,
+      boolean quorum,
+      List<Server> servers,
+      boolean unrouted) {
     public Service {
       servers = List.copyOf(servers);
+    }
+
+    /** One whose replies have a route. */
+    public Service(VirtualServer.Key key, boolean forwarded, boolean quorum, List<Server> servers) {
+      this(key, forwarded, quorum, servers, false);
     }
   }
 
@@ -37,7 +51,7 @@ public record ServiceHealth(
    *
    * @param busy it has established connections
    * @param presumed it is up only because its first checks have no verdict yet
-   * @param scheduled it gets new clients; false from a version that does not say
+   * @param scheduled it is alive and gets new clients; false from a version that does not say
    * @param unchecked no check of it runs there; likewise
    */
   public record Server(

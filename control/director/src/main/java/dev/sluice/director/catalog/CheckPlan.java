@@ -117,6 +117,10 @@ final class CheckPlan {
     }
   }
 
+  boolean suspendsAny() {
+    return !suspended.isEmpty();
+  }
+
   /** Suspends or resumes checks, after an address has come or gone. */
   void addressesChanged() {
     Set<VirtualServer.Key> now = toSuspend();

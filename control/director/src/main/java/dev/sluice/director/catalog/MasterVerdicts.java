@@ -63,6 +63,23 @@ final class MasterVerdicts {
         && pool.hasUnverified(returnedNanos);
   }
 
+  /**
+   * With {@code ha_suspend} no check runs before the takeover, so the servers that are down on the
+   * master wait for one.
+   */
+  void adoptForSuspended(List<ServiceHealth.Service> ofMaster, long now) {
+    Set<VirtualServer.Key> done = new HashSet<>();
+    for (ServiceHealth.Service service : ofMaster) {
+      ServicePool pool = catalog.poolOf(service.key());
+      if (pool != null && addresses.suspendsChecks(pool.config()) && done.add(pool.key())) {
+        Set<RealKey> waiting = pool.waiting();
+        Map<RealKey, Boolean> verdicts = credible(pool, service);
+        verdicts.entrySet().removeIf(up -> up.getValue() && !waiting.contains(up.getKey()));
+        catalog.pools().step(pool.key(), new PoolInput.Adopted(verdicts, now), now);
+      }
+    }
+  }
+
   void adopt(List<ServiceHealth.Service> ofMaster, long now) {
     if (!areWanted()) {
       return;
@@ -79,16 +96,25 @@ final class MasterVerdicts {
     }
   }
 
+  /** A dead server also counts as up while a drain or {@code fail_open} keeps its connections. */
+  private static Map<RealKey, Boolean> verdictsIn(ServiceHealth.Service service) {
+    boolean olderVersion =
+        service.quorum() && service.servers().stream().noneMatch(ServiceHealth.Server::scheduled);
+    Map<RealKey, Boolean> all = new HashMap<>();
+    service.servers().stream()
+        .filter(server -> !server.presumed())
+        .filter(server -> !server.up() || server.scheduled() || olderVersion)
+        .forEach(server -> all.put(server.key(), server.up()));
+    return all;
+  }
+
   /**
    * When two directors meet again, both count as returned, and the peer may be the one that was cut
    * off. So a director that is serving clients keeps the verdicts that it has, and servers that
    * have passed a check here stay if the quorum needs them.
    */
   private Map<RealKey, Boolean> credible(ServicePool pool, ServiceHealth.Service ofMaster) {
-    Map<RealKey, Boolean> theirs = new HashMap<>();
-    ofMaster.servers().stream()
-        .filter(server -> !server.presumed())
-        .forEach(server -> theirs.put(server.key(), server.up()));
+    Map<RealKey, Boolean> theirs = verdictsIn(ofMaster);
     PoolStatus status = pool.status();
     boolean serving = status.quorumUp() && !slept && !addresses.isElsewhere(ofMaster.key());
     Set<RealKey> presumed = Set.copyOf(pool.presumed());

@@ -131,10 +131,22 @@ public final class ServiceFlow {
     return verdicts.areWanted();
   }
 
-  /** Takes the master's verdicts on such servers. */
-  public void adoptVerdicts(List<ServiceHealth.Service> ofMaster) {
+  /** Whether {@code ha_suspend} suspends any checks. */
+  public boolean suspendsChecks() {
+    return checks.suspendsAny();
+  }
+
+  /**
+   * Takes the master's verdicts on the servers that have not been checked since the return.
+   *
+   * @param takingOver also on those whose checks are suspended
+   */
+  public void adoptVerdicts(List<ServiceHealth.Service> ofMaster, boolean takingOver) {
     long before = catalog.tableChanges();
     verdicts.adopt(ofMaster, roundNanos);
+    if (takingOver) {
+      verdicts.adoptForSuspended(ofMaster, roundNanos);
+    }
     if (catalog.tableChanges() != before) {
       hurry();
       verifyWaiting();

@@ -171,6 +171,7 @@ public final class ServiceSurvey {
       }
     }
     if (pool != null && !unknown) {
+      scheduled.removeAll(catalog.plan().groups().failedOpen(pool, key));
       // They look drained in the table, but a peer must not conclude that they can serve.
       pool.waiting()
           .forEach(server -> up.put(catalog.plan().groups().place(pool.key(), key, server), false));
@@ -197,6 +198,7 @@ public final class ServiceSurvey {
                     presumed.contains(e.getKey()),
                     scheduled.contains(e.getKey()),
                     !checked.contains(e.getKey())))
-            .toList());
+            .toList(),
+        plane.lacksDefaultRoute(key));
   }
 }

@@ -15,6 +15,7 @@ import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.PlannedMove;
@@ -57,6 +58,9 @@ public final class Instances {
   private final FullPriorities priorities = new FullPriorities();
   private Set<String> preempting = Set.of();
   private Map<String, String> unfit = Map.of();
+  private Map<String, String> givenWay = Map.of();
+  private final GatewayHolds gateways = new GatewayHolds();
+  private Map<InetAddress, Diagnosis> deadGateways = Map.of();
   private boolean reconfigured;
   private boolean servicesChanged;
   private boolean rolesChanged;
@@ -109,6 +113,7 @@ public final class Instances {
   /** Takes the states of all instances. */
   public void on(VrrpStatus next) {
     status = next;
+    gateways.observe(next.instances());
     if (!reconfigured && next.revision() >= configuredIn) {
       next.instances().forEach(priorities::observe);
     }
@@ -138,6 +143,7 @@ public final class Instances {
       return;
     }
     holds = readiness.ofVrrp();
+    deadGateways = readiness.uncomparedGateways();
     publishHolds();
     if (reconfigured || servicesChanged) {
       Map<String, PlaneNeed> next =
@@ -160,7 +166,14 @@ public final class Instances {
   }
 
   private void publishHolds() {
-    out.set(new Effect.HoldVrrp(withQuorums(holds).withUnfit(unfit).during(planned)));
+    Map<String, String> reasons = new HashMap<>(givenWay);
+    reasons.putAll(unfit);
+    if (!deadGateways.isEmpty()) {
+      for (Instance one : all()) {
+        gateways.of(one, deadGateways).ifPresent(why -> reasons.put(one.name(), why.fact()));
+      }
+    }
+    out.set(new Effect.HoldVrrp(withQuorums(holds).withUnfit(reasons).during(planned)));
   }
 
   private VrrpHolds withQuorums(VrrpHolds of) {
@@ -184,6 +197,11 @@ public final class Instances {
   /** Keeps these instances from preempting, each for a reason. */
   public void holdBack(Map<String, String> reasons) {
     unfit = reasons;
+  }
+
+  /** The same for those that give way, until the successor can be compared as their master. */
+  public void holdBackAfterGivingWay(Map<String, String> reasons) {
+    givenWay = reasons;
   }
 
   /** The quorums that {@code track_quorum} follows. */
@@ -226,6 +244,11 @@ public final class Instances {
   /** Whether the states are from after all that VRRP was told. */
   public boolean isCurrent() {
     return status.revision() >= revision;
+  }
+
+  /** How often this director has got clients from another living master. */
+  public long contests() {
+    return status.contests();
   }
 
   /** All instances. */
@@ -275,10 +298,19 @@ public final class Instances {
                 .criticalIf(instance.state() == VrrpState.MASTER));
       }
     }
+    all().stream().filter(this::wouldPreempt).forEach(i -> deadGateway(i).ifPresent(all::add));
     if (quorums.isOutdone()) {
       all().forEach(instance -> shortfall(instance).ifPresent(all::add));
     }
     return all;
+  }
+
+  private Optional<Problem> deadGateway(Instance instance) {
+    return gateways
+        .of(instance, deadGateways)
+        .map(why ->
+            ProblemCode.DIRECTOR_UNFIT.of(
+                subject(instance), why.prefixed(instance.name() + " does not preempt: ")));
   }
 
   private static Subject subject(Instance instance) {

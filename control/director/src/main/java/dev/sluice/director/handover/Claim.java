@@ -12,8 +12,12 @@ sealed interface Claim {
 
   Subject subject();
 
-  /** Of a VRRP backup with the higher priority. */
-  record Preemption(InetAddress peer, Group group) implements Claim {
+  /**
+   * Of a VRRP backup with the higher priority.
+   *
+   * @param lowered a tracker has lowered the master, so only the ability to forward counts
+   */
+  record Preemption(InetAddress peer, Group group, boolean lowered) implements Claim {
     @Override
     public Set<InetAddress> addresses() {
       return group.addresses();

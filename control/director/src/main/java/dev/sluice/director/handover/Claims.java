@@ -40,12 +40,17 @@ final class Claims {
     List<Claim> all = new ArrayList<>();
     if (instances.stream().anyMatch(now.instances()::wouldPreempt)) {
       for (Group group : now.groups()) {
-        if (group.members().stream().noneMatch(this::mustPreempt)) {
+        boolean lowered = group.members().stream().anyMatch(this::hasLoweredMaster);
+        // The address owner has to preempt (RFC 9568 6.1).
+        if (group.members().stream().noneMatch(member -> member.priority() == OWNER)
+            && (!lowered
+                || group.addresses().stream()
+                    .anyMatch(now.readiness().unforwarded()::containsKey))) {
           group.members().stream()
               .filter(now.instances()::wouldPreempt)
               .flatMap(member -> Stream.ofNullable(masters.get(member.name())))
               .findFirst()
-              .ifPresent(master -> all.add(new Claim.Preemption(master.peer, group)));
+              .ifPresent(master -> all.add(new Claim.Preemption(master.peer, group, lowered)));
         }
       }
     }
@@ -61,11 +66,9 @@ final class Claims {
     return all;
   }
 
-  /** The address owner has to (RFC 9568 6.1), and a tracker says that the master is the worse. */
-  private boolean mustPreempt(Instance instance) {
+  private boolean hasLoweredMaster(Instance instance) {
     Master master = masters.get(instance.name());
-    return instance.priority() == OWNER
-        || (master != null && now.isLowered(instance, master.fullPriority));
+    return master != null && now.isLowered(instance, master.fullPriority);
   }
 
   private void followMasters() {

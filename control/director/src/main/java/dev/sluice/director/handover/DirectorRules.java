@@ -221,7 +221,7 @@ final class DirectorRules {
     return null;
   }
 
-  private static boolean isDrained(Peer peer) {
+  static boolean isDrained(Peer peer) {
     DirectorSummary its = peer.summary();
     return its != null && its.standing() != null && its.standing().drained();
   }

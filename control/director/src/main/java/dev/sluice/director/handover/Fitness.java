@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +40,9 @@ public final class Fitness {
 
   private static final long RESTART_NANOS = 30 * Moment.SECOND;
 
+  /** A master out of contact may have stopped serving, and cannot give way without sync. */
+  private static final long OUTDATED_NANOS = 120 * Moment.SECOND;
+
   private final Situation now;
   private final Claims claims;
   private final boolean forwards;
@@ -46,7 +50,7 @@ public final class Fitness {
   private long question;
   private long askedAt;
 
-  /** The last answer of each peer. It outlasts the link: a master may stay without sync. */
+  /** The last answer of each peer. It outlasts the link, which a restart in place breaks. */
   private final Map<InetAddress, Peer> answers = new HashMap<>();
 
   private final Map<InetAddress, Long> heardAt = new HashMap<>();
@@ -84,7 +88,9 @@ public final class Fitness {
   public void reconcile(long asked, Moment time) {
     boolean runs = forwards && now.peers().runs();
     List<Claim> wanted = runs ? withSilentPeers(claims.find(), time) : List.of();
-    boolean asks = !wanted.isEmpty() || (runs && now.services().wantsVerdicts());
+    // An order may bring addresses here, too.
+    boolean blind = now.services().suspendsChecks() && (!wanted.isEmpty() || asked != 0);
+    boolean asks = !wanted.isEmpty() || (runs && (blind || now.services().wantsVerdicts()));
     if (!asks && question == 0) {
       return;
     }
@@ -96,24 +102,23 @@ public final class Fitness {
     Map<Claim, Long> since = new HashMap<>();
     wanted.forEach(claim -> since.put(claim, claimedSince.getOrDefault(claim, time.nanos())));
     claimedSince = since;
-    compare(wanted, time);
+    compare(wanted, blind, time);
     holdBack(wanted, time);
     report(time);
   }
 
   /** A silent peer may only be restarting. If it is dead, the route of last resort serves. */
   private List<Claim> withSilentPeers(List<Claim> found, Moment time) {
-    List<Claim> all = new ArrayList<>(found);
+    Set<Claim> all = new LinkedHashSet<>(found);
     for (Claim claim : losses.keySet()) {
       if (claim instanceof Claim.Announcement
-          && !found.contains(claim)
           && hasLasted(claim.subject(), time)
           && time.nanos() - heardAt.getOrDefault(claim.peer(), 0L) < RESTART_NANOS
           && !isSettled(claim.peer())) {
         all.add(claim);
       }
     }
-    return all;
+    return List.copyOf(all);
   }
 
   private boolean isSettled(InetAddress address) {
@@ -132,6 +137,8 @@ public final class Fitness {
         heardAt.put(peer.address(), time.nanos());
       }
     }
+    heardAt.values().removeIf(at -> time.nanos() - at >= OUTDATED_NANOS);
+    answers.keySet().retainAll(heardAt.keySet());
   }
 
   private void ask(boolean asks, Moment time) {
@@ -146,7 +153,8 @@ public final class Fitness {
     }
   }
 
-  private void compare(List<Claim> wanted, Moment time) {
+  /** {@code blind}: it may take over services whose checks are suspended. */
+  private void compare(List<Claim> wanted, boolean blind, Moment time) {
     var next =
         new Basis(
             now.services().version(),
@@ -157,8 +165,8 @@ public final class Fitness {
     }
     basis = next;
     var inquiry = new Inquiry(Inquiry.ANY, now);
-    if (now.services().wantsVerdicts()) {
-      adoptVerdicts(inquiry);
+    if (blind || now.services().wantsVerdicts()) {
+      adoptVerdicts(inquiry, blind);
     }
     Set<InetAddress> listed = new Group(now.instances().all()).addresses();
     losses = new LinkedHashMap<>();
@@ -168,12 +176,15 @@ public final class Fitness {
       if (holder != null && !inquiry.servesMore(holder, null, claim.addresses())) {
         Inquiry.Findings found =
             switch (claim) {
+              case Claim.Preemption p when p.lowered() ->
+                  inquiry.compareForwarding(holder, p.addresses());
               case Claim.Preemption p -> inquiry.compareReturn(holder, p.group(), listed);
               case Claim.Announcement a -> inquiry.compareJoin(holder, a.address());
             };
         if (!found.losses().isEmpty()) {
           losses.put(claim, ServiceComparison.some(found.losses(), "; "));
-        } else if (inquiry.usesServerDownHere(holder, claim.addresses())) {
+        } else if (!(claim instanceof Claim.Preemption p && p.lowered())
+            && inquiry.usesServerDownHere(holder, claim.addresses())) {
           doubted.put(claim, doubtedSince.getOrDefault(claim, time.nanos()));
         }
       }
@@ -182,7 +193,7 @@ public final class Fitness {
   }
 
   /** Another site may well reach other servers. */
-  private void adoptVerdicts(Inquiry inquiry) {
+  private void adoptVerdicts(Inquiry inquiry, boolean takingOver) {
     List<ServiceHealth.Service> served = new ArrayList<>();
     for (Peer peer : now.peers().all()) {
       ServiceHealth health = Inquiry.health(peer);
@@ -195,7 +206,7 @@ public final class Fitness {
             .forEach(served::add);
       }
     }
-    now.services().adoptVerdicts(served);
+    now.services().adoptVerdicts(served, takingOver);
   }
 
   private void holdBack(List<Claim> wanted, Moment time) {
@@ -257,7 +268,7 @@ public final class Fitness {
     List<Problem> all = new ArrayList<>();
     losses.forEach((claim, loss) -> {
       unfitSince.putIfAbsent(claim.subject(), time.nanos());
-      if (claim instanceof Claim.Preemption(InetAddress peer, Group group)
+      if (claim instanceof Claim.Preemption(InetAddress peer, Group group, boolean _)
           && hasLasted(claim.subject(), time)
           && group.members().stream().allMatch(i -> now.instances().unforwarded(i) == null)) {
         all.add(

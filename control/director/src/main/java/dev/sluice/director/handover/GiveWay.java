@@ -2,18 +2,21 @@ package dev.sluice.director.handover;
 
 import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.port.Moment;
-import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says when a master that cannot forward, or has lost a tracked quorum, tries to give its addresses
- * to a backup that is better off.
+ * Says when a master tries to give its addresses to a backup that is better off: it cannot forward,
+ * has lost a tracked quorum, or has won a split without a test.
  */
 final class GiveWay {
   /** A refused table is applied again each second, which may mend it. */
@@ -21,44 +24,99 @@ final class GiveWay {
 
   private static final long RETRY_NANOS = 5 * Moment.SECOND;
 
+  /** Directors notice a dead gateway when their ARP entries expire, up to 45 s apart. */
+  private static final long GATEWAY_NANOS = 50 * Moment.SECOND;
+
+  /** Only their services show whether two directors have the same obstacle. */
+  private static final long COMPARE_AGAIN_NANOS = 30 * Moment.SECOND;
+
   private final Situation now;
+  private final HealedSplit split;
   private long dueAt = Moment.NEVER;
+  private long compareAt = Moment.NEVER;
+  private long gatewayAt = Moment.NEVER;
+  private long heldUntil;
+
+  // The reasons that count in the present attempt.
+  private boolean retries;
+  private boolean compares;
+  private boolean blamesGateway;
+  private boolean untested;
 
   GiveWay(Situation now) {
     this.now = now;
+    this.split = new HealedSplit(now);
+  }
+
+  /** Follows the reasons to give way; before each other call of a round. */
+  void observe(Moment time) {
+    boolean outdone = now.instances().quorums().isOutdone();
+    boolean barred = now.instances().anyBarred();
+    boolean obstructed = !now.readiness().unforwarded().isEmpty();
+    dueAt = timer(dueAt, outdone || barred, time.nanos() + (outdone ? 0 : PATIENCE_NANOS));
+    compareAt = timer(compareAt, obstructed, time.nanos() + PATIENCE_NANOS);
+    gatewayAt = timer(gatewayAt, barred, time.nanos() + GATEWAY_NANOS);
+    blamesGateway = time.nanos() >= gatewayAt;
+    untested = split.isUntested(time);
+  }
+
+  private static long timer(long at, boolean runs, long first) {
+    return runs ? (at == Moment.NEVER ? first : at) : Moment.NEVER;
   }
 
   /** Whether an attempt begins now. */
   boolean isDue(Moment time) {
-    boolean outdone = now.instances().quorums().isOutdone();
-    if (!outdone && !now.instances().anyBarred()) {
-      dueAt = Moment.NEVER;
-    } else if (dueAt == Moment.NEVER) {
-      dueAt = time.nanos() + (outdone ? 0 : PATIENCE_NANOS);
+    if (time.nanos() >= heldUntil) {
+      now.instances().holdBackAfterGivingWay(Map.of());
     }
-    return time.nanos() >= dueAt && masters().anyMatch(group -> backup(group) != null);
+    retries = time.nanos() >= dueAt;
+    compares = time.nanos() >= compareAt;
+    return (retries || compares || untested)
+        && masters().anyMatch(group -> backup(group) != null || rival(group) != null);
+  }
+
+  /** Whether an attempt that has found no plan may still find one. */
+  boolean awaits(Inquiry inquiry) {
+    return retries || !areRivalsHeard(inquiry);
+  }
+
+  private boolean areRivalsHeard(Inquiry inquiry) {
+    return masters()
+        .flatMap(group -> Stream.ofNullable(rival(group)))
+        .allMatch(peer -> inquiry.awaitAnswer(peer).isComplete());
   }
 
   /** An attempt has ended. */
   void tried(Moment time) {
     dueAt = time.nanos() + RETRY_NANOS;
+    compareAt = time.nanos() + COMPARE_AGAIN_NANOS;
+    heldUntil = dueAt;
   }
 
   /** The plan for all groups that a backup would serve better; null: there is none, or not yet. */
   @Nullable Plan judge(Inquiry inquiry) {
     List<Group> groups = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
-    masters()
-        .forEach(group -> {
-          SyncSnapshot.Peer backup = backup(group);
-          if (backup != null
-              && (inquiry.servesMore(group, backup)
-                  || (isBarred(group)
-                      && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
-            groups.add(group);
-            successors.add(backup.address());
-          }
-        });
+    Map<String, String> held = new HashMap<>();
+    for (Group group : masters().toList()) {
+      Peer backup = backup(group);
+      Peer rival = rival(group);
+      if (backup != null
+          && (inquiry.servesMore(group, backup)
+              || (isBarred(group)
+                  && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
+        groups.add(group);
+        successors.add(backup.address());
+      } else if (rival != null && isBetter(rival, group, inquiry)) {
+        groups.add(group);
+        successors.add(rival.address());
+        group.names().forEach(name -> held.put(name, rival.label() + " serves more"));
+      }
+    }
+    now.instances().holdBackAfterGivingWay(held);
+    if (untested && areRivalsHeard(inquiry)) {
+      split.onTested();
+    }
     return groups.isEmpty()
         ? null
         : new Plan(
@@ -71,6 +129,13 @@ final class GiveWay {
             List.of());
   }
 
+  private boolean isBetter(Peer rival, Group group, Inquiry inquiry) {
+    return (untested && inquiry.hasMoreServices(group, rival))
+        || (isObstructed(group)
+            && inquiry.servesMore(group, rival)
+            && !inquiry.compareForwarding(rival, group.addresses()).losses().isEmpty());
+  }
+
   /** The address owner has to be MASTER (RFC 9568 6.4.1). */
   private Stream<Group> masters() {
     return now.groups().stream()
@@ -79,15 +144,42 @@ final class GiveWay {
   }
 
   private boolean isBarred(Group group) {
-    return group.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null);
+    return group.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null)
+        && (blamesGateway || isObstructed(group));
+  }
+
+  /** Whether it cannot forward an address, for another reason than a dead gateway. */
+  private boolean isObstructed(Group group) {
+    return group.addresses().stream()
+        .filter(now.readiness().unforwarded()::containsKey)
+        .anyMatch(address -> !now.readiness().deadGateways().containsKey(address));
+  }
+
+  /** The backup that would take over, if only its services can show that it is better off. */
+  private @Nullable Peer rival(Group group) {
+    return (untested || (compares && isObstructed(group) && !isBarred(group)))
+            && SuccessorChoice.of(group.routers(), now.peers().all(), null)
+                instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)
+            && !DirectorRules.isDrained(peer)
+            && !isLowered(peer, group)
+        ? peer
+        : null;
+  }
+
+  private static boolean isLowered(Peer peer, Group group) {
+    return Objects.requireNonNull(peer.summary()).routers().stream()
+        .filter(theirs -> theirs.priority() < theirs.fullPriority())
+        .anyMatch(theirs -> group.routers().stream().anyMatch(theirs::isSame));
   }
 
   /** The backup that would take over, if by its last report it is better off; else null. */
-  private SyncSnapshot.@Nullable Peer backup(Group group) {
+  private @Nullable Peer backup(Group group) {
     QuorumTracking quorums = now.instances().quorums();
     boolean barred = isBarred(group);
-    SyncSnapshot.Peer next =
-        barred || quorums.isOutdone() ? SwitchoverRules.ableBackup(group, now.peers()) : null;
+    Peer next =
+        retries && (barred || quorums.isOutdone())
+            ? SwitchoverRules.ableBackup(group, now.peers())
+            : null;
     return next != null && (barred || quorums.isOutdone(next.address(), group.addresses()))
         ? next
         : null;

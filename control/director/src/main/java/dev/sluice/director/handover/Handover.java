@@ -105,6 +105,7 @@ public final class Handover {
 
   /** Takes the next step, if its time has come. */
   public void reconcile(Moment time) {
+    giveWay.observe(time);
     Stage before = stage;
     stage =
         switch (before) {
@@ -152,7 +153,7 @@ public final class Handover {
     if (ordered == null) {
       Plan plan = giveWay.judge(inquiry);
       giveWay.tried(time);
-      return plan != null ? start(plan, time) : patient ? judging : null;
+      return plan != null ? start(plan, time) : patient && giveWay.awaits(inquiry) ? judging : null;
     }
     Verdict verdict =
         switch (ordered.order()) {

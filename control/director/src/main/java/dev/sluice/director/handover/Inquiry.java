@@ -14,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The question to the peers how their services are, and what the answers mean for a handover. */
@@ -149,6 +150,22 @@ final class Inquiry {
     return compare(serving, null, Set.of(address), Depth.SERVICES);
   }
 
+  /** The services that work at a peer, and that this director cannot forward. */
+  Findings compareForwarding(Peer serving, Set<InetAddress> addresses) {
+    ServiceIndex theirs = services(serving);
+    ServiceIndex ours = services(null);
+    return theirs == null || ours == null
+        ? Findings.NONE
+        : new Findings(
+            theirs.of(addresses, finder).stream()
+                .filter(service -> service.forwarded() && service.quorum())
+                .flatMap(service -> Stream.ofNullable(ours.get(service.key())))
+                .filter(service -> !service.forwarded())
+                .map(service -> name(null) + " cannot forward " + names.label(service.key()))
+                .toList(),
+            List.of());
+  }
+
   /** Whether a peer uses a server that this director has, too, and takes for down. */
   boolean usesServerDownHere(Peer serving, Set<InetAddress> addresses) {
     ServiceIndex theirs = services(serving);
@@ -210,6 +227,20 @@ final class Inquiry {
       more |= served && !servedNow;
     }
     return more;
+  }
+
+  /** Whether a backup serves all that works here, and a service that this director lacks. */
+  boolean hasMoreServices(Group leaving, Peer taking) {
+    ServiceIndex here = services(null);
+    ServiceIndex there = services(taking);
+    Set<InetAddress> addresses = leaving.addresses();
+    return here != null
+        && there != null
+        && leaving.lackingAt(taking).isEmpty()
+        && here.of(addresses, finder).stream()
+            .allMatch(ours -> !ours.quorum() || isServed(there.get(ours.key())))
+        && there.of(addresses, finder).stream()
+            .anyMatch(theirs -> isServed(theirs) && here.get(theirs.key()) == null);
   }
 
   /** Servers that are only presumed alive do not make a director the better one. */

@@ -66,6 +66,13 @@ final class ServiceComparison {
           + names.label(here.key())
           + (servers == null ? "" : ": " + servers);
     }
+    // A version that does not report its default route reports no server as scheduled either.
+    if (same
+        && there.unrouted()
+        && !here.unrouted()
+        && living.stream().anyMatch(Server::scheduled)) {
+      return "has no working default route for the replies of " + names.label(here.key());
+    }
     if (depth == Depth.SERVICES) {
       return null;
     }

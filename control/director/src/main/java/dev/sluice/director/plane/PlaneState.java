@@ -10,6 +10,7 @@ import dev.sluice.director.plan.Shortage;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
@@ -46,7 +47,8 @@ public final class PlaneState {
   private Map<InetAddress, Set<String>> devices = Map.of();
   private boolean hasVirtualServers;
   private @Nullable Diagnosis failure;
-  private Map<VirtualServer.Key, Diagnosis> obstacles = Map.of();
+  private Map<VirtualServer.Key, MachineFault> obstacles = Map.of();
+  private boolean obstructed;
   private long version;
 
   /** Begins without a plane. */
@@ -139,6 +141,7 @@ public final class PlaneState {
   public void on(Input.Obstacles found) {
     if (!obstacles.equals(found.services())) {
       obstacles = found.services();
+      obstructed = obstacles.values().stream().anyMatch(fault -> fault.kind().failsClients());
       version++;
     }
   }
@@ -179,7 +182,7 @@ public final class PlaneState {
 
   /** Whether nothing keeps any service from being forwarded. */
   public boolean forwardsAll() {
-    return loader.isOpen() && faults.isEmpty() && refused.isEmpty() && obstacles.isEmpty();
+    return loader.isOpen() && faults.isEmpty() && refused.isEmpty() && !obstructed;
   }
 
   /** Why the plane is on none of the interfaces that an address needs; null: it is on one. */
@@ -236,7 +239,18 @@ public final class PlaneState {
 
   /** The setting of this machine that would fail a service's clients; null: there is none. */
   public @Nullable Diagnosis obstacle(VirtualServer.Key service) {
-    return obstacles.get(service);
+    MachineFault fault = obstacles.get(service);
+    return fault != null && fault.kind().failsClients() ? fault.diagnosis() : null;
+  }
+
+  /** Whether the replies of a service have no default route, which its clients may not need. */
+  public boolean lacksDefaultRoute(VirtualServer.Key service) {
+    return obstacles.containsKey(service) && obstacle(service) == null;
+  }
+
+  /** All that this machine lacks, by service. */
+  public Map<VirtualServer.Key, MachineFault> machineFaults() {
+    return obstacles;
   }
 
   /** Whether a service of the last table was supported, and had room. */

@@ -195,8 +195,8 @@ public sealed interface Input {
   /** The result of {@link Effect.ReadAddresses}. */
   record LocalAddresses(HostAddresses addresses) implements Input {}
 
-  /** All services whose clients would fail because of this machine's settings. */
-  record Obstacles(Map<VirtualServer.Key, Diagnosis> services) implements Input {}
+  /** All services for which this machine lacks something. */
+  record Obstacles(Map<VirtualServer.Key, MachineFault> services) implements Input {}
 
   /** Links, addresses or routes have changed. */
   record NetworkChanged() implements Input {}

@@ -12,6 +12,7 @@ import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.OwnServers;
@@ -21,6 +22,7 @@ import dev.sluice.vrrp.VrrpHolds;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,6 +53,8 @@ public final class Readiness {
 
   /** Those of them that only {@link Hold#MACHINE} holds back, with the remedy. */
   private final Map<InetAddress, String> obstructed = new HashMap<>();
+
+  private Map<InetAddress, Diagnosis> deadGateways = Map.of();
 
   /** Connects the parts. */
   public Readiness(
@@ -232,11 +236,49 @@ public final class Readiness {
                       }
                     }));
       }
+      deadGateways = findDeadGateways(found.keySet());
       if (!found.equals(unforwarded)) {
         unforwarded = Map.copyOf(found);
       }
     }
     return unforwarded;
+  }
+
+  /** The addresses for which this director lacks nothing but a gateway that answers. */
+  public Map<InetAddress, Diagnosis> deadGateways() {
+    unforwarded();
+    return deadGateways;
+  }
+
+  private Map<InetAddress, Diagnosis> findDeadGateways(Set<InetAddress> failing) {
+    Map<VirtualServer.Key, MachineFault> faults = plane.machineFaults();
+    Map<InetAddress, Diagnosis> found = new HashMap<>();
+    if (faults.values().stream().anyMatch(MachineFault::isGateway)) {
+      finder()
+          .of(addresses.owners().shared(), catalog.all(), services.table().services())
+          .forEach((address, its) ->
+              its.stream()
+                  .flatMap(service -> Stream.ofNullable(faults.get(service.key())))
+                  .min(Comparator.comparing(MachineFault::kind))
+                  .filter(MachineFault::isGateway)
+                  .ifPresent(fault -> found.put(address, fault.diagnosis())));
+      found
+          .keySet()
+          .removeIf(address -> failing.contains(address) && !obstructed.containsKey(address));
+    }
+    return found;
+  }
+
+  /**
+   * Those of them whose gateway the master may miss, too, as no peer reports. They do not bar an
+   * instance, so that trackers keep working for the other services.
+   */
+  public Map<InetAddress, Diagnosis> uncomparedGateways() {
+    return deadGateways().isEmpty()
+            || !reports().isEmpty()
+            || services.table().services().stream().allMatch(s -> plane.obstacle(s.key()) != null)
+        ? Map.of()
+        : deadGateways;
   }
 
   /** The remedy for one of these addresses; empty: the plane is the cause. */
@@ -260,7 +302,8 @@ public final class Readiness {
   }
 
   private Map<InetAddress, String> barred() {
-    Set<InetAddress> shared = obstructedEverywhere();
+    Set<InetAddress> shared =
+        reports().isEmpty() ? uncomparedGateways().keySet() : obstructedEverywhere();
     if (shared.isEmpty()) {
       return unforwarded();
     }
@@ -269,16 +312,19 @@ public final class Readiness {
     return rest;
   }
 
+  private List<ServiceHealth> reports() {
+    return peers.all().stream()
+        .flatMap(peer -> Stream.ofNullable(peer.summary()))
+        .flatMap(summary -> Stream.ofNullable(summary.health()))
+        .toList();
+  }
+
   /** An obstacle is no reason to leave an address to peers that cannot forward it either. */
   private Set<InetAddress> obstructedEverywhere() {
     if (unforwarded().isEmpty()) {
       return Set.of();
     }
-    List<ServiceHealth> others =
-        peers.all().stream()
-            .flatMap(peer -> Stream.ofNullable(peer.summary()))
-            .flatMap(summary -> Stream.ofNullable(summary.health()))
-            .toList();
+    List<ServiceHealth> others = reports();
     return obstructed.keySet().stream()
         .filter(
             a -> !others.isEmpty() && others.stream().allMatch(o -> o.unforwarded().contains(a)))

@@ -127,6 +127,31 @@ class UnverifiedServersTest {
   }
 
   @Test
+  void aDeadServerThatTheMasterDrainsStaysDown() {
+    var pair = new TestPair(Blocks.instance(150) + Blocks.service(), FILE);
+    change(pair.a, Operation.DRAIN, ONE);
+    assertStaysDownAfterAReturn(pair);
+  }
+
+  @Test
+  void aDeadServerThatTheMasterFailsOpenToStaysDown() {
+    String service = Blocks.service("192.0.2.10", "fail_open 2", ONE, TWO);
+    var pair = new TestPair(Blocks.instance(150) + service, FILE);
+    assertStaysDownAfterAReturn(pair);
+    assertThat(serving(pair.a)).contains(ONE);
+  }
+
+  private static void assertStaysDownAfterAReturn(TestPair pair) {
+    pair.a.check(false, ONE);
+    pair.b.check(false, ONE);
+    pair.b.become(VrrpState.FAULT);
+    pair.b.pass(100);
+    pair.b.become(VrrpState.BACKUP);
+    pair.pass(1_500);
+    assertThat(serving(pair.b)).containsExactly(TWO);
+  }
+
+  @Test
   void aWaitNeedsADirectorThatCanForward() {
     var director = new TestDirector();
     director.opensPlane = false;

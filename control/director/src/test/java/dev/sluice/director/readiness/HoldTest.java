@@ -21,6 +21,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.Options;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.TestDirector;
@@ -65,7 +66,10 @@ class HoldTest {
         director.hear(peer(APART, null));
         director.hear(peer(IN_STEP, null));
       }
-      case MACHINE -> director.give(new Input.Obstacles(Map.of(WEB, Diagnosis.of("off"))));
+      case MACHINE ->
+          director.give(
+              new Input.Obstacles(
+                  Map.of(WEB, new MachineFault(MachineFault.Kind.SETTING, Diagnosis.of("off")))));
       case QUORUM -> director.check(false, ONE, TWO);
       case SITE_QUORUM -> director.check(false, TWO);
       case null, default -> {}

@@ -2,6 +2,7 @@ package dev.sluice.sim.cluster;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.Input;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.ResetHold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
@@ -28,7 +29,7 @@ final class PlaneAdapter {
   /** The setting of IP forwarding as it was last read. */
   private boolean routes = true;
 
-  private Map<VirtualServer.Key, Diagnosis> obstacles = Map.of();
+  private Map<VirtualServer.Key, MachineFault> obstacles = Map.of();
 
   PlaneAdapter(Machine machine, DirectorThread director) {
     this.machine = machine;
@@ -74,12 +75,14 @@ final class PlaneAdapter {
   }
 
   private void reportObstacles(ServiceTable table) {
-    Map<VirtualServer.Key, Diagnosis> found = new LinkedHashMap<>();
+    Map<VirtualServer.Key, MachineFault> found = new LinkedHashMap<>();
     for (ServiceTable.Service service : table.services()) {
       var pool = director.view().pool(service.key());
       var servers = service.reals().isEmpty() && pool != null ? pool.configured() : service.reals();
       if (!routes && servers.stream().anyMatch(real -> real.method().translates())) {
-        found.put(service.key(), Diagnosis.of("IP forwarding is off"));
+        found.put(
+            service.key(),
+            new MachineFault(MachineFault.Kind.SETTING, Diagnosis.of("IP forwarding is off")));
       }
     }
     if (!found.equals(obstacles)) {

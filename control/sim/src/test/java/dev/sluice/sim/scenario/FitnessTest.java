@@ -95,6 +95,38 @@ class FitnessTest {
   }
 
   @Test
+  void theLastReportOfAMasterWithoutSyncExpires() {
+    ScriptedPair pair = withOldFile("");
+    pair.stays("b keeps the address", 150, () -> !pair.a.holds(WEB));
+    pair.b.reload(setup(SERVICE + web(100, "")));
+    pair.stays("b may be restarting", 90, () -> !pair.a.holds(WEB));
+    pair.await("a to preempt", () -> pair.a.holds(WEB));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "nopreempt", "version 3\nadvert_int 0.05"})
+  void anOldFileThatWinsASplitGivesWay(String line) {
+    ScriptedPair pair = returning(OLD + web(150, line), NEW + web(100, line));
+    pair.connected = false;
+    pair.pass(40);
+    pair.connected = true;
+    pair.await("a to win", () -> !pair.b.holds(WEB));
+    pair.pass(12);
+    pair.stays("b has the address back", 40, () -> pair.b.holds(WEB) && !pair.a.holds(WEB));
+  }
+
+  @Test
+  void aSplitDoesNotUndoARemovalOnTheMaster() {
+    var pair = new ScriptedPair(1, NEW + web(150, ""), NEW + web(100, "")).start();
+    pair.a.reload(setup(OLD + web(150, "")));
+    pair.pass(30);
+    pair.connected = false;
+    pair.pass(20);
+    pair.connected = true;
+    pair.stays("a keeps the address", 40, () -> pair.a.holds(WEB));
+  }
+
+  @Test
   void aTrackerThatFailsOnBothIsNoReasonToPreempt() {
     ScriptedPair pair = withOldFile("");
     pair.a.term("web", tracker(-10));

@@ -18,10 +18,14 @@ class UnverifiedServerTest {
   private static final InetAddress FIRST = InetAddress.ofLiteral("10.98.0.11");
 
   private static ScriptedPair pair(RepetitionInfo seed, int delayLoop) {
+    return pair(seed, "delay_loop " + delayLoop);
+  }
+
+  private static ScriptedPair pair(RepetitionInfo seed, String lines) {
     String both =
         ScriptedPair.SYNC.replace("}", "share_changes\n}")
             + ScriptedPair.SERVICE
-                .replace("protocol TCP", "protocol TCP\nwarmup 1\ndelay_loop " + delayLoop)
+                .replace("protocol TCP", "protocol TCP\nwarmup 1\n" + lines)
                 .replaceAll("(real_server .*)", "$1\nTCP_CHECK {\nretry 3\n}");
     return new ScriptedPair(seed.getCurrentRepetition(), both + web(150, ""), both + web(100, ""))
         .start();
@@ -73,5 +77,32 @@ class UnverifiedServerTest {
     pair.stays("no client for it", 18, spared);
     assertThat(pair.holders(WEB)).as("before a's own verdict").containsExactly(pair.a);
     pair.stays("no client for it", 20, spared);
+  }
+
+  @RepeatedTest(3)
+  void suspendedChecksAreReplacedByTheMastersBeforeAPreemption(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, "delay_loop 2\nha_suspend");
+    pair.a.powerOff();
+    assertReturnSparesDeadServer(pair);
+  }
+
+  @RepeatedTest(3)
+  void suspendedChecksAreReplacedByTheMastersAfterAnUpgrade(RepetitionInfo seed) {
+    ScriptedPair pair = pair(seed, "delay_loop 2\nha_suspend");
+    assertThat(pair.a.restartDrain().drain(_ -> {})).isTrue();
+    pair.pass(10);
+    pair.a.kill();
+    assertReturnSparesDeadServer(pair);
+  }
+
+  private static void assertReturnSparesDeadServer(ScriptedPair pair) {
+    pair.shuttingDown.add(FIRST);
+    pair.await("b to take it out", () -> !usesFirst(pair.b));
+    pair.a.powerOn();
+    pair.a.start();
+    pair.stays("no client for it", 40, () -> !pair.a.holds(WEB) || !usesFirst(pair.a));
+    assertThat(pair.holders(WEB)).containsExactly(pair.a);
+    pair.shuttingDown.clear();
+    pair.await("a's own check to pass", () -> usesFirst(pair.a));
   }
 }

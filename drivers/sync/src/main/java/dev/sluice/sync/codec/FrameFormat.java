@@ -132,6 +132,7 @@ final class FrameFormat {
   static final int FORWARDED = 1;
 
   static final int QUORUM = 2;
+  static final int UNROUTED = 4;
 
   /**
    * Some servers of the last {@link #SERVICE}. Each has flags and the length of its address (8 bits

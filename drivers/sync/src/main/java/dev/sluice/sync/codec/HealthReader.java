@@ -130,7 +130,8 @@ final class HealthReader {
               key,
               (flags & FrameFormat.FORWARDED) != 0,
               (flags & FrameFormat.QUORUM) != 0,
-              servers));
+              servers,
+              (flags & FrameFormat.UNROUTED) != 0));
     }
     key = null;
     servers.clear();

@@ -49,7 +49,8 @@ final class HealthWriter {
     byte[] address = service.key().address().getAddress();
     int flags =
         (service.forwarded() ? FrameFormat.FORWARDED : 0)
-            | (service.quorum() ? FrameFormat.QUORUM : 0);
+            | (service.quorum() ? FrameFormat.QUORUM : 0)
+            | (service.unrouted() ? FrameFormat.UNROUTED : 0);
     out.begin(FrameFormat.SERVICE, FrameFormat.SERVICE_HEAD + address.length)
         .put((byte) flags)
         .put((byte) service.key().protocol().number())

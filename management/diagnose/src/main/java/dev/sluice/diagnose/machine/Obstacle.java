@@ -4,6 +4,8 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.diagnose.symptom.ForwardingRemedy;
+import dev.sluice.director.port.MachineFault;
+import dev.sluice.director.port.MachineFault.Kind;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Permanent;
@@ -43,6 +45,17 @@ sealed interface Obstacle {
               "there is no " + (ipv6 ? "IPv6" : "IPv4") + " default route for replies to clients",
               Permanent.network((ipv6 ? "ip -6" : "ip") + " route add default via GATEWAY"));
     };
+  }
+
+  /** For the director; {@code needed}: clients are known to depend on it. */
+  default MachineFault fault(boolean needed) {
+    return new MachineFault(
+        switch (this) {
+          case ForwardingOff _, LocalAddressMissing _ -> Kind.SETTING;
+          case DeadGateway _ -> needed ? Kind.GATEWAY : Kind.SILENT_DEFAULT_GATEWAY;
+          case NoDefaultRoute _ -> needed ? Kind.SETTING : Kind.NO_DEFAULT_ROUTE;
+        },
+        diagnosis());
   }
 
   /** The problem of the services with these names. */

@@ -4,18 +4,21 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.pool.ServicePool;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +36,9 @@ final class ObstacleSearch {
   /** Room in the cache of routes for local addresses, and for servers that have left. */
   private static final int SPARE_ROUTES = 10_000;
 
+  private static final BinaryOperator<MachineFault> SUREST =
+      BinaryOperator.minBy(Comparator.comparing(MachineFault::kind));
+
   private final DirectorView view;
   private final DeadHops dead = new DeadHops();
   private final StrandedClients stranded = new StrandedClients();
@@ -48,6 +54,11 @@ final class ObstacleSearch {
   /** The services of each obstacle. It is the same object until they are searched again. */
   Map<Obstacle, List<VirtualServer.Key>> found() {
     return last.found;
+  }
+
+  /** An obstacle of each service, or else the default route that it may miss. */
+  Map<VirtualServer.Key, MachineFault> faults() {
+    return last.faults;
   }
 
   /** The services by a firewall mark that no rule sets. */
@@ -70,6 +81,7 @@ final class ObstacleSearch {
         last.forwarding.entrySet().stream()
             .anyMatch(
                 e -> !e.getValue().equals(ForwardingSettings.read(kernel, e.getKey(), last.ipvs)));
+    changed |= !last.doubts.isEmpty() && last.policyRouting != kernel.hasPolicyRouting();
     changed |= dead.update(last.hops, kernel, now);
     Set<NextHop> defaults =
         last.defaults.values().stream().filter(dead::contains).collect(Collectors.toSet());
@@ -77,7 +89,8 @@ final class ObstacleSearch {
         stranded.update(
             defaults.isEmpty() || kernel.hasPolicyRouting() ? Set.of() : defaults,
             plane,
-            client -> routes.lookUp(client, kernel),
+            routes,
+            kernel,
             now);
     if (changed || view.inForce() != last.table || view.configuration() != configuration) {
       search(plane, kernel, now);
@@ -112,6 +125,7 @@ final class ObstacleSearch {
     final ServiceTable table;
     final boolean ipvs;
     final Map<Obstacle, List<VirtualServer.Key>> found = new LinkedHashMap<>();
+    final Map<VirtualServer.Key, MachineFault> faults = new HashMap<>();
     final List<VirtualServer.Key> unmarked = new ArrayList<>();
 
     /** For each obstacle, an address whose route shows it. */
@@ -123,6 +137,10 @@ final class ObstacleSearch {
     final Map<Boolean, NextHop> defaults = new HashMap<>();
     final Set<NextHop> hops = new HashSet<>();
     long serverCount;
+    boolean policyRouting;
+
+    /** One object for all services that a default route may fail. */
+    final Map<Obstacle, MachineFault> doubts = new HashMap<>();
 
     /** For the entries of groups; filled when it is first needed. */
     private final Map<VirtualServer.Key, ServicePool> pools = new HashMap<>();
@@ -151,6 +169,14 @@ final class ObstacleSearch {
           checkGateways(key, servers, kernel);
         }
       }
+      policyRouting = !doubts.isEmpty() && kernel.hasPolicyRouting();
+      if (policyRouting) {
+        faults.values().removeIf(fault -> !fault.kind().failsClients());
+      }
+      found.forEach((obstacle, services) -> {
+        MachineFault fault = obstacle.fault(true);
+        services.forEach(service -> faults.merge(service, fault, SUREST));
+      });
       return this;
     }
 
@@ -215,13 +241,18 @@ final class ObstacleSearch {
       InetAddress any = service.ipv6() ? ANY_IPV6 : ANY_IPV4;
       NextHop hop = defaults.computeIfAbsent(service.ipv6(), _ -> routes.cached(any, kernel));
       hops.add(hop);
-      if (dead.contains(hop) && stranded.has(service)) {
-        add(
-            service,
-            hop instanceof NextHop.Gateway gateway
-                ? new Obstacle.DeadGateway(gateway)
-                : new Obstacle.NoDefaultRoute(service.ipv6()),
-            any);
+      if (!dead.contains(hop)) {
+        return;
+      }
+      Obstacle obstacle =
+          hop instanceof NextHop.Gateway gateway
+              ? new Obstacle.DeadGateway(gateway)
+              : new Obstacle.NoDefaultRoute(service.ipv6());
+      if (stranded.has(service)) {
+        add(service, obstacle, any);
+      } else {
+        faults.putIfAbsent(service, doubts.computeIfAbsent(obstacle, _ -> obstacle.fault(false)));
+        evidence.putIfAbsent(obstacle, any);
       }
     }
 

@@ -7,13 +7,13 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.port.Input;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +38,7 @@ public final class Obstacles {
   private final Consumer<JournalEvent> journal;
   private final Supplier<Kernel> kernels;
   private final ObstacleSearch search;
-  private Map<Obstacle, List<VirtualServer.Key>> published = Map.of();
+  private Map<VirtualServer.Key, MachineFault> published = Map.of();
 
   private List<Problem> known = List.of();
 
@@ -83,17 +83,10 @@ public final class Obstacles {
     } catch (SyscallException | PlaneException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot check the network settings: {0}", e.getMessage());
     }
-    if (!published.equals(search.found())) {
-      Map<VirtualServer.Key, Diagnosis> services = new HashMap<>();
-      search
-          .found()
-          .forEach((obstacle, its) -> {
-            Diagnosis said = obstacle.diagnosis();
-            its.forEach(service -> services.putIfAbsent(service, said));
-          });
-      director.accept(new Input.Obstacles(services));
+    if (!published.equals(search.faults())) {
+      director.accept(new Input.Obstacles(search.faults()));
     }
-    published = search.found();
+    published = search.faults();
     report();
   }
 
@@ -106,11 +99,13 @@ public final class Obstacles {
               .of(names.subject(service), unmarked(names.label(service)))
               .criticalIf(getsClients.test(service)));
     }
-    published.forEach((obstacle, services) ->
-        now.add(
-            obstacle
-                .problem(some(services, names))
-                .criticalIf(services.stream().anyMatch(getsClients))));
+    search
+        .found()
+        .forEach((obstacle, services) ->
+            now.add(
+                obstacle
+                    .problem(some(services, names))
+                    .criticalIf(services.stream().anyMatch(getsClients))));
     Set<Problem.Key> before = known.stream().map(Problem::key).collect(Collectors.toSet());
     known = List.copyOf(now);
     now.stream()

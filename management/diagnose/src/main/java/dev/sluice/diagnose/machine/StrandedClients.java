@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Finds the services whose clients depend on a dead default route. Only connections show that,
@@ -37,14 +36,14 @@ final class StrandedClients {
    * @param deadDefaults the next hops of the default routes that are dead or missing
    */
   boolean update(
-      Set<NextHop> deadDefaults, Plane plane, Function<InetAddress, NextHop> routes, long now) {
+      Set<NextHop> deadDefaults, Plane plane, MasterRoutes routes, Kernel kernel, long now) {
     unneeded.retainAll(deadDefaults);
     Set<VirtualServer.Key> before = Set.copyOf(clients.keySet());
     if (!unneeded.containsAll(deadDefaults)) {
       for (Plane.Connection connection : sample(plane)) {
-        NextHop hop = routes.apply(connection.client());
+        NextHop hop = routes.lookUp(connection.client(), kernel);
         if (deadDefaults.contains(hop)) {
-          clients.put(connection.service(), connection.client());
+          clients.putIfAbsent(connection.service(), connection.client());
           seenAt = now;
         } else if (hop instanceof NextHop.Gateway) {
           unneeded.add(new NextHop.NoRoute(connection.service().ipv6()));
@@ -54,7 +53,7 @@ final class StrandedClients {
     clients
         .values()
         .removeIf(client -> {
-          NextHop hop = routes.apply(client);
+          NextHop hop = routes.cached(client, kernel);
           return !deadDefaults.contains(hop)
               || unneeded.contains(hop)
               || (hop instanceof NextHop.NoRoute && now - seenAt >= MEMORY_NANOS);

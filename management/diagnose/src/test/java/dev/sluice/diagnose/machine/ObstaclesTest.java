@@ -13,6 +13,8 @@ import dev.sluice.api.problem.Severity;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.netlink.Link;
@@ -40,13 +42,14 @@ class ObstaclesTest {
   private final FakeKernel kernel = new FakeKernel();
   private final List<JournalEvent> journal = new ArrayList<>();
   private final List<Plane.Connection> connections = new ArrayList<>();
+  private @Nullable MachineFault reported;
   private boolean ipvs;
   private long second;
   private final Obstacles obstacles =
       new Obstacles(
           director.view(),
           service -> director.view().serving(service).isHere(),
-          director::give,
+          this::report,
           journal::add,
           () -> kernel);
   private final Plane plane =
@@ -69,6 +72,11 @@ class ObstaclesTest {
 
   private static String instanceWith(String block, String line) {
     return instance("web", 51, block + " {\n" + line + "\n}", "192.0.2.10");
+  }
+
+  private void report(Input input) {
+    reported = ((Input.Obstacles) input).services().get(WEB);
+    director.give(input);
   }
 
   private void load(String file) {
@@ -276,6 +284,44 @@ class ObstaclesTest {
     connect(REMOTE_CLIENT, "ESTABLISHED");
     connect(ROUTED, "ESTABLISHED");
     assertStaysFit();
+  }
+
+  @Test
+  void theDirectorHearsOfTheDefaultRouteWithoutClients() {
+    load(service("NAT", SERVER));
+    assertThat(reported.kind()).isEqualTo(MachineFault.Kind.NO_DEFAULT_ROUTE);
+    deadDefaultGateway();
+    assertStaysFit();
+    assertThat(reported.kind()).isEqualTo(MachineFault.Kind.SILENT_DEFAULT_GATEWAY);
+    kernel.policyRouting = true;
+    pass(1);
+    assertThat(reported).isNull();
+    kernel.policyRouting = false;
+    connect(REMOTE_CLIENT, "ESTABLISHED");
+    pass(1);
+    assertThat(reported.kind()).isEqualTo(MachineFault.Kind.GATEWAY);
+    kernel.silent.clear();
+    pass(1);
+    assertThat(reported).isNull();
+  }
+
+  @Test
+  void strandedClientsOfManyServicesTakeFewLookups() {
+    load(service("NAT", SERVER));
+    var server = new RealKey(ip(SERVER), 80);
+    for (int port = 1; port <= 1000; port++) {
+      var service = new VirtualServer.Key(VIP, port, WEB.protocol());
+      connections.add(
+          new Plane.Connection(service, ip(REMOTE_CLIENT), 40000, server, "ESTABLISHED", 60, null));
+      if (port % 100 == 0) {
+        pass(1);
+        connections.clear();
+      }
+    }
+    kernel.lookups = 0;
+    pass(1);
+    assertThat(kernel.lookups).isLessThan(250);
+    assertThat(obstacle()).contains("default route");
   }
 
   private void deadDefaultGateway() {
