@@ -93,7 +93,7 @@ public final class Announcements {
 
   /** The addresses that do not have their own class yet, and that no operator keeps from it. */
   public List<InetAddress> pending() {
-    return drains.reason() != null
+    return all.isEmpty() || drains.reason() != null
         ? List.of()
         : all.stream()
             .filter(a -> a.announced() == null || !a.announced().wantsClients())

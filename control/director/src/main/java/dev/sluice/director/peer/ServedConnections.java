@@ -61,7 +61,9 @@ public final class ServedConnections implements ConnectionStore {
   }
 
   private List<SharedConnection> ours(List<SharedConnection> all) {
-    return all.stream().filter(c -> !elsewhere.contains(c.server().service())).toList();
+    return all.isEmpty()
+        ? all
+        : all.stream().filter(c -> !elsewhere.contains(c.server().service())).toList();
   }
 
   @Override
@@ -71,7 +73,10 @@ public final class ServedConnections implements ConnectionStore {
 
   @Override
   public List<SharedConnection.Server> removed(long after) {
-    return of.removed(after).stream().filter(s -> !elsewhere.contains(s.service())).toList();
+    List<SharedConnection.Server> all = of.removed(after);
+    return all.isEmpty()
+        ? all
+        : all.stream().filter(s -> !elsewhere.contains(s.service())).toList();
   }
 
   @Override

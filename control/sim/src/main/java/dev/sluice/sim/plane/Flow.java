@@ -3,6 +3,7 @@ package dev.sluice.sim.plane;
 import dev.sluice.config.model.service.VirtualServer;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key of a connection, with the client's address as in a {@link SharedConnection}.
@@ -16,6 +17,21 @@ record Flow(VirtualServer.Key service, long high, long low, int port) {
     return bytes.remaining() == Integer.BYTES
         ? new Flow(service, 0, Integer.toUnsignedLong(bytes.getInt()), port)
         : new Flow(service, bytes.getLong(), bytes.getLong(), port);
+  }
+
+  // Written out, as in VirtualServer.Key: each packet asks several times.
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Flow f
+        && port == f.port
+        && low == f.low
+        && high == f.high
+        && service.equals(f.service);
+  }
+
+  @Override
+  public int hashCode() {
+    return 31 * (31 * service.hashCode() + folded()) + port;
   }
 
   /** The key of the template for clients that agree in so many leading bits. */
