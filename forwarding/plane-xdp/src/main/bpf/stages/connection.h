@@ -118,6 +118,16 @@ __noinline int without_server(struct opening *o)
 	return 0;
 }
 
+/*
+ * With NAT the server's SYN-ACK may have gone to the director whose connections are awaited. The client has then
+ * repeated its SYN there, and got another server. A handshake that is only slow goes on after the next SYN-ACK.
+ */
+static __always_inline int is_stale_handshake(struct opening *o, struct conn *c, __u32 meta)
+{
+	return is_spared(o) && o->side == SIDE_CLIENT && state_of(meta) == ST_SYN_RECV &&
+	       (__s32)(o->flow.now - READ(c->seen)) > (__s32)config.settle;
+}
+
 /* Results of find_flow() in addition to the real's number and -verdict. */
 #define FLOW_OPENS -100
 #define FLOW_MOVED -101
@@ -146,6 +156,8 @@ __noinline int find_flow(struct opening *o)
 		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o)))
 			return FLOW_WITHOUT_SERVER;
 		o->side = client_side(real);
+		if (table == EMBRYONIC && is_stale_handshake(o, c, meta))
+			return -VERDICT_CONTENDED;
 		next = has_states(o->protocol) ? state_after(o->side, state_of(meta), o->event) : 0;
 		o->ripe = table == EMBRYONIC && is_young(next);
 		if (!o->ripe)

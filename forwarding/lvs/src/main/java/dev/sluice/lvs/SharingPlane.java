@@ -17,7 +17,8 @@ public interface SharingPlane {
    * Says whether connections of another director are on their way here, as its addresses are.
    * Meanwhile nobody is reset for what this director does not know yet: a segment without an entry
    * is dropped, and sent again by its sender; a connection whose server is lost or removed keeps
-   * its entry. New clients are served as usual.
+   * its entry. With NAT, a handshake that has been silent for half a second counts as unknown: the
+   * client may have completed it at the other director. New clients are served as usual.
    *
    * <p>Any thread may call it at any time, and it never waits. A plane that was just opened awaits
    * nothing.

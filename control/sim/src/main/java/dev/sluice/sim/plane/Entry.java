@@ -60,6 +60,13 @@ final class Entry {
     };
   }
 
+  /** Whether its SYN-ACK may have gone to another director, where the client has tried again. */
+  boolean isStaleHandshake(long now) {
+    return state == ConnectionState.SYN_RECV
+        && server.real.method().translates()
+        && now - seen > SETTLE_NANOS;
+  }
+
   /** Whether its handshake is under way. */
   boolean isHalfOpen() {
     return state.begins() && !state.refused();

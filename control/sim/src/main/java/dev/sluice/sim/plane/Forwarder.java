@@ -52,6 +52,9 @@ final class Forwarder {
       boolean stays = awaiting && !opens;
       boolean leaving = !entry.server.removed && !stays && isLeaving(entry.server, opens, datagram);
       if (!entry.server.removed && !leaving) {
+        if (stays && entry.isStaleHandshake(now)) {
+          return DROPPED;
+        }
         entry.follow(segment, now);
         onPacket.accept(entry);
         return forward(entry.server);

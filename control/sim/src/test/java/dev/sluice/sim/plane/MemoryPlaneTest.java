@@ -3,6 +3,7 @@ package dev.sluice.sim.plane;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.LvsSetting;
@@ -16,6 +17,7 @@ import dev.sluice.lvs.contract.SharingContract;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -60,6 +62,27 @@ class MemoryPlaneTest {
     plane.refuseHooks(true);
     assertThat(plane.packet(WEB, CLIENT, 1, Segment.DATA)).isEqualTo(new Verdict.Passed());
     assertThat(plane.placement().interfaces()).singleElement().matches(Plane.Attachment::refused);
+  }
+
+  @Test
+  void aStaleHandshakeWithNatCountsAsUnknownWhileConnectionsAreAwaited() {
+    var now = new AtomicLong();
+    var winner = new MemoryPlane(now::get, List.of("eth0"));
+    var server = new ServiceTable.Real(SERVER, 1, ForwardingMethod.NAT);
+    var _ =
+        winner.apply(
+            new ServiceTable(List.of(new ServiceTable.Service(WEB, "rr", List.of(server)))));
+    var _ = winner.packet(WEB, CLIENT, 1, Segment.SYN);
+    now.set(1_000_000_000L);
+    var _ = winner.packet(WEB, CLIENT, 2, Segment.SYN);
+
+    winner.awaitConnections(true);
+    assertThat(winner.packet(WEB, CLIENT, 1, Segment.DATA)).isEqualTo(new Verdict.Dropped());
+    assertThat(winner.packet(WEB, CLIENT, 2, Segment.DATA))
+        .isEqualTo(new Verdict.Forwarded(SERVER));
+    winner.awaitConnections(false);
+    assertThat(winner.packet(WEB, CLIENT, 1, Segment.DATA))
+        .isEqualTo(new Verdict.Forwarded(SERVER));
   }
 
   @Test

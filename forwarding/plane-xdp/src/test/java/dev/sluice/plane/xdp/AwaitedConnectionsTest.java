@@ -241,6 +241,29 @@ class AwaitedConnectionsTest {
     });
   }
 
+  /** The server's answer to the first SYN went to the loser, where the client has tried again. */
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void aStaleHandshakeWaitsForTheLosersEntryOrTheNextSynAck(ForwardingMethod method) {
+    run((winner, loser) -> {
+      winner.apply(table(LostServer.RESET, server(method)));
+      loser.apply(table(LostServer.RESET, server(method)));
+      var _ = forward(winner, request(1, Frame.SYN));
+      Segment slow = forward(winner, request(2, Frame.SYN));
+      winner.plane.setClock(1002);
+      loser.plane.setClock(1002);
+      winner.plane.awaitConnections(true);
+      assertThat(send(winner, request(1, Frame.ACK)).dropped(hook)).isTrue();
+
+      Outcome _ = send(winner, slow.answer(500, 101, Frame.SYN | Frame.ACK));
+      var _ = forward(winner, request(2, Frame.ACK));
+
+      Segment atLoser = connect(loser, 1);
+      var _ = share(loser, winner);
+      assertThat(forward(winner, request(1, Frame.ACK)).from()).isEqualTo(atLoser.from());
+    });
+  }
+
   /** The winner was cut off from the server, and has never had it or has it no longer. */
   @ParameterizedTest
   @CsvSource({"DR, false", "NAT, false", "FULLNAT, false", "FULLNAT, true"})
