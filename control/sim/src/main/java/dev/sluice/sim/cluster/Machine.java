@@ -137,6 +137,14 @@ public final class Machine {
     }
   }
 
+  /** The same for one that differs only in its servers, which discovery reports. */
+  public void discover(Setup next) {
+    setup = next;
+    if (daemon != null && !daemon.isStopping()) {
+      daemon.director.send(new Input.Discovered(next.plan().pools()));
+    }
+  }
+
   /** The watch of a Kubernetes cluster has come to this state. */
   public void follow(Input.Kubernetes state) {
     boolean news = !state.equals(kubernetes);

@@ -52,8 +52,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     SYNC_FILTERED("a filter after D drops connection sync", "the filter for sync after D is gone"),
     /** The detail is the other director. */
     ONE_WAY("packets from D to X are lost", "packets from D reach X again"),
+    RELOAD("D reloads its unchanged file", "D reloads it again"),
     RENAME("a reload renames the instances of D", "a reload gives D its old names"),
-    /** The detail is the server. */
+    /** The detail is the server. With {@link Layout.Option#DISCOVERY} no file is read. */
     SERVER_REMOVED("a reload takes X from D", "a reload gives X back to D"),
     SERVICE_ADDED("a reload gives D another service", "a reload takes that service from D"),
     PRIORITY_RAISED("a reload gives D the highest priority", "a reload lowers D's priority"),
@@ -174,6 +175,11 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     return kind == wanted && director == of;
   }
 
+  /** Whether a director learns of it from DNS or a list of servers. */
+  public boolean isDiscovered(Layout layout) {
+    return kind == Kind.SERVER_REMOVED && layout.has(Layout.Option.DISCOVERY);
+  }
+
   public boolean isUpgrade() {
     return kind == Kind.KILL && detail == UPGRADE;
   }
@@ -244,6 +250,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
         };
     return (begins ? kind.begins : kind.ends)
         .replaceAll("\\bD\\b", Layout.name(director))
-        .replace("X", x);
+        .replace("X", x)
+        .replace("a reload", isDiscovered(layout) ? "discovery" : "a reload");
   }
 }

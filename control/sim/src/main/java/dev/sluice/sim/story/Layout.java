@@ -90,6 +90,8 @@ public record Layout(Kind kind, int directors, Set<Option> options, @Nullable In
     SORRY_SERVER,
     /** {@code drain_idle 4}, which connections outlast. */
     SHORT_DRAIN_IDLE,
+    /** Servers come and go without a reload. */
+    DISCOVERY,
     QUORUM_OF_TWO
   }
 

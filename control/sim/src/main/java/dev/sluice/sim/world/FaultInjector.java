@@ -7,6 +7,7 @@ import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.RestartDrainFile;
+import dev.sluice.sim.cluster.Setup;
 import dev.sluice.sim.story.Configurations;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
@@ -88,8 +89,20 @@ final class FaultInjector {
                   EffectivePriority.Source.SCRIPT,
                   Fault.SCRIPT,
                   latest(fault).map(Fault::detail).orElse(0)));
-      case RENAME, SERVER_REMOVED, SERVICE_ADDED, PRIORITY_RAISED, SHARING_OFF, BLOCK_REMOVED ->
-          machine.reload(files.of(story, machine.index(), world.now()));
+      case RELOAD,
+          RENAME,
+          SERVER_REMOVED,
+          SERVICE_ADDED,
+          PRIORITY_RAISED,
+          SHARING_OFF,
+          BLOCK_REMOVED -> {
+        Setup next = files.of(story, machine.index(), world.now());
+        if (fault.isDiscovered(story.layout())) {
+          machine.discover(next);
+        } else {
+          machine.reload(next);
+        }
+      }
       case API_LOST -> {}
       case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);

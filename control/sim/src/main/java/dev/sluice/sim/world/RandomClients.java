@@ -6,6 +6,7 @@ import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Time;
 import dev.sluice.vrrp.machine.Action;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -15,6 +16,7 @@ import java.util.SplittableRandom;
  */
 final class RandomClients extends Clients {
   private static final int MOST_OPEN = 24;
+  private static final long BUSY_PAUSE = 400 * Time.MILLI;
   private static final long FIRST_RETRANSMISSION = 200 * Time.MILLI;
 
   /** A client gives up instead of waiting for longer than this once more. */
@@ -59,6 +61,25 @@ final class RandomClients extends Clients {
   public void fault(Fault fault, boolean begins) {
     crowd();
     super.fault(fault, begins);
+    if (begins && fault.kind().drainsServer() && random.nextInt(3) > 0) {
+      download(world.layout().servers().get(fault.detail()));
+    }
+  }
+
+  /** A drain has to wait for one busy client, while the other directors see no packet. */
+  private void download(InetAddress server) {
+    for (Connection one : open()) {
+      if (one.server != null
+          && one.server.address().equals(server)
+          && one.backoffNanos == 0
+          && !one.closing
+          && one.establishedAt != Time.NEVER) {
+        one.pauseNanos = BUSY_PAUSE;
+        one.closesAt = world.now() + 15 * Time.SECOND;
+        sendIn(one, BUSY_PAUSE);
+        return;
+      }
+    }
   }
 
   private void connect() {
@@ -67,7 +88,7 @@ final class RandomClients extends Clients {
     }
     var connection = new Connection(nextNumber(), random.nextInt(Network.GATEWAYS), anyService());
     boolean busy = random.nextInt(5) < 2;
-    connection.pauseNanos = (busy ? 400 : 12_000) * Time.MILLI;
+    connection.pauseNanos = busy ? BUSY_PAUSE : 12 * Time.SECOND;
     connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * Time.SECOND);
     begin(connection);
   }

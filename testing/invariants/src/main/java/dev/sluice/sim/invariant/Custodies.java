@@ -222,7 +222,11 @@ final class Custodies implements Watcher {
     long begin = now - windows.syncWait - story.checksNanos();
     return now > Story.STARTED + windows.start + windows.join
         && !story.any(
-            begin, now, fault -> !fault.kind().isOrder() || fault.detail() == Fault.FORCED);
+            begin,
+            now,
+            fault ->
+                !(fault.kind().isOrder() || fault.kind() == Kind.RELOAD)
+                    || fault.detail() == Fault.FORCED);
   }
 
   /** Who had a connection last, as the end of a sentence. */

@@ -88,6 +88,7 @@ final class HandoverInvariant implements Watcher {
             fault ->
                 fault.isUpgrade()
                     || !(fault.kind() == Kind.DRAIN
+                        || fault.kind() == Kind.RELOAD
                         || (fault.from() > drain.answeredAt
                             && (fault.is(Kind.KILL, by.index())
                                 || fault.is(Kind.STOP, by.index())))))) {
@@ -172,7 +173,7 @@ final class HandoverInvariant implements Watcher {
   private static boolean isOther(Fault fault, int successor) {
     return switch (fault.kind()) {
       case BLIND, SERVER_REMOVED, HOOKS_REFUSED -> fault.director() != successor;
-      case SWITCHOVER, DRAIN, DRAIN_SITE, RENAME, DISK_FULL, CLOCK_STEP -> false;
+      case SWITCHOVER, DRAIN, DRAIN_SITE, RELOAD, RENAME, DISK_FULL, CLOCK_STEP -> false;
       default -> true;
     };
   }

@@ -90,6 +90,17 @@ final class RandomDrains {
     }
   }
 
+  /** A server leaves the list of each director, is switched off, and returns. */
+  void replaceServer(long from) {
+    int server = draft.server();
+    long back = from + draft.between(6, 12);
+    for (int i = 0; i < layout.directors(); i++) {
+      draft.put(
+          Kind.SERVER_REMOVED, i, server, from + draft.between(0, 1), back + draft.between(0, 1));
+    }
+    draft.put(Kind.SERVER_DIES, 0, server, from + draft.between(2, 4), back - Time.SECOND);
+  }
+
   /** Several servers fail at about the same time. */
   void failServers(long at) {
     for (int server = draft.server(); server >= 0; server--) {

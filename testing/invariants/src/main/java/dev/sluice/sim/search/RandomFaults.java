@@ -119,6 +119,33 @@ final class RandomFaults {
     draft.put(draft.oneOf(RESTARTS), director, 0, down, up);
   }
 
+  /** A director that announces loses what it needs, for longer than it takes to withdraw. */
+  void withdraw(long at) {
+    if (draft.chance(50)) {
+      loseQuorum(at);
+    } else if (draft.chance(50)) {
+      lastingHandicap(at);
+    } else {
+      comeBack(at);
+    }
+  }
+
+  /** An order about a director or a site that stays for a while. */
+  void lastingOrder(long at) {
+    draft.put(order(), draft.director(), 0, at, at + draft.between(12, 20));
+  }
+
+  /** A director reloads or restarts while an order applies, which has to survive that. */
+  void interrupt(Fault order) {
+    long at = order.from() + draft.between(1, 4);
+    draft.put(
+        draft.chance(50) ? Kind.RELOAD : draft.oneOf(RESTARTS),
+        draft.chance(70) ? order.director() : draft.director(),
+        0,
+        at,
+        at + draft.between(0.1, 2));
+  }
+
   /** The directors fail one after the other, so connections have to be passed on. */
   void relay(long from) {
     long at = from;

@@ -21,7 +21,10 @@ public final class RandomStories {
   private final Set<Option> options = EnumSet.noneOf(Option.class);
 
   private enum Theme {
-    FAULTS(19),
+    FAULTS(12),
+    LASTING_ORDER(4),
+    WITHDRAWAL(2),
+    DISCOVERY(1),
     RELAY(3),
     SPLIT(4),
     PATCH(4),
@@ -89,6 +92,16 @@ public final class RandomStories {
     long at = draft.between(8, 12);
     switch (theme) {
       case FAULTS -> faults.episodes(1 + random.nextInt(3), chance(12) ? 0 : at);
+      case LASTING_ORDER -> {
+        if (chance(70)) {
+          drains.deploy(at);
+        } else {
+          faults.lastingOrder(at);
+        }
+        faults.interrupt(draft.faults.getFirst());
+      }
+      case WITHDRAWAL -> faults.withdraw(at);
+      case DISCOVERY -> drains.replaceServer(at);
       case RELAY -> faults.relay(at);
       case SPLIT -> faults.split(at);
       case PATCH -> faults.patch(at);
@@ -119,6 +132,7 @@ public final class RandomStories {
         switch (theme) {
           case QUORUM, SITE_BY_DNS, SPLIT -> Layout.Kind.VRRP;
           case SITES -> Layout.Kind.SITES;
+          case WITHDRAWAL -> chance(65) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
           case KUBERNETES, PATCH -> chance(50) ? Layout.Kind.VRRP : Layout.Kind.ANNOUNCE;
           default ->
               chance(68) ? Layout.Kind.VRRP : chance(70) ? Layout.Kind.ANNOUNCE : Layout.Kind.SITES;
@@ -136,6 +150,9 @@ public final class RandomStories {
     if (theme == Theme.DEPLOYMENT && (!vrrp || chance(30))) {
       options.add(Option.SHORT_DRAIN_IDLE);
     }
+    if (theme == Theme.DISCOVERY) {
+      options.add(Option.DISCOVERY);
+    }
     maybe(Option.EAGER_BORROWING, kind == Layout.Kind.SITES ? 60 : 0);
     maybe(Option.TRACK_QUORUM, theme == Theme.QUORUM ? 100 : vrrp ? 8 : 0);
     maybe(
@@ -146,6 +163,7 @@ public final class RandomStories {
         switch (theme) {
           case CHANGES, LOCAL_CHANGE, LAST_SERVER -> 100;
           case DEPLOYMENT, RETURN -> 55;
+          case LASTING_ORDER -> 40;
           default -> 5;
         });
     maybe(
