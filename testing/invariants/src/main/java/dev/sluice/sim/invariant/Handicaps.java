@@ -112,6 +112,17 @@ final class Handicaps {
             fault -> fault.failsChecks(server, fault.director()) && !fault.failsChecks(server, -1));
   }
 
+  /** Whether a director may go by a peer's verdicts: they have met again, and checks take time. */
+  boolean followsVerdicts(int director, int peer) {
+    long now = world.now();
+    return peer != director
+        && story.layout().has(Option.CONNECTION_SYNC)
+        && story.any(
+            tableSince(director, windows.fall) - Contact.RECONNECT,
+            now,
+            fault -> fault.until() <= now && Contact.separates(fault, director, peer));
+  }
+
   /** Whether one director could have asked another for its services since its last start. */
   boolean couldAsk(int director, int other, long at) {
     return story.layout().has(Option.CONNECTION_SYNC)

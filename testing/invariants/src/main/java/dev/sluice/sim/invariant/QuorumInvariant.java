@@ -47,7 +47,8 @@ final class QuorumInvariant implements Watcher {
   public void effect(Machine machine, Effect effect) {
     if (!(effect instanceof Effect.MoveInstances it)
         || it.move() != Effect.MoveInstances.Move.GIVE_WAY
-        || lately(fault -> fault.director() == machine.index() && breaksPlane(fault))) {
+        || lately(fault -> fault.director() == machine.index() && breaksPlane(fault))
+        || wonSplitWithOlderFile(machine)) {
       return;
     }
     findings.reach(Findings.Landmark.GAVE_WAY_FOR_QUORUM);
@@ -85,6 +86,16 @@ final class QuorumInvariant implements Watcher {
       throw new Violation(
           Invariant.QUORUM, machine + " preempts " + master + ", and reaches none of its servers");
     }
+  }
+
+  private boolean wonSplitWithOlderFile(Machine machine) {
+    int director = machine.index();
+    return !story.throughout(
+            world.now() - MEMORY, world.now(), fault -> fault.is(Kind.SERVICE_ADDED, director))
+        && lately(added ->
+            added.kind() == Kind.SERVICE_ADDED
+                && added.director() != director
+                && lately(fault -> Contact.separates(fault, director, added.director())));
   }
 
   private boolean lately(Predicate<Fault> which) {

@@ -68,6 +68,14 @@ final class ServerExcuses {
     boolean told =
         placement.tookKnowingly(
             at, client.service().address(), death.from() + windows.fall, false, _ -> true);
+    // The master's verdict is wrong for a server that only this director does not reach.
+    if (!told
+        && death.kind() == Kind.BLIND
+        && !placement.hasServed(at, client.service().address(), since)
+        && world.machines().stream()
+            .anyMatch(peer -> handicaps.followsVerdicts(director, peer.index()))) {
+      return Excuse.FIRST_CHECK;
+    }
     return !layout.has(Option.ALPHA)
             && (isNewInFile(client, director, server, since)
                 || (hasStarted(director, since) && !told))

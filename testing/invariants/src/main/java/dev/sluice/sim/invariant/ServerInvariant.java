@@ -96,6 +96,7 @@ final class ServerInvariant implements Watcher {
                     .any(now - windows.rise, now, fault -> fault.failsChecks(i, director)))
             .filter(i -> !handicaps.mayBeMisled(i))
             .mapToObj(layout.servers()::get)
+            .filter(server -> !awaitsCheckOnPeer(machine, service.key(), server))
             .filter(
                 server -> standing(machine, service.key(), server, windows.rise).out().isEmpty())
             .toList();
@@ -103,6 +104,15 @@ final class ServerInvariant implements Watcher {
       due.forEach(server ->
           require(used.contains(server), machine, server, "does not use %s, which is healthy"));
     }
+  }
+
+  /** An order may have ended later on the master whose verdict a returning director takes. */
+  private boolean awaitsCheckOnPeer(
+      Machine machine, VirtualServer.Key service, InetAddress server) {
+    return world.machines().stream()
+        .filter(peer -> handicaps.followsVerdicts(machine.index(), peer.index()))
+        .map(peer -> standing(peer, service, server, 2 * windows.rise))
+        .anyMatch(there -> there.mayBeIn() && !there.out().isEmpty());
   }
 
   private void auditFile(Machine machine, ServiceTable.Service service, List<InetAddress> used) {
