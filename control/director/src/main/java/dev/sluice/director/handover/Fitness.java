@@ -59,7 +59,7 @@ public final class Fitness {
   private Map<Claim, String> losses = Map.of();
   private final Map<Subject, Long> unfitSince = new HashMap<>();
 
-  /** Since when a server of another site is down here. It may be out of our reach for good. */
+  /** Since when another site sees a server differently. That may be so for good. */
   private Map<Claim, Long> doubtedSince = Map.of();
 
   private List<Problem> problems = List.of();
@@ -184,7 +184,7 @@ public final class Fitness {
         if (!found.losses().isEmpty()) {
           losses.put(claim, ServiceComparison.some(found.losses(), "; "));
         } else if (!(claim instanceof Claim.Preemption p && p.lowered())
-            && inquiry.usesServerDownHere(holder, claim.addresses())) {
+            && inquiry.disputesServer(holder, claim.addresses())) {
           doubted.put(claim, doubtedSince.getOrDefault(claim, time.nanos()));
         }
       }
@@ -242,7 +242,7 @@ public final class Fitness {
     }
     Long doubted = doubtedSince.get(claim);
     if (doubted != null && time.nanos() - doubted < now.peers().syncWait().toNanos()) {
-      String text = "a server that " + Addresses.text(claim.peer()) + " uses is down here";
+      String text = "a server has another state here than on " + Addresses.text(claim.peer());
       return new Condition("fitness", Condition.Effect.WAITS, text);
     }
     long waited = time.nanos() - claimedSince.getOrDefault(claim, 0L);

@@ -166,14 +166,18 @@ final class Inquiry {
             List.of());
   }
 
-  /** Whether a peer uses a server that this director has, too, and takes for down. */
-  boolean usesServerDownHere(Peer serving, Set<InetAddress> addresses) {
+  /**
+   * Whether a peer uses a server that is down here, or takes one for down that we only presume up.
+   */
+  boolean disputesServer(Peer serving, Set<InetAddress> addresses) {
     ServiceIndex theirs = services(serving);
     ServiceIndex ours = services(null);
     return theirs != null
         && ours != null
         && theirs.of(addresses, finder).stream()
-            .anyMatch(service -> ServiceComparison.usesDown(service, ours.get(service.key())));
+            .anyMatch(service ->
+                ServiceComparison.usesDown(service, ours.get(service.key()))
+                    || ServiceComparison.presumesDown(service, ours.get(service.key())));
   }
 
   private @Nullable String site(@Nullable Peer director) {

@@ -141,6 +141,18 @@ final class ServiceComparison {
         && there.servers().stream().anyMatch(server -> !server.up() && used.contains(server.key()));
   }
 
+  /** Whether the successor would schedule a server that is down here, before a check of its own. */
+  static boolean presumesDown(Service here, @Nullable Service there) {
+    Set<ServiceTable.RealKey> down =
+        here.servers().stream()
+            .filter(server -> !server.up())
+            .map(Server::key)
+            .collect(Collectors.toSet());
+    return there != null
+        && there.servers().stream()
+            .anyMatch(s -> s.presumed() && s.scheduled() && down.contains(s.key()));
+  }
+
   private static boolean isProven(Service service) {
     return service.servers().stream().anyMatch(server -> server.up() && !server.presumed());
   }

@@ -230,6 +230,18 @@ class RegressionStoriesTest {
   }
 
   @Test
+  void aReturningSiteChecksAServerThatAnotherSiteTakesForDead() {
+    Story story =
+        Story.of(
+            1,
+            Layout.of(Layout.Kind.SITES, 2, CONNECTION_SYNC),
+            Fault.of(Kind.POWER_CUT, A, 8, 17),
+            Fault.of(Kind.SERVER_DIES, A, 2, 10, 30));
+
+    var _ = Stories.assertHolds(story);
+  }
+
+  @Test
   void aSwitchoverChecksEachBackupThatMayTakeOver() {
     Story story =
         Story.of(
