@@ -305,7 +305,9 @@ final class Custodies implements Watcher {
     if (last.keeper == by) {
       return last.plane == by.plane();
     }
-    if (!shares() || isStuckHandshake(connection, by, last)) {
+    if (!shares()
+        || isStuckHandshake(connection, by, last)
+        || handicaps.mayHashApart(last.keeper.index(), by.index(), last.since)) {
       return false;
     }
     // Its next daemon may reach one peer before it stops sending, and a master passes on only its

@@ -123,6 +123,32 @@ final class Handicaps {
             fault -> fault.until() <= now && Contact.separates(fault, director, peer));
   }
 
+  /**
+   * Whether a {@code maglev} table changed when sync could not send the connections that it had
+   * skipped.
+   */
+  boolean mayHashApart(int sender, int receiver, long since) {
+    long now = world.now();
+    long changed =
+        story.lastChange(
+            now,
+            fault ->
+                ServerOrders.isOne(fault)
+                    || switch (fault.kind()) {
+                      case SERVER_REMOVED, SERVER_DIES, SERVER_SHUTS_DOWN, BLIND -> true;
+                      default -> false;
+                    });
+    return story.layout().has(Option.SCHEDULE_ICMP)
+        && changed > Story.STARTED
+        && story.any(
+            since,
+            now,
+            fault ->
+                Contact.stopsSync(fault, sender, receiver)
+                    && !isHarmless(fault)
+                    && changed > fault.from() - windows.fall);
+  }
+
   /** Whether one director could have asked another for its services since its last start. */
   boolean couldAsk(int director, int other, long at) {
     return story.layout().has(Option.CONNECTION_SYNC)

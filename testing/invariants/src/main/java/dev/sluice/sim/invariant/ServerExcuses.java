@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Says why a director's table has a server that is dead, or lacks one that a client needs. */
@@ -115,6 +116,14 @@ final class ServerExcuses {
     if (server < 0) {
       return Excuse.SERVER_DOWN; // the sorry server leaves when the others are back
     }
+    if (layout.has(Option.SORRY_SERVER)
+        && layout.has(Option.QUORUM_OF_TWO)
+        && IntStream.range(0, layout.servers().size())
+                .filter(i -> !mayBeOut(client, director, i, since))
+                .count()
+            < 2) {
+      return Excuse.SERVER_DOWN; // without a quorum the sorry server replaces all, as in keepalived
+    }
     if (orders.of(director, client.service(), address, since, now).mayBe(Operation.REMOVE)) {
       return Excuse.GIVEN_UP;
     }
@@ -141,6 +150,20 @@ final class ServerExcuses {
       }
     }
     return null;
+  }
+
+  private boolean mayBeOut(Connection client, int director, int server, long since) {
+    long now = world.now();
+    return story.any(
+            since,
+            now,
+            fault ->
+                fault.failsChecks(server, director)
+                    || (fault.is(Kind.SERVER_REMOVED, director) && fault.detail() == server))
+        || !orders
+            .of(director, client.service(), layout.servers().get(server), since, now)
+            .out()
+            .isEmpty();
   }
 
   /** Why a director has too few servers for a new client; null: there is no reason. */

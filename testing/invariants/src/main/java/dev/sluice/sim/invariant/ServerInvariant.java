@@ -77,7 +77,13 @@ final class ServerInvariant implements Watcher {
           server,
           "uses %s, which an order takes out");
     }
-    if (handicaps.of(director, now - windows.margin, Handicaps::stalls).isEmpty()) {
+    // The plane of a killed daemon stays during a stop that follows.
+    if (handicaps
+        .of(
+            director,
+            now - windows.margin,
+            fault -> Handicaps.stalls(fault) || fault.kind() == Kind.STOP)
+        .isEmpty()) {
       auditFile(machine, service, used);
     }
     if (!handicaps.isFit(director, now - windows.rise, now)
@@ -106,13 +112,25 @@ final class ServerInvariant implements Watcher {
     }
   }
 
-  /** An order may have ended later on the master whose verdict a returning director takes. */
+  /**
+   * An order or a failure may have ended later on the master whose verdict a returning director
+   * takes.
+   */
   private boolean awaitsCheckOnPeer(
       Machine machine, VirtualServer.Key service, InetAddress server) {
     return world.machines().stream()
         .filter(peer -> handicaps.followsVerdicts(machine.index(), peer.index()))
-        .map(peer -> standing(peer, service, server, 2 * windows.rise))
-        .anyMatch(there -> there.mayBeIn() && !there.out().isEmpty());
+        .anyMatch(peer -> {
+          ServerOrders.Standing there = standing(peer, service, server, 2 * windows.rise);
+          int index = world.layout().servers().indexOf(server);
+          return (there.mayBeIn() && !there.out().isEmpty())
+              || world
+                  .story()
+                  .any(
+                      handicaps.tableSince(peer.index(), 2 * windows.rise),
+                      world.now(),
+                      fault -> fault.failsChecks(index, -1));
+        });
   }
 
   private void auditFile(Machine machine, ServiceTable.Service service, List<InetAddress> used) {
