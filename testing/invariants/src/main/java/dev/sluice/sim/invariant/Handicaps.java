@@ -1,6 +1,7 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.World;
@@ -139,6 +140,7 @@ final class Handicaps {
                       default -> false;
                     });
     return story.layout().has(Option.SCHEDULE_ICMP)
+        && story.layout().kind() == Layout.Kind.ANNOUNCE
         && changed > Story.STARTED
         && story.any(
             since,
