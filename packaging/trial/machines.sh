@@ -36,7 +36,7 @@ for suite in $debian_a $debian_b; do
   [ ! -e "$debian/whole" ] || continue
   say "fetching Debian $suite, once"
   rm -rf "$debian"
-  programs=systemd,systemd-sysv,dbus,iproute2,nftables,wget
+  programs=systemd,systemd-sysv,dbus,iproute2,kmod,nftables,wget
   # What installs an rpm, for packaging/trial/systems.
   [ $suite != trixie ] || programs+=,dnf,rpm
   debootstrap --variant=minbase --include=$programs $suite "$debian" \
