@@ -142,7 +142,20 @@ final class Inquiry {
     return Findings.of(
         List.of(
             stranded(leaving, null, taking.onlyAt(leaving, listed)),
+            missingMarks(leaving),
             compare(leaving, null, taking.addresses())));
+  }
+
+  /** Without their {@code match} lines, we cannot tell which addresses such services have. */
+  private Findings missingMarks(Peer serving) {
+    ServiceIndex theirs = services(serving);
+    ServiceIndex ours = services(null);
+    return theirs == null || ours == null
+        ? Findings.NONE
+        : new Findings(
+            ServiceComparison.losses(
+                theirs.marksMissingFrom(ours), name(null), ours, Depth.SERVICES, names),
+            List.of());
   }
 
   /** The same for an address that this director begins to announce beside a peer. */

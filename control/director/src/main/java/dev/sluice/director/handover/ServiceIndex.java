@@ -41,6 +41,11 @@ final class ServiceIndex {
     return byKey.get(key);
   }
 
+  /** The services by firewall mark that another director does not have. */
+  List<Service> marksMissingFrom(ServiceIndex other) {
+    return byMark.stream().map(all::get).filter(s -> other.get(s.key()) == null).toList();
+  }
+
   /** The services that clients of these addresses come to, in the director's order. */
   List<Service> of(Set<InetAddress> addresses, AddressServices finder) {
     List<Integer> found = new ArrayList<>();

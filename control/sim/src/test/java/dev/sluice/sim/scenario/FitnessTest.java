@@ -61,6 +61,18 @@ class FitnessTest {
   }
 
   @Test
+  void aMissingFirewallMarkServiceCountsToo() {
+    String marked =
+        OLD
+            + SERVICE.replace(
+                "10.98.0.100 80 {", "fwmark 7 {\nmatch destination 10.98.0.100 port 443");
+    ScriptedPair pair = returning(OLD + web(150, ""), marked + web(100, ""));
+    pair.stays("b keeps the address", 40, () -> !pair.a.holds(WEB));
+    pair.a.reload(setup(marked + web(150, "")));
+    pair.await("a to preempt", () -> pair.a.holds(WEB));
+  }
+
+  @Test
   void aRemovalThatReachesTheMasterLaterEndsTheWait() {
     ScriptedPair pair = withOldFile("");
     pair.b.reload(setup(OLD + web(100, "")));
