@@ -85,7 +85,8 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       Instance first = group.first();
       return refused(
           group,
-          first.name() + " is not on standby: it is " + first.state() + " by its configuration");
+          "%s is not on standby; 'sluice why instance %s' says why it is %s"
+              .formatted(first.name(), first.name(), first.state()));
     }
     Inquiry.Findings found = now.onReturn(List.of(group), inquiry);
     String obstacle = now.obstacleToReturn();

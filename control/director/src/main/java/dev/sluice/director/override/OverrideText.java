@@ -86,6 +86,7 @@ public final class OverrideText {
       parts.add(
           admin == null
               ? "gets new connections again"
+                  + (after.checkers().isEmpty() ? "" : " once a check passes")
               : switch (admin) {
                 case DRAIN -> "gets no new connections";
                 case MAINTENANCE -> "gets no new connections, and is not checked";

@@ -130,8 +130,7 @@ public final class PeerReports {
             + names.label(server.real())
             + " in "
             + names.label(server.service())
-            + ", which the configuration here does not have: they would break if this director"
-            + " took over",
+            + ", which the configuration here does not have: they cannot continue here",
         "compare the configurations of both");
   }
 }
