@@ -19,8 +19,9 @@ final class FullNatText {
         SymptomText.service(scope),
         fact + ", and no answer came back to this director",
         whose(scope)
-            + " knows no way back to the local address that it sees with full NAT, a firewall drops"
-            + " packets from there, or no device here has it; checks come from another address",
+            + " knows no way back to the local address that it sees with full NAT, or has that"
+            + " address itself; a firewall drops packets from there; or no device here has it."
+            + " Checks come from another address",
         on(scope, ip + " route get LOCAL-ADDRESS")
             + "  (status names it behind 'servers see'; each router on the way back needs a route)",
         "route the local addresses to this director, and give them a device here: static_ipaddress"
