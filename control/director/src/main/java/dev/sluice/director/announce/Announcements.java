@@ -33,6 +33,17 @@ public final class Announcements {
   /** How long before and after an address gets its class the routers may move connections. */
   private static final long JOINING_NANOS = 2 * Moment.SECOND;
 
+  /**
+   * Routers use a route the moment that their session is back, before we hear of it. Our checks and
+   * connections are out of date then.
+   */
+  private static final Condition CUT_OFF =
+      new Condition(
+          "contact",
+          Condition.Effect.WEAKENS,
+          "this director reaches no router and no peer",
+          "repair its network connection");
+
   private final Readiness readiness;
   private final Drains drains;
   private final Peers peers;
@@ -47,6 +58,7 @@ public final class Announcements {
   private Readiness.@Nullable Basis basis;
   private Map<InetAddress, List<Held>> holds = Map.of();
   private Map<InetAddress, Condition> unfit = Map.of();
+  private boolean cutOff;
   private long dueAt = Moment.NEVER;
   private long joiningUntil = Moment.NEVER;
 
@@ -134,6 +146,10 @@ public final class Announcements {
         dueAt = 0;
       }
     }
+    if (cutOff != (router.areAllDown() && peers.areAllApart())) {
+      cutOff = !cutOff;
+      dueAt = 0;
+    }
     if (now.nanos() < dueAt) {
       return;
     }
@@ -159,6 +175,9 @@ public final class Announcements {
         }
       }
       Optional.ofNullable(unfit.get(a.address())).ifPresent(conditions::add);
+      if (cutOff) {
+        conditions.add(CUT_OFF);
+      }
       RouteClass of =
           addresses
               .computeIfAbsent(

@@ -5,6 +5,7 @@ import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
@@ -18,9 +19,11 @@ import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Servers that have not been checked since an operator brought them in, or since a return. */
@@ -63,6 +66,28 @@ class UnverifiedServersTest {
   private static Input session(String state) {
     var session = new RouterView.Session(RouterView.Protocol.BGP, "tor", state, Set.of());
     return new Input.RoutingDaemon(new RouterView(true, List.of(session), List.of()));
+  }
+
+  @Test
+  void aDirectorThatIsCutOffAttractsNobodyUntilItHasRechecked() {
+    String file = Blocks.ANNOUNCE_BLOCK + Blocks.service("192.0.2.10", "", ONE, TWO);
+    var pair = new TestPair(file, file);
+    Supplier<RouteClass> route =
+        () -> pair.a.last(Effect.AnnounceRoutes.class).classes().get(WEB.address());
+    pair.pass(15_000);
+    pair.a.give(session("Idle"));
+    assertThat(route.get()).isEqualTo(RouteClass.UP);
+
+    pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
+    assertThat(route.get()).isEqualTo(RouteClass.DRAIN);
+    pair.a.give(session("Established"));
+    pair.pass(5_000);
+    assertThat(route.get()).isEqualTo(RouteClass.DRAIN);
+
+    pair.a.check(true, ONE, TWO);
+    pair.a.rechecked();
+    pair.pass(4_000);
+    assertThat(route.get()).isEqualTo(RouteClass.UP);
   }
 
   @Test

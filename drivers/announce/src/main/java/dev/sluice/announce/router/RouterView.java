@@ -80,6 +80,11 @@ public record RouterView(boolean answers, List<Session> sessions, List<Trouble> 
             .max(Comparator.comparingInt(Prefix::length));
   }
 
+  /** Whether there are sessions, and none is established. */
+  public boolean areAllDown() {
+    return !sessions.isEmpty() && sessions.stream().noneMatch(Session::established);
+  }
+
   /** Whether no router hears of an address, and not just because it is new. */
   public boolean keepsBack(InetAddress address) {
     return !troubles.isEmpty() && exporting(address).isEmpty();
