@@ -49,7 +49,10 @@ public record DirectorSummary(
 
   public DirectorSummary {
     routers = List.copyOf(routers);
-    announced = Collections.unmodifiableSet(new LinkedHashSet<>(announced));
+    announced =
+        announced.size() <= 1
+            ? Set.copyOf(announced)
+            : Collections.unmodifiableSet(new LinkedHashSet<>(announced));
     tables = tables == null ? null : List.copyOf(tables);
   }
 

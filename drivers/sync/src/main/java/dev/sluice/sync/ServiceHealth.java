@@ -19,8 +19,12 @@ import java.util.Set;
 public record ServiceHealth(
     Set<InetAddress> unforwarded, long question, Set<Long> answers, List<Service> services) {
   public ServiceHealth {
-    unforwarded = Collections.unmodifiableSet(new LinkedHashSet<>(unforwarded));
-    answers = Collections.unmodifiableSet(new LinkedHashSet<>(answers));
+    unforwarded =
+        unforwarded.isEmpty()
+            ? Set.of()
+            : Collections.unmodifiableSet(new LinkedHashSet<>(unforwarded));
+    answers =
+        answers.isEmpty() ? Set.of() : Collections.unmodifiableSet(new LinkedHashSet<>(answers));
     services = answers.isEmpty() ? List.of() : List.copyOf(services);
   }
 

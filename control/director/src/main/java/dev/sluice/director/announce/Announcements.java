@@ -105,12 +105,13 @@ public final class Announcements {
 
   /** The addresses that do not have their own class yet, and that no operator keeps from it. */
   public List<InetAddress> pending() {
-    return all.isEmpty() || drains.reason() != null
-        ? List.of()
-        : all.stream()
-            .filter(a -> a.announced() == null || !a.announced().wantsClients())
-            .map(Announcement::address)
-            .toList();
+    List<InetAddress> pending = new ArrayList<>();
+    for (Announcement one : all) {
+      if ((one.announced() == null || !one.announced().wantsClients()) && drains.reason() == null) {
+        pending.add(one.address());
+      }
+    }
+    return pending;
   }
 
   /** Judges all addresses, if something has changed. */

@@ -83,7 +83,12 @@ public final class Peers {
 
   /** Whether there are peers and none is reached, as when this director is cut off. */
   public boolean areAllApart() {
-    return !all.isEmpty() && all.stream().allMatch(peer -> peer.taking().stage() == Stage.APART);
+    for (Peer peer : all) {
+      if (peer.taking().stage() != Stage.APART) {
+        return false;
+      }
+    }
+    return !all.isEmpty();
   }
 
   /** Whether a peer says that addresses change hands. */

@@ -35,15 +35,15 @@ public record OwnStanding(
    * not.
    */
   public @Nullable Instant drainedSince() {
-    if (drains.directorSince() != null
-        || instances.all().stream().anyMatch(i -> i.standsBackSince() == null)) {
-      return drains.directorSince();
+    Instant last = null;
+    for (VrrpStatus.Instance instance : instances.all()) {
+      Instant since = instance.standsBackSince();
+      if (since == null) {
+        return drains.directorSince();
+      }
+      last = last == null || since.isAfter(last) ? since : last;
     }
-    return instances.all().stream()
-        .map(VrrpStatus.Instance::standsBackSince)
-        .filter(Objects::nonNull)
-        .max(Instant::compareTo)
-        .orElse(null);
+    return drains.directorSince() == null ? last : drains.directorSince();
   }
 
   /** That no director is left, if so. */

@@ -122,7 +122,8 @@ public final class QuorumTracking {
   public void reconcile(Moment now) {
     Map<InetAddress, Quorums> reports = reports();
     if (!peers.runs()
-        || (tracked.isEmpty() && reports.values().stream().noneMatch(Quorums::tracks))) {
+        || (tracked.isEmpty()
+            && (reports.isEmpty() || reports.values().stream().noneMatch(Quorums::tracks)))) {
       version = -1;
       concerns.clear();
       bars = Map.of();

@@ -58,6 +58,10 @@ public final class AutomaticReturn {
     refusal = null;
   }
 
+  boolean isPending() {
+    return instances != null;
+  }
+
   boolean isDue(Moment time) {
     if (instances == null || time.nanos() < dueAt || !now.instances().isCurrent()) {
       return false;

@@ -72,10 +72,10 @@ final class Claims {
   }
 
   private void followMasters() {
-    List<List<Router>> routers =
-        now.peers().all().stream()
-            .map(peer -> peer.summary() == null ? List.<Router>of() : peer.summary().routers())
-            .toList();
+    List<List<Router>> routers = new ArrayList<>();
+    for (Peer peer : now.peers().all()) {
+      routers.add(peer.summary() == null ? List.of() : peer.summary().routers());
+    }
     if (instances.equals(now.instances().all()) && reported.equals(routers)) {
       return;
     }

@@ -109,6 +109,9 @@ public final class Fitness {
 
   /** A silent peer may only be restarting. If it is dead, the route of last resort serves. */
   private List<Claim> withSilentPeers(List<Claim> found, Moment time) {
+    if (losses.isEmpty()) {
+      return found;
+    }
     Set<Claim> all = new LinkedHashSet<>(found);
     for (Claim claim : losses.keySet()) {
       if (claim instanceof Claim.Announcement

@@ -121,7 +121,11 @@ record Group(List<Instance> members) {
 
   /** How often its members have become MASTER. */
   long terms() {
-    return members.stream().mapToLong(Instance::terms).sum();
+    long sum = 0;
+    for (Instance member : members) {
+      sum += member.terms();
+    }
+    return sum;
   }
 
   boolean standsBack() {

@@ -131,7 +131,7 @@ public final class Handover {
   }
 
   private @Nullable Stage begin(Moment time) {
-    if (queue.isEmpty() && !isOffering() && afterRestart.isDue(time)) {
+    if (queue.isEmpty() && afterRestart.isPending() && !isOffering() && afterRestart.isDue(time)) {
       queue.add(afterRestart.order(time));
     }
     boolean due = giveWay.isDue(time) || !queue.isEmpty();

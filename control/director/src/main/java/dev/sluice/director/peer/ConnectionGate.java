@@ -16,11 +16,14 @@ public final class ConnectionGate {
    * everything. A peer that does not answer then may be dead.
    */
   public static boolean awaits(List<Peer> peers) {
-    boolean known =
-        peers.isEmpty()
-            || (peers.stream().anyMatch(p -> p.taking().stage() == Stage.IN_STEP)
-                && peers.stream().allMatch(ConnectionGate::isSettled));
-    return !known;
+    boolean inStep = peers.isEmpty();
+    for (Peer peer : peers) {
+      if (!isSettled(peer)) {
+        return true;
+      }
+      inStep |= peer.taking().stage() == Stage.IN_STEP;
+    }
+    return !inStep;
   }
 
   private static boolean isSettled(Peer peer) {

@@ -69,6 +69,9 @@ public record SufficientTables(Set<InetAddress> addresses) {
    * is away: it may come back with another one.
    */
   public static Set<VirtualServer.Key> everywhere(List<TableDigest> ours, List<Peer> peers) {
+    if (ours.isEmpty()) {
+      return Set.of();
+    }
     Map<String, TableDigest> left = new HashMap<>();
     ours.stream().filter(d -> d.told().sufficient()).forEach(d -> left.put(d.told().service(), d));
     for (Peer peer : peers) {

@@ -302,6 +302,9 @@ public final class Readiness {
   }
 
   private Map<InetAddress, String> barred() {
+    if (unforwarded().isEmpty()) {
+      return Map.of();
+    }
     Set<InetAddress> shared =
         reports().isEmpty() ? uncomparedGateways().keySet() : obstructedEverywhere();
     if (shared.isEmpty()) {

@@ -212,7 +212,7 @@ public final class Waits {
 
   /** Whether a hold that has not expired counts for something. */
   public boolean holdsBack(Purpose purpose) {
-    return active.stream().anyMatch(hold -> hold.counts(purpose));
+    return !active.isEmpty() && active.stream().anyMatch(hold -> hold.counts(purpose));
   }
 
   /**

@@ -157,10 +157,13 @@ final class MemoryConnections implements ConnectionStore {
   @Override
   public List<SharedConnection> halfOpen() {
     long now = clock.getAsLong();
-    return table.all().stream()
-        .filter(entry -> entry.isHalfOpen() && now - entry.seen <= HALF_OPEN_NANOS)
-        .map(this::shared)
-        .toList();
+    List<SharedConnection> found = new ArrayList<>();
+    for (Entry entry : table.all()) {
+      if (entry.isHalfOpen() && now - entry.seen <= HALF_OPEN_NANOS) {
+        found.add(shared(entry));
+      }
+    }
+    return found;
   }
 
   private SharedConnection shared(Entry entry) {

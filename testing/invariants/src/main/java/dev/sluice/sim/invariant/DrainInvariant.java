@@ -97,8 +97,8 @@ final class DrainInvariant implements Watcher {
       if (via != null
           && server != null
           && connection.service().equals(service)
-          && !mayBeIdle(connection)
           && isEmpty(machine, server)
+          && !mayBeIdle(connection)
           && mustKnow(machine, via, connection)) {
         throw new Violation(
             Invariant.DRAINS,
