@@ -56,18 +56,11 @@ public record ServiceHealth(
    * @param busy it has established connections
    * @param presumed it is up only because its first checks have no verdict yet
    * @param scheduled it is alive and gets new clients; false from a version that does not say
-   * @param unchecked no check of it runs there; likewise
    */
-  public record Server(
-      RealKey key,
-      boolean up,
-      boolean busy,
-      boolean presumed,
-      boolean scheduled,
-      boolean unchecked) {
-    /** Of a version that says neither. */
+  public record Server(RealKey key, boolean up, boolean busy, boolean presumed, boolean scheduled) {
+    /** Of a version that does not say which ones are scheduled. */
     public Server(RealKey key, boolean up, boolean busy, boolean presumed) {
-      this(key, up, busy, presumed, false, false);
+      this(key, up, busy, presumed, false);
     }
 
     /** One whose state is known. */

@@ -147,16 +147,10 @@ public final class ServiceSurvey {
     boolean unknown = pool != null && addresses.suspendsChecks(pool.config());
     Map<RealKey, Boolean> up = new LinkedHashMap<>();
     Set<RealKey> presumed = new HashSet<>();
-    Set<RealKey> checked = new HashSet<>();
     Set<RealKey> scheduled = new HashSet<>();
     if (pool != null) {
       ServiceGroups groups = catalog.plan().groups();
       if (!unknown) {
-        pool.config().realServers().stream()
-            .filter(real -> !real.checkers().isEmpty())
-            .forEach(real ->
-                checked.add(
-                    groups.place(pool.key(), key, new RealKey(real.address(), real.port()))));
         pool.presumed().forEach(server -> presumed.add(groups.place(pool.key(), key, server)));
       }
       pool.configured().forEach(r -> up.put(groups.place(pool.key(), key, r.key()), unknown));
@@ -196,8 +190,7 @@ public final class ServiceSurvey {
                     e.getValue(),
                     busy.contains(e.getKey()),
                     presumed.contains(e.getKey()),
-                    scheduled.contains(e.getKey()),
-                    !checked.contains(e.getKey())))
+                    scheduled.contains(e.getKey())))
             .toList(),
         plane.lacksDefaultRoute(key));
   }

@@ -21,11 +21,11 @@ final class ServiceComparison {
 
   /** What the successor must have. Another site may have servers of its own. */
   enum Depth {
-    /** Each service, with its quorum. */
+    /** Each service, with its quorum and a check result for the servers that it would use. */
     SERVICES,
     /** Also the servers that have connections. */
     CONNECTIONS,
-    /** Also those that get new clients, and no other one that it cannot vouch for. */
+    /** Also those that get new clients, and no other one. */
     SERVERS
   }
 
@@ -73,10 +73,7 @@ final class ServiceComparison {
         && living.stream().anyMatch(Server::scheduled)) {
       return "has no working default route for the replies of " + names.label(here.key());
     }
-    if (depth == Depth.SERVICES) {
-      return null;
-    }
-    String servers = lacking(busy, there, place, names);
+    String servers = depth == Depth.SERVICES ? null : lacking(busy, there, place, names);
     if (servers != null) {
       return "would break connections of " + names.label(here.key()) + ": " + servers;
     }
@@ -86,9 +83,9 @@ final class ServiceComparison {
           + names.label(here.key())
           + " to "
           + some(unknown, ", ")
-          + ", which it does not check and the other director does not have";
+          + ", which the other director does not have";
     }
-    List<String> unchecked = unchecked(here, there, same, names);
+    List<String> unchecked = unchecked(here, there, depth != Depth.SERVICES, names);
     return unchecked.isEmpty()
         ? null
         : "has no check result yet for " + some(unchecked, ", ") + " of " + names.label(here.key());
@@ -98,23 +95,24 @@ final class ServiceComparison {
     Set<ServiceTable.RealKey> known =
         here.servers().stream().map(Server::key).collect(Collectors.toSet());
     return there.servers().stream()
-        .filter(s -> s.scheduled() && s.unchecked() && !known.contains(s.key()))
+        .filter(s -> s.scheduled() && !known.contains(s.key()))
         .map(s -> names.label(here.key(), s.key()))
         .toList();
   }
 
   /**
    * The servers that clients would depend on, and that the successor only presumes to be up, as
-   * after a start or a reload: those with connections, or all if none has passed its checks there.
+   * after a start or a reload: each one that it would schedule, unless the leaving director
+   * presumes it, too.
    *
-   * @param same also each one that it would schedule, unless the leaving director presumes it, too
+   * @param inherits also those with connections, or all if none has passed its checks there
    */
   private static List<String> unchecked(
-      Service here, Service there, boolean same, NameLookup names) {
+      Service here, Service there, boolean inherits, NameLookup names) {
     boolean all = isProven(here) && !isProven(there);
     Set<ServiceTable.RealKey> needed =
         here.servers().stream()
-            .filter(server -> server.up() && (all || server.busy()))
+            .filter(server -> inherits && server.up() && (all || server.busy()))
             .map(Server::key)
             .collect(Collectors.toSet());
     Set<ServiceTable.RealKey> presumed =
@@ -124,13 +122,17 @@ final class ServiceComparison {
             .collect(Collectors.toSet());
     return there.servers().stream()
         .filter(Server::presumed)
-        .filter(
-            s -> needed.contains(s.key()) || (same && s.scheduled() && !presumed.contains(s.key())))
+        .filter(s ->
+            needed.contains(s.key())
+                || (here.quorum() && s.scheduled() && !presumed.contains(s.key())))
         .map(server -> names.label(here.key(), server.key()))
         .toList();
   }
 
-  /** Whether a server with clients is down at the successor; one that it lacks does not count. */
+  /**
+   * Whether a server with clients is down or untried at the successor; one that it lacks does not
+   * count.
+   */
   static boolean usesDown(Service here, @Nullable Service there) {
     Set<ServiceTable.RealKey> used =
         here.servers().stream()
@@ -138,7 +140,8 @@ final class ServiceComparison {
             .map(Server::key)
             .collect(Collectors.toSet());
     return there != null
-        && there.servers().stream().anyMatch(server -> !server.up() && used.contains(server.key()));
+        && there.servers().stream()
+            .anyMatch(server -> (!server.up() || server.presumed()) && used.contains(server.key()));
   }
 
   /** Whether the successor would schedule a server that is down here, before a check of its own. */

@@ -30,26 +30,26 @@ class ServiceComparisonTest {
         Blocks.noNames());
   }
 
-  private static Server scheduled(Server server, boolean presumed, boolean unchecked) {
-    return new Server(server.key(), true, false, presumed, true, unchecked);
+  private static Server scheduled(Server server, boolean presumed) {
+    return new Server(server.key(), true, false, presumed, true);
   }
 
   @Test
   void aServerThatGetsClientsCountsWhileItIsIdle() {
-    assertThat(losses(web(true, scheduled(IDLE, false, false), SPARE), web(true, SPARE)))
+    assertThat(losses(web(true, scheduled(IDLE, false), SPARE), web(true, SPARE)))
         .singleElement()
         .asString()
         .endsWith("192.0.2.21:80 is missing there");
   }
 
   @Test
-  void aServerThatOnlyTheSuccessorUsesMustHavePassedACheck() {
-    Service presuming = web(true, scheduled(IDLE, true, false), SPARE);
-    assertThat(losses(web(true, SPARE), web(true, scheduled(IDLE, false, false), SPARE))).isEmpty();
-    assertThat(losses(web(true, SPARE), web(true, scheduled(IDLE, false, true), SPARE)))
+  void aServerThatOnlyTheSuccessorUsesMustBeKnownAndChecked() {
+    Service presuming = web(true, scheduled(IDLE, true), SPARE);
+    assertThat(losses(web(true, DOWN, SPARE), web(true, scheduled(IDLE, false), SPARE))).isEmpty();
+    assertThat(losses(web(true, SPARE), web(true, scheduled(IDLE, false), SPARE)))
         .singleElement()
         .asString()
-        .contains("to 192.0.2.21:80, which it does not check");
+        .contains("to 192.0.2.21:80, which the other director does not have");
     assertThat(losses(web(true, DOWN, SPARE), presuming))
         .singleElement()
         .asString()

@@ -149,7 +149,6 @@ final class FrameFormat {
   static final int BUSY = 2;
   static final int PRESUMED = 4;
   static final int SCHEDULED = 8;
-  static final int UNCHECKED = 16;
 
   /**
    * A part of the body of the next frame of the five types below, which releases without {@code

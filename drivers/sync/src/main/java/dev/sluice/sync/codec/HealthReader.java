@@ -117,8 +117,7 @@ final class HealthReader {
                 (state & FrameFormat.UP) != 0,
                 (state & FrameFormat.BUSY) != 0,
                 (state & FrameFormat.PRESUMED) != 0,
-                (state & FrameFormat.SCHEDULED) != 0,
-                (state & FrameFormat.UNCHECKED) != 0));
+                (state & FrameFormat.SCHEDULED) != 0));
       }
     }
   }

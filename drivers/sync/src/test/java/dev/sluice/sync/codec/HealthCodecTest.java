@@ -75,7 +75,6 @@ class HealthCodecTest {
               random.nextBoolean(),
               random.nextBoolean(),
               random.nextBoolean(),
-              random.nextBoolean(),
               random.nextBoolean()));
     }
     VirtualServer.Key key =

@@ -142,9 +142,16 @@ final class RecoveryInvariant implements Watcher {
   }
 
   /** Whether a director rightly leaves the clients to another one. */
-  private boolean lacksPartOf(Machine machine, Machine other) {
+  private boolean mustLeaveTo(Machine machine, Machine other) {
     return world.layout().has(Option.CONNECTION_SYNC)
-        && !served(machine).containsAll(served(other));
+        && (!served(machine).containsAll(served(other))
+            || !written(other).containsAll(written(machine)));
+  }
+
+  private static List<InetAddress> written(Machine machine) {
+    return machine.setup().configuration().virtualServers().getFirst().realServers().stream()
+        .map(RealServer::address)
+        .toList();
   }
 
   /** The servers of each service in its file that a director reaches. */
@@ -177,7 +184,7 @@ final class RecoveryInvariant implements Watcher {
           && !world.layout().has(Layout.Option.NOPREEMPT)
           && !(state.standsBack() && mayBeDrained())
           && canServe(other)
-          && !lacksPartOf(other, master)) {
+          && !mustLeaveTo(other, master)) {
         return "stays with " + master + ", although " + other + " has the higher priority";
       }
     }
