@@ -255,7 +255,7 @@ public final class ServerDrains {
         server.traffic.on(
             sample(pool, id, read), server.serves, server.admin() != null, idle, now.nanos());
       }
-      server.servedBy(pool != null && serves(id.service()), peerUse.serving(id).keySet());
+      server.servedBy(pool != null && serves(id.service()), peerUse.serving(id).keySet(), now);
       server.unforwarded = pool == null ? null : unforwarded(id.service());
       server.judge(
           states.computeIfAbsent(id.service(), this::states).get(id.server()),
@@ -264,7 +264,7 @@ public final class ServerDrains {
               || catalog.isLooping(id.service(), id.server()),
           !plane.refusal().isEmpty());
       Row row = server.row(drained.contains(id) || leases.containsKey(id));
-      server.counted(ClusterCount.of(row, peerUse, server.stranded));
+      server.counted(ClusterCount.of(row, peerUse, server.stranded), now);
       rows.add(row);
     }
     counters = null;

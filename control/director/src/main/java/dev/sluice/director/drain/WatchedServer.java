@@ -9,6 +9,7 @@ import dev.sluice.sync.ServerUse.Admission;
 import dev.sluice.sync.ServerUse.Row;
 import dev.sluice.sync.ServerUse.ServerId;
 import dev.sluice.sync.ServerUse.Traffic;
+import dev.sluice.sync.machine.Timing;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ final class WatchedServer {
 
   /** The address left while it had connections. */
   boolean stranded;
+
+  /** Until then, the peers' reports may be from before that. */
+  private long reportsOutdatedUntil = Long.MIN_VALUE;
 
   /** Why this director cannot forward its service; null: it can. */
   @Nullable String unforwarded;
@@ -67,9 +71,12 @@ final class WatchedServer {
   /**
    * Takes the directors that serve its service. Their silence so far says nothing after a change.
    */
-  void servedBy(boolean here, Set<String> peers) {
+  void servedBy(boolean here, Set<String> peers, Moment now) {
     if (here != serves || !peers.equals(servingPeers)) {
       stranded = !here && (stranded || (serves && traffic.traffic() == Traffic.ACTIVE));
+      if (serves && stranded) {
+        reportsOutdatedUntil = now.nanos() + Timing.SILENCE;
+      }
       traffic.restart();
     }
     serves = here;
@@ -145,7 +152,13 @@ final class WatchedServer {
   }
 
   /** Takes the cluster's count. A drained server that was empty is so while nobody can tell. */
-  void counted(ClusterCount next) {
+  void counted(ClusterCount next, Moment now) {
+    if (next.empty()
+        && !isEnded()
+        && traffic.connections() > 0
+        && now.nanos() < reportsOutdatedUntil) {
+      return;
+    }
     if (!(count.empty() && admin() != null && next.unknown() != null && next.connections() == 0)) {
       count = next;
     }
