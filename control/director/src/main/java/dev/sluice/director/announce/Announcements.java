@@ -114,6 +114,11 @@ public final class Announcements {
     return pending;
   }
 
+  /** Whether an address has a route, of whatever class. */
+  public boolean hasRoute(InetAddress address) {
+    return all.stream().anyMatch(a -> a.address().equals(address) && a.announced() != null);
+  }
+
   /** Judges all addresses, if something has changed. */
   public void reconcile(Moment now) {
     if (now.nanos() >= joiningUntil) {

@@ -235,8 +235,12 @@ public final class Fitness {
   private @Nullable Condition condition(Claim claim, Moment time) {
     String loss = losses.get(claim);
     if (loss != null) {
-      // Then the route is there as a last resort, should the peer die.
-      boolean lasts = hasLasted(claim.subject(), time);
+      // Then the route is there as a last resort, should the peer die. To wait would not stop the
+      // hold_up of a route that is there already.
+      boolean lasts =
+          hasLasted(claim.subject(), time)
+              || (claim instanceof Claim.Announcement a
+                  && now.announcements().hasRoute(a.address()));
       return new Condition(
           "fitness",
           lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,

@@ -139,6 +139,10 @@ public final class Handover {
       return null;
     }
     ordered = queue.poll();
+    return inquire(time);
+  }
+
+  private Stage inquire(Moment time) {
     now.survey().begin();
     questions = questions == -1 ? 1 : questions + 1;
     return new Judging(questions, time.nanos() + PEER_NANOS);
@@ -221,7 +225,11 @@ public final class Handover {
         tables.areShared(plan.comesBack() ? Peer::taking : Peer::giving, flushing.since());
     // VRRP is told by name, and a reload that it has not answered yet may have changed the names.
     boolean ready = sent && now.instances().isCurrent() && time.nanos() >= followedAt;
-    return ready || time.nanos() >= flushing.deadline() ? moveInstances(plan, time) : flushing;
+    if (!ready && time.nanos() < flushing.deadline()) {
+      return flushing;
+    }
+    // Nobody has tested the successor of an instance that was elected meanwhile.
+    return plan.hasElected(now.instances().all()) ? inquire(time) : moveInstances(plan, time);
   }
 
   private Stage moveInstances(Plan plan, Moment time) {
@@ -288,12 +296,7 @@ public final class Handover {
         && !Collections.disjoint(now.unconfirmed(plan), now.heard())) {
       return confirming;
     }
-    boolean drainsUs =
-        switch (plan.drain()) {
-          case Plan.NoDrain _ -> false;
-          case Plan.OfDirector _ -> true;
-          case Plan.OfSite(String name) -> name.equals(now.drains().siteName());
-        };
+    boolean drainsUs = plan.drainsDirectorOf(now.drains().siteName());
     return drainsUs && !plan.comesBack() && waits() && now.announcements().reports() != null
         ? new Emptying(plan, confirming.moves(), -1, 0, false, time.nanos())
         : finish(plan, confirming.moves(), time);

@@ -163,6 +163,18 @@ final class Inquiry {
     return compare(serving, null, Set.of(address), Depth.SERVICES);
   }
 
+  /** The same after {@code undrain site}. One without plane or quorum stays away by itself. */
+  List<String> lossesOnUndrain(
+      @Nullable Peer serving, @Nullable Peer returning, InetAddress address) {
+    ServiceIndex there = services(returning);
+    List<Service> its = there == null ? List.of() : there.of(Set.of(address), finder);
+    boolean joins =
+        its.stream().allMatch(Service::forwarded) && its.stream().anyMatch(Service::quorum);
+    return joins && !servesMore(serving, returning, Set.of(address))
+        ? compare(serving, returning, Set.of(address), Depth.SERVICES).losses()
+        : List.of();
+  }
+
   /** The services that work at a peer, and that this director cannot forward. */
   Findings compareForwarding(Peer serving, Set<InetAddress> addresses) {
     ServiceIndex theirs = services(serving);

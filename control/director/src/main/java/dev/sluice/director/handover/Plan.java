@@ -68,6 +68,19 @@ record Plan(
         direction, preparation, List.of(group), List.of(group), new NoDrain(), fate, List.of());
   }
 
+  /** Whether its drain concerns this director, which is in that site. */
+  boolean drainsDirectorOf(@Nullable String site) {
+    return switch (drain) {
+      case NoDrain _ -> false;
+      case OfDirector _ -> true;
+      case OfSite(String name) -> name.equals(site);
+    };
+  }
+
+  boolean hasElected(List<Instance> now) {
+    return withElected(Group.byRouterId(now)).reported.size() > reported.size();
+  }
+
   /**
    * With the groups that were elected after the order was judged, and so have to hand over, too.
    */

@@ -125,6 +125,10 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
       return new Verdict.Wait(refused(obstacle));
     }
     SiteMove move = move();
+    String unfit = unasked ? null : unfitOnReturn(move);
+    if (unfit != null) {
+      return new Verdict.Wait(refused(unfit));
+    }
     Inquiry.Findings found = compareReturn(move);
     String fate =
         ConnectionFate.join(
@@ -135,6 +139,24 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
             ? end(new DirectorAnswer("possible", List.of(), null, fate))
             : go(Direction.COME_BACK, now.forReturn(unasked), fate, List.of());
     return verdict.waitingIf(!found.isComplete());
+  }
+
+  /** Why a director of the site would fail new clients; null: none would. */
+  private @Nullable String unfitOnReturn(SiteMove move) {
+    List<String> losses = new ArrayList<>();
+    for (SiteMove.Director returning : move.leaving()) {
+      Peer peer = peer(returning);
+      if (peer == null ? now.drains().directorSince() != null : DirectorRules.isDrained(peer)) {
+        continue;
+      }
+      for (SiteMove.Director serving : move.staying()) {
+        serving
+            .announced()
+            .forEach(
+                address -> losses.addAll(inquiry.lossesOnUndrain(peer(serving), peer, address)));
+      }
+    }
+    return new Inquiry.Findings(losses.stream().distinct().toList(), List.of()).refusal();
   }
 
   /** Compares each director that has the site's clients with each one that gets them back. */

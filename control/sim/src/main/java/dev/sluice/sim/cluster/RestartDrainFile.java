@@ -48,7 +48,7 @@ public final class RestartDrainFile {
     daemon.director.order(
         ORDER,
         outcome -> {
-          if (!isCarriedOut(ORDER, outcome)) {
+          if (!(outcome instanceof Order.Failed) && !isCarriedOut(ORDER, outcome)) {
             remove();
           }
           answer.accept(outcome);

@@ -80,6 +80,37 @@ class FitnessTest {
   }
 
   @Test
+  void anOldFileDoesNotBringARetiredServerBack() {
+    String retired =
+        OLD.replace("protocol TCP", "protocol TCP\nreal_server 10.98.0.13 80 {\nTCP_CHECK {\n}\n}");
+    ScriptedPair pair = returning(retired + web(150, ""), OLD + web(100, ""));
+    pair.stays("b keeps the address", 40, () -> !pair.a.holds(WEB));
+
+    pair.a.reload(setup(OLD + web(150, "")));
+
+    pair.await("a to preempt", () -> pair.a.holds(WEB));
+  }
+
+  @Test
+  void aDifferenceThatBeginsDuringHoldUpKeepsTheRouteLow() {
+    String file = NAT + "announce {\nhold_up 4\nvirtual_ipaddress {\n10.98.0.100\n}\n}\n";
+    var pair = new ScriptedPair(1, file, file).start();
+    pair.await(
+        "both to announce",
+        () ->
+            pair.a.announced().get(WEB) == RouteClass.UP
+                && pair.b.announced().get(WEB) == RouteClass.UP);
+    pair.a.routes(false);
+    pair.await("a to step back", () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
+    pair.a.routes(true);
+    pair.pass(2);
+
+    pair.b.reload(setup(file + SERVICE.replace(" 80 ", " 443 ")));
+
+    pair.stays("a attracts nobody", 20, () -> pair.a.announced().get(WEB) == RouteClass.DRAIN);
+  }
+
+  @Test
   void aDeadMasterIsReplacedWithoutDelay() {
     ScriptedPair pair = withOldFile("");
     pair.b.powerOff();

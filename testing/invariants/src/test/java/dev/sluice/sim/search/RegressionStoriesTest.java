@@ -242,6 +242,43 @@ class RegressionStoriesTest {
   }
 
   @Test
+  void aReturningSiteChecksEachServerThatItsClientsWouldNeed() {
+    for (int server : List.of(0, 1)) {
+      var _ =
+          Stories.assertHolds(
+              Story.of(
+                  1,
+                  Layout.of(Layout.Kind.SITES, 2, CONNECTION_SYNC),
+                  Fault.of(Kind.POWER_CUT, A, 8, 17),
+                  Fault.of(Kind.BLIND, A, server, 10, 25)));
+    }
+  }
+
+  @Test
+  void aSiteThatLacksAServiceIsNotUndrained() {
+    Story story =
+        Story.of(
+            1,
+            Layout.of(Layout.Kind.SITES, 2, CONNECTION_SYNC),
+            Fault.of(Kind.DRAIN_SITE, A, 10, 25),
+            Fault.of(Kind.SERVICE_ADDED, B, 15, 35));
+
+    assertThat(Stories.told(story))
+        .anyMatch(line -> line.contains("a answers: refused: this director has no service"));
+  }
+
+  /** These races need the delays of their seeds. */
+  @Test
+  void aMasterThatYieldsDoesNotCallItsBusyServerDrained() {
+    var _ = Stories.told(RandomStories.of(10_028_605));
+  }
+
+  @Test
+  void aDirectorThatIsElectedDuringItsDrainTestsItsSuccessor() {
+    var _ = Stories.told(RandomStories.of(10_041_906));
+  }
+
+  @Test
   void aSwitchoverChecksEachBackupThatMayTakeOver() {
     Story story =
         Story.of(
