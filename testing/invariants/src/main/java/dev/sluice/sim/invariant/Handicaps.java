@@ -113,6 +113,18 @@ final class Handicaps {
             fault -> fault.failsChecks(server, fault.director()) && !fault.failsChecks(server, -1));
   }
 
+  /** Whether a director may go by the verdict of a peer that alone does not reach a server. */
+  boolean followsBlindPeer(int director, int server) {
+    long now = world.now();
+    return story.any(
+        now - 2 * windows.rise,
+        now,
+        fault ->
+            fault.kind() == Fault.Kind.BLIND
+                && fault.hides(server, fault.director())
+                && followsVerdicts(director, fault.director()));
+  }
+
   /** Whether a director may go by a peer's verdicts: they have met again, and checks take time. */
   boolean followsVerdicts(int director, int peer) {
     long now = world.now();

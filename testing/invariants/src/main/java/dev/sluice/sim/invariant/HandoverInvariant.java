@@ -82,16 +82,16 @@ final class HandoverInvariant implements Watcher {
     // A drain never blocks the takeover of an address that nobody serves.
     if (drain != null
         && drain.at > firstServed
+        && !story.any(0, world.now() + Fault.HANDOVER_NANOS, Fault::isUpgrade)
         && !story.any(
             0,
             world.now(),
             fault ->
-                fault.isUpgrade()
-                    || !(fault.kind() == Kind.DRAIN
-                        || fault.kind() == Kind.RELOAD
-                        || (fault.from() > drain.answeredAt
-                            && (fault.is(Kind.KILL, by.index())
-                                || fault.is(Kind.STOP, by.index())))))) {
+                !(fault.kind() == Kind.DRAIN
+                    || fault.kind() == Kind.RELOAD
+                    || (fault.from() > drain.answeredAt
+                        && (fault.is(Kind.KILL, by.index())
+                            || fault.is(Kind.STOP, by.index())))))) {
       throw new Violation(Invariant.HANDOVER, by + " is drained, and gets " + connection);
     }
   }
@@ -121,11 +121,16 @@ final class HandoverInvariant implements Watcher {
     if (story.throughout(known, world.now(), fault -> fault.is(Kind.HOOKS_REFUSED, successor))) {
       throw violation(from, to, connection, "cannot forward");
     }
+    // Another site gives a UDP flow to a server of its own.
+    if (connection.isUdp()
+        && !story.layout().siteOf(from.index()).equals(story.layout().siteOf(successor))) {
+      return;
+    }
     if (story.throughout(
         known,
         world.now(),
         fault ->
-            fault.hides(server, successor)
+            (fault.hides(server, successor) && !story.layout().has(Layout.Option.HA_SUSPEND))
                 || (fault.is(Kind.SERVER_REMOVED, successor)
                     && fault.detail() == server
                     && !isConfigured(to, address)))) {

@@ -119,6 +119,12 @@ final class Placement implements Watcher {
     return serves(machine, address) && arrival(machine, address).at < since;
   }
 
+  /** Directors that begin to announce together learn of each other too late to compare. */
+  private boolean wasKnownToServe(int director, InetAddress address, long at) {
+    return layout.usesVrrp()
+        || arrival(world.machines().get(director), address).at < at - Contact.SCAN - windows.margin;
+  }
+
   private Arrival arrival(Machine machine, InetAddress address) {
     return arrivals.getOrDefault(
         new Seat(machine.index(), address), new Arrival(0, false, List.of()));
@@ -147,7 +153,9 @@ final class Placement implements Watcher {
             .anyMatch(other ->
                 better.test(other)
                     && handicaps.isFit(other, arrival.at, world.now())
-                    && (alone || handicaps.couldAsk(director, other, arrival.at)));
+                    && (alone
+                        || (handicaps.couldAsk(director, other, arrival.at)
+                            && wasKnownToServe(other, address, arrival.at))));
   }
 
   /**

@@ -140,7 +140,9 @@ final class ReadinessInvariant implements Watcher {
     List<InetAddress> servers = story.layout().servers();
     for (int i = 0; service != null && i < servers.size(); i++) {
       InetAddress server = servers.get(i);
+      // Until its own check has ended, it goes by the master's verdict.
       if (!mayBeDown(i, machine)
+          && !mayBeDown(i, last.master)
           && !isDrained(i, machine)
           && service.reals().stream()
               .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {

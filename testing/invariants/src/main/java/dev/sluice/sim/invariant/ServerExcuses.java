@@ -90,6 +90,10 @@ final class ServerExcuses {
     return !standing.mayBeIn() && !standing.mayBe(Operation.SET);
   }
 
+  private boolean checksAsBackup() {
+    return !layout.has(Option.HA_SUSPEND);
+  }
+
   private boolean hasStarted(int director, long since) {
     return since < Story.STARTED + windows.start
         || !handicaps.of(director, since, fault -> fault.kind().restarts()).isEmpty();
@@ -135,7 +139,7 @@ final class ServerExcuses {
               && !(fault.kind().cutsOff() && mustRecheck)
               && !(fault.kind() == Kind.SERVER_SHUTS_DOWN
                   && isDrained(client, at, address, fault.from(), now));
-      boolean own = removes || fault.kind() == Kind.BLIND;
+      boolean own = removes || (fault.kind() == Kind.BLIND && checksAsBackup());
       if ((removes || fails)
           && fault.overlaps(since, now)
           && !(own
@@ -145,11 +149,29 @@ final class ServerExcuses {
                   fault.from() + (removes ? windows.notice : windows.fall),
                   false,
                   // Another site may have other servers.
-                  other -> !removes || layout.siteOf(other).equals(layout.siteOf(director))))) {
+                  other ->
+                      !(removes || hasWaitedForOtherSite(client, at))
+                          || layout.siteOf(other).equals(layout.siteOf(director))))) {
         return removes ? Excuse.GIVEN_UP : Excuse.SERVER_DOWN;
       }
     }
     return null;
+  }
+
+  /**
+   * A site need not reach the servers of another, so it waits for them only for {@code sync_wait},
+   * and an undrain does not wait.
+   */
+  private boolean hasWaitedForOtherSite(Connection client, Machine at) {
+    long returned =
+        story.lastChange(
+            world.now(),
+            fault ->
+                fault.director() == at.index()
+                    && (fault.kind().restarts() || fault.kind().cutsOff()));
+    return !placement.hasServed(at, client.service().address(), returned + windows.syncWait)
+        || story.any(
+            returned, world.now(), fault -> fault.kind().isOrder() && fault.until() <= world.now());
   }
 
   private boolean mayBeOut(Connection client, int director, int server, long since) {
@@ -199,6 +221,8 @@ final class ServerExcuses {
         hiddenSince =
             Math.max(
                 hiddenSince, story.lastChange(now, fault -> fault.failsChecks(server, director)));
+      } else if (handicaps.followsBlindPeer(director, server) && hasStarted(director, since)) {
+        shared = Objects.requireNonNullElse(shared, Excuse.FIRST_CHECK);
       } else if (!out.isEmpty()) {
         promised++;
       } else {
@@ -220,7 +244,9 @@ final class ServerExcuses {
       return Excuse.FIRST_CHECK;
     }
     if (usable >= quorum
-        || placement.tookKnowingly(at, address, hiddenSince + windows.fall, false, _ -> true)) {
+        || (checksAsBackup()
+            && placement.tookKnowingly(
+                at, address, hiddenSince + windows.fall, false, _ -> true))) {
       return null;
     }
     if (layout.usesVrrp() && !layout.has(Option.TRACK_QUORUM)) {
