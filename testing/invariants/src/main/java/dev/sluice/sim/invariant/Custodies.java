@@ -78,6 +78,9 @@ final class Custodies implements Watcher {
     /** Whether an order with {@code --force} took it away. */
     boolean forced;
 
+    /** Whether one without it did. */
+    boolean planned;
+
     Custody(Connection connection, Machine keeper, long since) {
       this.keeper = keeper;
       this.plane = keeper.plane();
@@ -160,6 +163,7 @@ final class Custodies implements Watcher {
     boolean first = last.until == Time.NEVER;
     last.until = Math.min(last.until, now);
     last.forced |= orders.isForcing();
+    last.planned = orders.planned() != null;
     if (to == null) {
       return;
     }
@@ -349,7 +353,9 @@ final class Custodies implements Watcher {
         story.layout().usesVrrp()
             || hadTime(connection, origin, by)
             || story.any(last.since, now, f -> f.kind().restarts() && f.director() == by.index());
-    return passedOn && hadTime(connection, last, by);
+    return passedOn
+        && hadTime(connection, last, by)
+        && (last.planned || !handicaps.hasJustRehashed(Math.min(last.until, now)));
   }
 
   /**

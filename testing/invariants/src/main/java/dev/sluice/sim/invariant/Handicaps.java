@@ -63,9 +63,15 @@ final class Handicaps {
   }
 
   /** Whether a fault keeps a director from changing its plane's table. */
-  static boolean stalls(Fault fault) {
+  boolean stalls(Fault fault) {
     return switch (fault.kind()) {
       case KILL, FREEZE, SLOW_DIRECTOR, TABLES_REFUSED, PLANE_REFUSED -> true;
+      // The plane of a killed daemon stays during a stop that follows.
+      case STOP ->
+          story.any(
+              fault.from() - windows.start,
+              fault.from() + windows.margin,
+              kill -> kill.is(Fault.Kind.KILL, fault.director()));
       default -> false;
     };
   }
@@ -142,17 +148,8 @@ final class Handicaps {
    */
   boolean mayHashApart(int sender, int receiver, long since) {
     long now = world.now();
-    long changed =
-        story.lastChange(
-            now,
-            fault ->
-                ServerOrders.isOne(fault)
-                    || switch (fault.kind()) {
-                      case SERVER_REMOVED, SERVER_DIES, SERVER_SHUTS_DOWN, BLIND -> true;
-                      default -> false;
-                    });
-    return story.layout().has(Option.SCHEDULE_ICMP)
-        && story.layout().kind() == Layout.Kind.ANNOUNCE
+    long changed = story.lastChange(now, fault -> changesServers(fault) || changesHealth(fault));
+    return skipsConnections()
         && changed > Story.STARTED
         && story.any(
             since,
@@ -161,6 +158,33 @@ final class Handicaps {
                 Contact.stopsSync(fault, sender, receiver)
                     && !isHarmless(fault)
                     && changed > fault.from() - windows.fall);
+  }
+
+  /** Whether such a table has changed so lately that the skipped connections are still unsent. */
+  boolean hasJustRehashed(long at) {
+    // One director tells of its table at its next tick, and the other compares at its own.
+    long since = at - 2 * windows.notice - Contact.SCAN;
+    return skipsConnections()
+        && (story.lastChange(at, Handicaps::changesServers)
+                > Math.max(Story.STARTED, since - story.answerNanos())
+            || story.lastChange(at, Handicaps::changesHealth)
+                > Math.max(Story.STARTED, since - windows.fall));
+  }
+
+  private boolean skipsConnections() {
+    return story.layout().has(Option.SCHEDULE_ICMP)
+        && story.layout().kind() == Layout.Kind.ANNOUNCE;
+  }
+
+  private static boolean changesServers(Fault fault) {
+    return ServerOrders.isOne(fault) || fault.kind() == Fault.Kind.SERVER_REMOVED;
+  }
+
+  private static boolean changesHealth(Fault fault) {
+    return switch (fault.kind()) {
+      case SERVER_DIES, SERVER_SHUTS_DOWN, BLIND -> true;
+      default -> false;
+    };
   }
 
   /** Whether one director could have asked another for its services since its last start. */

@@ -195,7 +195,7 @@ final class Placement implements Watcher {
             .of(
                 from.index(),
                 since,
-                fault -> Handicaps.stalls(fault) && fault.kind() != Kind.TABLES_REFUSED)
+                fault -> handicaps.stalls(fault) && fault.kind() != Kind.TABLES_REFUSED)
             .isEmpty();
   }
 

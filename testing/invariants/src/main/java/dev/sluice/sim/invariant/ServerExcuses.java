@@ -53,7 +53,7 @@ final class ServerExcuses {
     }
     // An order that ends later needs a check that begins later.
     if (isDrained(client, at, address, death.from(), death.from())
-        && handicaps.of(director, death.from() - windows.margin, Handicaps::stalls).isEmpty()
+        && handicaps.of(director, death.from() - windows.margin, handicaps::stalls).isEmpty()
         && !story.any(
             death.from(), now, fault -> fault.kind().restarts() && fault.director() == director)) {
       return null;

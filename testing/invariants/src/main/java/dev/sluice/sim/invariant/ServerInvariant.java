@@ -77,12 +77,12 @@ final class ServerInvariant implements Watcher {
           server,
           "uses %s, which an order takes out");
     }
-    // The plane of a killed daemon stays during a stop that follows.
+    // A daemon that stops reads no file.
     if (handicaps
         .of(
             director,
             now - windows.margin,
-            fault -> Handicaps.stalls(fault) || fault.kind() == Kind.STOP)
+            fault -> handicaps.stalls(fault) || fault.kind() == Kind.STOP)
         .isEmpty()) {
       auditFile(machine, service, used);
     }

@@ -85,9 +85,9 @@ final class Windows {
     failover = masterDown + margin;
     fastFailover = 150 * Time.MILLI + margin;
     giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
-    rise = round + story.answerNanos() + margin;
-    // A director that meets its peers again repeats the try that is under way.
-    fall = rise + retries + timeout;
+    // A director that takes over, or meets its peers again, repeats the try that is under way.
+    rise = round + 2 * story.answerNanos() + margin;
+    fall = round + story.answerNanos() + margin + retries + timeout;
     start = story.physics().planeOpensNanos() + margin;
     join = vrrp ? failover : rise + holdUp + failover;
   }
