@@ -24,6 +24,7 @@ final class Daemon {
 
   private boolean frozen;
   private boolean stopping;
+  private boolean signalled;
 
   Daemon(Machine machine) {
     this.machine = machine;
@@ -52,6 +53,7 @@ final class Daemon {
 
   /** Addresses go first, so that another director takes over at once; the services go last. */
   void stop() {
+    signalled = true;
     director.thread.post(() -> {
       if (!stopping) {
         stopping = true;
@@ -84,6 +86,11 @@ final class Daemon {
     director.settle();
     machine.kernel.removePlane();
     machine.stopped();
+  }
+
+  /** Whether it will stop, also if its thread has not come to that yet. */
+  boolean isSignalled() {
+    return signalled;
   }
 
   boolean isStopping() {

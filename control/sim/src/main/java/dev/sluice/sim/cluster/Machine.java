@@ -84,7 +84,7 @@ public final class Machine {
   /** Starts a daemon; after one that is stopping has ended. */
   public void start() {
     if (daemon != null) {
-      restarts = daemon.isStopping();
+      restarts = daemon.isSignalled();
     } else if (powered) {
       daemon = new Daemon(this);
       daemon.start();

@@ -52,7 +52,8 @@ final class Handicaps {
   private boolean lasts(Fault fault, long begin, long end) {
     long recovery =
         switch (fault.kind()) {
-          case POWER_CUT, KILL, STOP -> windows.start;
+          case POWER_CUT, KILL -> windows.start;
+          case STOP -> windows.start + lateness(fault);
           case FREEZE, SLOW_DIRECTOR, TRACKED_LINK -> windows.margin;
           case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF -> windows.notice;
           case PLANE_REFUSED -> Contact.PLANE_RETRY;
@@ -60,6 +61,18 @@ final class Handicaps {
           default -> -1;
         };
     return recovery >= 0 && fault.overlaps(begin - recovery, end);
+  }
+
+  /** A thread that stalls at the signal delays the stop, and with it the next start. */
+  private long lateness(Fault stop) {
+    long late = 0;
+    for (Fault stall : story.faults()) {
+      if (stall.is(Fault.Kind.SLOW_DIRECTOR, stop.director())
+          && stall.overlaps(stop.from(), stop.from() + windows.margin)) {
+        late = Math.max(late, stall.until() - stop.until());
+      }
+    }
+    return late;
   }
 
   /** Whether a fault keeps a director from changing its plane's table. */

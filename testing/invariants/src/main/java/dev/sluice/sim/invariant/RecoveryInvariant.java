@@ -6,9 +6,11 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
@@ -138,7 +140,19 @@ final class RecoveryInvariant implements Watcher {
   /** The drain of an upgrade ends by itself, unless a fault that stays has the return refused. */
   private boolean mayBeDrained() {
     return world.story().faults().stream()
-        .anyMatch(fault -> fault.kind().isOrder() || fault.until() == Time.NEVER);
+        .anyMatch(fault ->
+            fault.kind().isOrder() || fault.until() == Time.NEVER || renamesDuringUpgrade(fault));
+  }
+
+  /** The next daemon finds the instances that are to return by their names. */
+  private boolean renamesDuringUpgrade(Fault upgrade) {
+    return upgrade.isUpgrade()
+        && world
+                .story()
+                .lastChange(
+                    upgrade.until() + Fault.HANDOVER_NANOS,
+                    fault -> fault.is(Kind.RENAME, upgrade.director()))
+            > Math.max(Story.STARTED, upgrade.from() - Fault.HANDOVER_NANOS - Time.SECOND);
   }
 
   /** Whether a director rightly leaves the clients to another one. */
