@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
@@ -87,6 +88,25 @@ final class Handicaps {
               kill -> kill.is(Fault.Kind.KILL, fault.director()));
       default -> false;
     };
+  }
+
+  /**
+   * Until a dead server is out of a table. After a split, VRRP and sync each have a try repeated.
+   */
+  long fall(int director) {
+    long now = world.now();
+    boolean split =
+        story.any(
+            now - windows.fall - Contact.RECONNECT,
+            now,
+            fault ->
+                world.machines().stream()
+                    .mapToInt(Machine::index)
+                    .anyMatch(peer ->
+                        peer != director
+                            && (fault.dropsAdverts(director, peer)
+                                || fault.dropsAdverts(peer, director))));
+    return windows.fall + (split ? windows.checkTimeout : 0);
   }
 
   /** From when on a plane's table may lack news that takes this long; stalls prolong that. */

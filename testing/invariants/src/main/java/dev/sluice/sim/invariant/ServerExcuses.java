@@ -58,7 +58,7 @@ final class ServerExcuses {
             death.from(), now, fault -> fault.kind().restarts() && fault.director() == director)) {
       return null;
     }
-    long since = handicaps.tableSince(director, windows.fall);
+    long since = handicaps.tableSince(director, handicaps.fall(director));
     if (death.from() > since) {
       return Excuse.CHECKS_PENDING;
     }
@@ -252,10 +252,17 @@ final class ServerExcuses {
     if (layout.usesVrrp() && !layout.has(Option.TRACK_QUORUM)) {
       return Excuse.NO_FAILOVER_CONFIGURED;
     }
+    // A server that a reload brings counts as alive at first, so the quorum is lost anew.
+    long reloaded =
+        story.lastChange(
+            now,
+            fault ->
+                fault.is(Kind.SERVER_REMOVED, director)
+                    || (!layout.usesVrrp() && fault.is(Kind.SERVICE_ADDED, director)));
     return placement.ofUnfit(
         client,
         at,
-        hiddenSince,
+        Math.max(hiddenSince, reloaded),
         windows.fall + (layout.usesVrrp() ? windows.rise + windows.giveWay : 0));
   }
 

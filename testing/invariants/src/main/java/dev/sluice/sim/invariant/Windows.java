@@ -47,6 +47,9 @@ final class Windows {
 
   final long syncWait;
 
+  /** Of one try of a check, without the margin. */
+  final long checkTimeout;
+
   Windows(World world) {
     Story story = world.story();
     long advert = 0;
@@ -81,6 +84,7 @@ final class Windows {
     boolean vrrp = story.layout().usesVrrp();
     margin = Time.SECOND / 4 + 4 * story.physics().queueNanos();
     syncWait = wait;
+    checkTimeout = timeout;
     notice = TICK + margin;
     failover = masterDown + margin;
     fastFailover = 150 * Time.MILLI + margin;
