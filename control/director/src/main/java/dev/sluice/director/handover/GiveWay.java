@@ -43,6 +43,9 @@ final class GiveWay {
   private boolean blamesGateway;
   private boolean untested;
 
+  /** Some groups leave before the backup of another one has answered. */
+  private boolean partial;
+
   GiveWay(Situation now) {
     this.now = now;
     this.split = new HealedSplit(now);
@@ -88,9 +91,9 @@ final class GiveWay {
 
   /** An attempt has ended. */
   void tried(Moment time) {
-    dueAt = time.nanos() + RETRY_NANOS;
+    dueAt = time.nanos() + (partial ? 0 : RETRY_NANOS);
     compareAt = time.nanos() + COMPARE_AGAIN_NANOS;
-    heldUntil = dueAt;
+    heldUntil = time.nanos() + RETRY_NANOS;
   }
 
   /** The plan for all groups that a backup would serve better; null: there is none, or not yet. */
@@ -114,6 +117,11 @@ final class GiveWay {
       }
     }
     now.instances().holdBackAfterGivingWay(held);
+    partial =
+        !groups.isEmpty()
+            && masters()
+                .flatMap(group -> Stream.ofNullable(backup(group)))
+                .anyMatch(peer -> !inquiry.awaitAnswer(peer).isComplete());
     if (untested && areRivalsHeard(inquiry)) {
       split.onTested();
     }

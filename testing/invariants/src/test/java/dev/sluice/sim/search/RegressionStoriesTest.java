@@ -279,6 +279,11 @@ class RegressionStoriesTest {
   }
 
   @Test
+  void aMasterGivesWayToTwoBackupsWithoutAPause() {
+    var _ = Stories.told(RandomStories.of(500_037_774));
+  }
+
+  @Test
   void aSwitchoverChecksEachBackupThatMayTakeOver() {
     Story story =
         Story.of(
