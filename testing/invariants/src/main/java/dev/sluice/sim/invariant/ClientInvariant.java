@@ -33,6 +33,9 @@ final class ClientInvariant implements Watcher {
   /** The clients that retransmit with an excuse. One that gives up would not have without it. */
   private final Map<Connection, Excuse> delayed = new HashMap<>();
 
+  /** Those whose lost packet has replaced their entry, with an excuse. */
+  private final Map<Connection, Excuse> rescheduled = new HashMap<>();
+
   ClientInvariant(
       World world,
       Windows windows,
@@ -61,6 +64,13 @@ final class ClientInvariant implements Watcher {
   @Override
   public void lost(Loss loss) {
     if (!loss.fatal()) {
+      Connection client = loss.connection();
+      Machine at = loss.at();
+      if (at != null
+          && loss.cause() == Cause.NOT_ROUTED
+          && !Objects.equals(loss.server(), client.server())) {
+        rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
+      }
       delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
       return;
     }
@@ -97,7 +107,8 @@ final class ClientInvariant implements Watcher {
       case NOT_FORWARDED -> ofUnforwarded(client, at);
       case NOT_ROUTED -> ofUnable(client, at, fault -> fault.kind() == Kind.FORWARDING_OFF);
       case NO_SERVER -> servers.ofShortage(client, at, 0);
-      case RESET, DROPPED, OTHER_SERVER -> ofBroken(client, at);
+      case RESET, DROPPED -> ofBroken(client, at);
+      case OTHER_SERVER -> either(rescheduled.get(client), () -> ofBroken(client, at));
       case SERVER_UNREACHABLE, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
       case REPLY_LOST -> placement.ofReply(client, at);
