@@ -373,16 +373,16 @@ class AnnounceTest {
     List<Director> both = alike(lab, fabric);
     Director a = both.getFirst();
     Director b = both.getLast();
+    awaitWithholding(lab, fabric, b);
+    long shared = entries(b, 80);
 
     Path gate = lab.folder("gate").resolve("open");
     LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
-    // Those that are to outlast a failed check are younger, and always shared.
-    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 81, 1, 5, gate);
-    lab.await("the younger ones", () -> entries(b, 81) == 5);
-    assertThat(entries(b, 80)).isZero();
+    awaitYoungerOnes(lab, fabric, b, gate);
+    assertThat(entries(b, 80)).isEqualTo(shared);
 
     succeeds(b, "add", "real", "192.0.2.22:80", "--service", VIP + ":80");
-    lab.await("all connections", () -> entries(b, 80) == 40);
+    lab.await("all connections", () -> entries(b, 80) == entries(a, 80));
     succeeds(a, "stop");
     fabric.awaitNextHops(VIP, 12);
     Files.createFile(gate);
@@ -393,14 +393,17 @@ class AnnounceTest {
   @Tag("long")
   void aDirectorThatStopsTellsOfAllItsConnections(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
+    LabProcess _ = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 2);
     List<Director> both = alike(lab, fabric);
+    awaitWithholding(lab, fabric, both.getLast());
+    long shared = entries(both.getLast(), 80);
     LabProcess clients =
         HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, lab.folder("gate").resolve("open"));
     clients.signal("STOP"); // without packets, the other director can only have been told
-    assertThat(entries(both.getLast(), 80)).isZero();
+    assertThat(entries(both.getLast(), 80)).isEqualTo(shared);
+    long all = entries(both.getFirst(), 80);
     succeeds(both.getFirst(), "stop");
-    lab.await("all connections", () -> entries(both.getLast(), 80) == 40);
+    lab.await("all connections", () -> entries(both.getLast(), 80) == all);
     clients.kill();
   }
 
@@ -433,6 +436,27 @@ class AnnounceTest {
     fabric.awaitNextHops(VIP, 11);
     lab.await("the tables", () -> a.process().log().contains("are not shared"));
     return List.of(a, b);
+  }
+
+  /** For a moment after an announcement has begun, all connections are shared. */
+  private static void awaitWithholding(Lab lab, Fabric fabric, Director backup) {
+    backup.process().awaitLog("-> backup", Lab.PATIENCE);
+    Path gate = lab.folder("probes").resolve("open");
+    lab.await(
+        "a connection that is not shared",
+        () -> {
+          long before = entries(backup, 80);
+          LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 80, 1, 1, gate);
+          awaitYoungerOnes(lab, fabric, backup, gate);
+          return entries(backup, 80) == before;
+        });
+  }
+
+  /** Those of port 81 are to outlast a failed check, and so are always shared. */
+  private static void awaitYoungerOnes(Lab lab, Fabric fabric, Director backup, Path gate) {
+    long before = entries(backup, 81);
+    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 81, 1, 5, gate);
+    lab.await("the younger ones", () -> entries(backup, 81) == before + 5);
   }
 
   private static long entries(Director of, int port) {
