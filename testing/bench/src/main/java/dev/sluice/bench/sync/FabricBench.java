@@ -191,6 +191,8 @@ public final class FabricBench {
       if (shares) {
         directors.forEach(
             one -> lab.await("the tables", () -> one.process().log().contains("are not shared")));
+        // For two seconds after an announcement has begun, all connections are shared.
+        Run.pass(Duration.ofSeconds(3));
       }
       held.open(fabric.client(), new InetSocketAddress(VIP, 80), count);
       if (of == Case.CHANGED || of == Case.SHARED) {
