@@ -19,7 +19,21 @@ static __always_inline int hook_put(struct __sk_buff *skb, struct draft *d, __u3
 				    BPF_F_RECOMPUTE_CSUM);
 }
 
-/* As hook_is_checksum_complete(), of the packet whose header is in the draft. */
+/* Is the checksum at this offset left to the device? Only then does the kernel ignore a change of the payload. */
+static __always_inline int is_offloaded(struct __sk_buff *skb, __u32 offset, __u16 check)
+{
+	__u16 changed = check;
+
+	bpf_l4_csum_replace(skb, offset, 0, 1, 0);
+	bpf_skb_load_bytes(skb, offset, &changed, sizeof(changed));
+	bpf_skb_store_bytes(skb, offset, &check, sizeof(check), 0);
+	return changed == check;
+}
+
+/*
+ * As hook_is_checksum_complete(), of the packet whose header is in the draft, but exact: the draft replaces the packet,
+ * and no device would finish a checksum that only looked offloaded.
+ */
 static __always_inline int is_complete(struct __sk_buff *skb, struct draft *d, __u32 family, struct headers *h)
 {
 	__u64 sum = bpf_htons(h->ip_bytes - (h->l4 - h->l3)) + bpf_htons(IPPROTO_TCP);
@@ -31,7 +45,7 @@ static __always_inline int is_complete(struct __sk_buff *skb, struct draft *d, _
 		sum += sum_of(address_of(&d->ip6.saddr)) + sum_of(address_of(&d->ip6.daddr));
 	else
 		sum += (__u64)d->ip.saddr + d->ip.daddr;
-	return check != (__u16)~csum_change(0xffff, sum);
+	return check != (__u16)~csum_change(0xffff, sum) || !is_offloaded(skb, h->l4 + 16, check);
 }
 
 static __always_inline void hook_call(struct __sk_buff *skb, __u32 program)

@@ -128,6 +128,23 @@ class SynProxyTest {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void aChecksumThatOnlyLooksOffloadedIsStillComputed(Hook hook) {
+    try (Rig rig = open()) {
+      byte[] cookie = rig.send(hook, withPseudoHeaderSum(syn(1001))).bytes();
+      assertThat(cookie[47]).isEqualTo((byte) (Frame.SYN | Frame.ACK));
+      assertThat(tcpSum(cookie)).isEqualTo(0xffff);
+    }
+  }
+
+  /** One valid checksum in 65,536 has this value. The window is chosen to make it valid. */
+  private static byte[] withPseudoHeaderSum(byte[] frame) {
+    int pseudo = Ip4.sum(frame, 26, 8, Ip4.TCP + frame.length - 34);
+    ByteBuffer at = ByteBuffer.wrap(frame).putShort(48, (short) 0).putShort(50, (short) pseudo);
+    return at.putShort(48, (short) ~tcpSum(frame)).array();
+  }
+
+  @ParameterizedTest
   @CsvSource({"XDP, 1", "XDP, -1", "TC, 1", "TC, -1"})
   void nobodyGuessesACookie(Hook hook, int by) {
     try (Rig rig = open()) {
