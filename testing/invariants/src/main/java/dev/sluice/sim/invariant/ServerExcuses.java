@@ -252,7 +252,7 @@ final class ServerExcuses {
     if (layout.usesVrrp() && !layout.has(Option.TRACK_QUORUM)) {
       return Excuse.NO_FAILOVER_CONFIGURED;
     }
-    // A server that a reload brings counts as alive at first, so the quorum is lost anew.
+    // A server that a reload brings counts as alive at first, so the quorum is lost again.
     long reloaded =
         story.lastChange(
             now,
