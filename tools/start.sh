@@ -85,12 +85,22 @@ start_sluice() {
     # each minute.
     # Half of the room for new objects is for those that outlive a collection. With less of it, ten
     # thousand services at rest left 40 MB a minute to the collection that stops everything for longest.
-    flags=(-XX:+UseSerialGC -Xms16m -Xmx1g -XX:SurvivorRatio=2 -XX:-UsePerfData
+    # That room is limited, as the usual pause grows with it.
+    flags=(-XX:+UseSerialGC -Xms16m -XX:MaxNewSize=32m -XX:SurvivorRatio=2 -XX:-UsePerfData
+      # Half of the machine's or the container's memory; the BPF maps and the JVM itself need the rest.
+      -XX:MaxRAMPercentage=50 -XX:ErgoHeapSizeLimit=2g
+      # By default, each 20 MB or so of loaded classes cause a full collection, whatever the moment.
+      -XX:MetaspaceSize=128m
+      # A full heap is a crash. The units restart after SIGALRM, but not after the JVM's own status 3,
+      # which is left for process 1 of a container: that ignores the signal.
+      '-XX:OnOutOfMemoryError=kill -ALRM %p' -XX:+ExitOnOutOfMemoryError
       -XX:CompileThresholdScaling=10 -XX:TrimNativeHeapInterval=60000
       # The libraries for mail and D-Bus are for daemons only: they bring java.desktop and more, which a
       # command need not resolve. Plugins cannot bring modules of the JDK themselves.
       --add-modules org.eclipse.angus.mail,org.freedesktop.dbus.transport.jre,java.net.http)
     start_cache daemon warning
+    # Two threads of the JVM would wake up five times a second to find nothing to do.
+    flags+=(-XX:AsyncDeflationInterval=10000 -XX:ServiceThreadCleanupInterval=10000)
     # keepalived's signals are read by signalfd, so no thread of the JVM may take them: blocked here,
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with
     # which HotSpot suspends its own threads, unless another is named (16, which nothing uses).

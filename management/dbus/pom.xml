@@ -15,6 +15,10 @@
       <artifactId>sluice-config</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-linux</artifactId>
+    </dependency>
+    <dependency>
       <!-- Unix sockets of the JDK, without native code; brings dbus-java-core. -->
       <groupId>com.github.hypfvieh</groupId>
       <artifactId>dbus-java-transport-native-unixsocket</artifactId>

@@ -1,6 +1,6 @@
 # Two machines of their own with Debian's systemd as process 1, namespaces on a bridge, a client and a
 # server beside them; sourced by the scripts here. Skips, and says why, where that cannot be had.
-# Machine a has Debian $debian_a, b has $debian_b: 12 unless they are set.
+# Machine a has Debian $debian_a, b has $debian_b: 12 unless they are set. $more_packages are added to the first.
 set -u
 debian_a=${debian_a:-bookworm}
 debian_b=${debian_b:-bookworm}
@@ -21,7 +21,7 @@ clean() {
   for pid in "$base"/*.pid; do
     [ ! -e "$pid" ] || kill "$(cat "$pid")" 2>/dev/null
   done
-  for m in a b; do
+  for m in a b w; do
     [ ! -e "$base/$m/pid" ] || { kill "$(cat "$base/$m/pid")"; tail --pid="$(cat "$base/$m/pid")" -f /dev/null; } 2>/dev/null
     umount "$base/$m/root" 2>/dev/null
   done
@@ -44,11 +44,20 @@ for suite in $debian_a $debian_b; do
   touch "$debian/whole"
 done
 
+if [ -n "${more_packages:-}" ]; then
+  debian=$root/.build/debian-$debian_a
+  # Their services start in the machines, not here.
+  install /dev/stdin "$debian/usr/sbin/policy-rc.d" <<<$'#!/bin/sh\nexit 101'
+  DEBIAN_FRONTEND=noninteractive chroot "$debian" sh -c "trap 'rm /usr/sbin/policy-rc.d' EXIT
+    dpkg -s $more_packages || { apt-get update && apt-get install -y --no-install-recommends $more_packages; }" \
+    >"$base/apt.log" 2>&1 || skip "$more_packages cannot be fetched: $(tail -1 "$base/apt.log")"
+fi
+
 # check WHAT COMMAND...: whether it succeeds within some time.
 check() {
   local what=$1 i
   shift
-  for ((i = 0; i < 30; i++)); do
+  for ((i = 0; i < 120; i++)); do
     if "$@" >"$base/last" 2>&1; then printf 'ok      %s\n' "$what"; return; fi
     sleep 0.5
   done

@@ -22,6 +22,10 @@ class Director:
     def configure(self, text: str) -> None:
         write(f"{self.runtime}.conf", text)
 
+    def reload_with(self, more: str) -> None:
+        self.configure(read(f"{self.runtime}.conf") + more)
+        self.ask("reload")
+
     def start(self) -> None:
         command = [SLUICE, "run", "-f", f"{self.runtime}.conf", "--runtime-dir", self.runtime]
         with inside(self.namespace), open(f"{self.runtime}.log", "w") as log:

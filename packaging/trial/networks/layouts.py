@@ -7,7 +7,7 @@ from typing import NamedTuple
 QUICK = "--quick" in sys.argv
 # Full NAT has programs of its own, which take long to verify under emulation.
 METHODS = ["DR", "TUN", "NAT"] + ([] if QUICK else ["FNAT"])
-WIDE, NARROW, ECHO, ONE_PACKET = 80, 81, 53, 54
+WIDE, NARROW, ECHO, ONE_PACKET, CHECKED = 80, 81, 53, 54, 82
 
 # The last part of an address.
 DIRECTOR, HOST, NARROW_SERVER, STANDBY, GATEWAY = 1, 2, 3, 4, 254
@@ -142,13 +142,22 @@ def service(cell: Cell, port: int) -> str:
     )
 
 
-def configuration(layouts: list[Layout], host: int = DIRECTOR, sync: bool = False) -> str:
+def checked_service(cell: Cell) -> str:
+    check = block("TCP_CHECK", "through_vip", f"bind_if {cell.layout.vrf}")
+    servers = [block(f"real_server {server} {CHECKED}", check) for server in cell.servers(CHECKED)]
+    settings = ["lb_algo rr", "lb_kind DR", "protocol TCP", "delay_loop 5"]
+    return block(f"virtual_server {cell.vip} {CHECKED}", *settings, *servers)
+
+
+def sync_with(host: int) -> str:
+    peers = [f"peer {layout.outside(4, host)}" for layout in LAYOUTS if layout.pair]
+    return block("connection_sync", "key /run/sync.key", *peers)
+
+
+def configuration(layouts: list[Layout], host: int = DIRECTOR) -> str:
     blocks = [block("lvs_settings", "connections 65536")]  # less to sweep each second
     for layout in layouts:
         if layout.has_vrrp:
             blocks += [instance(layout, family, 200 if host == DIRECTOR else 100) for family in (4, 6)]
-        if layout.pair and sync:
-            peer = layout.outside(4, STANDBY if host == DIRECTOR else DIRECTOR)
-            blocks.append(block("connection_sync", "key /run/sync.key", f"peer {peer}"))
         blocks += [service(cell, port) for cell in layout.cells() for port in cell.ports]
     return "".join(blocks)

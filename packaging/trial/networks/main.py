@@ -14,7 +14,7 @@ from collections.abc import Iterator
 import network
 import traffic
 from director import Director
-from layouts import LAYOUTS, QUICK, STANDBY, Layout, block, configuration, named
+from layouts import DIRECTOR, LAYOUTS, QUICK, STANDBY, Layout, block, checked_service, configuration, named, sync_with
 from network import ip
 
 TABLE = [layout for layout in LAYOUTS if layout.quick or not QUICK]
@@ -108,13 +108,21 @@ def device_changes() -> None:
 
 def daemon_changes() -> None:
     layouts = named("card and its VLAN", "VRF", "XDP on two cards")
+    checked = [cell for cell in named("VRF")[0].cells() if cell.method == "DR"]
     with check("a reload resets no link"), no_link_reset(), traffic.flowing(layouts):
-        director.ask("reload")
+        director.reload_with("".join(map(checked_service, checked)))
+    with check("through_vip checks reach servers in a VRF"):
+        traffic.for_each(checked, traffic.await_check)
+    with check("a fallback from native XDP resets no link"), no_link_reset(), traffic.flowing(layouts):
+        ip("director", network.add_device("xigb.7"))
+        director.await_log("XDP stays attached but idle")
     with check("a restart after a crash inherits native XDP"), no_link_reset(), traffic.flowing(layouts):
         director.end(signal.SIGKILL)
-        director.configure(configuration(layouts + [layout for layout in TABLE if layout.pair], sync=True))
+        director.configure(configuration(layouts + [layout for layout in TABLE if layout.pair]))
         director.start()
-        director.await_log("forwarding on xigb by xdp-native: inherited", "-> MASTER")
+        director.await_log("XDP stays attached but idle", "MASTER (priority 200)")
+        ip("director", "link delete xigb.7")
+        director.await_log("forwarding on xigb by xdp-native: inherited")
 
 
 def hot_plug() -> None:
@@ -130,8 +138,12 @@ def hot_plug() -> None:
 def failover() -> None:
     layouts = [layout for layout in TABLE if layout.pair]
     with check("a pair fails over"):
-        standby.configure(configuration(layouts, STANDBY, sync=True))
+        standby.configure(configuration(layouts, STANDBY))
         standby.start()
+        # Beside the verifier, the one emulated CPU is too slow for the time limit of the TLS handshake.
+        standby.await_log(f"forwarding on {layouts[0].back} by")
+        director.reload_with(sync_with(STANDBY))
+        standby.reload_with(sync_with(DIRECTOR))
         standby.await_log("are in sync")
         director.await_serving(layouts)
         with traffic.flowing(layouts):

@@ -172,6 +172,8 @@ def build_hosts(layouts: list[Layout]) -> None:
                 servers.append(f"address add {with_prefix(layout.inside(family, host))} {device}")
             gateway = layout.inside(family, GATEWAY if layout.pair else DIRECTOR)
             servers.append(f"route add {with_prefix(layout.outside(family, 0))} via {gateway}")
+            if layout.vrf:  # replies to through_vip checks
+                servers.append(f"route add throw {with_prefix(layout.inside(family, 0))} table 100")
         for cell in layout.cells():
             clients += [f"address add {with_prefix(cell.client(port))} {device}" for port in (WIDE, NARROW)]
             if cell.method in ("DR", "TUN"):

@@ -7,7 +7,7 @@ import socket
 import threading
 from collections.abc import Callable, Iterator
 
-from layouts import ECHO, NARROW, ONE_PACKET, WIDE, Cell, Layout
+from layouts import CHECKED, ECHO, NARROW, ONE_PACKET, WIDE, Cell, Layout
 from network import inside, wait_for
 
 PATIENCE = 120
@@ -110,6 +110,14 @@ def exercise(cell: Cell) -> None:
             echoed.send(datagram)
             assert echoed.recv(2000) == datagram, "another datagram came back"
     wait_for("each datagram to arrive once", lambda: one_packet_arrivals[datagram] == singles, PATIENCE)
+
+
+def await_check(cell: Cell) -> None:
+    """Listens only on the VIP, so a check of the server's own address does not count."""
+    family = socket.AF_INET if cell.family == 4 else socket.AF_INET6
+    with inside("servers"), socket.create_server((cell.vip, CHECKED), family=family) as listener:
+        listener.settimeout(PATIENCE)
+        listener.accept()[0].close()
 
 
 def expected_counters(cell: Cell) -> dict[int, list[int]]:

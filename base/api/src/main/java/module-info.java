@@ -19,6 +19,7 @@ module dev.sluice.api {
   exports dev.sluice.api.override;
   exports dev.sluice.api.problem;
   exports dev.sluice.api.request;
+  exports dev.sluice.api.rollout;
   exports dev.sluice.api.status;
   exports dev.sluice.api.token;
   exports dev.sluice.api.trace;

@@ -10,4 +10,5 @@ module dev.sluice.linux {
   exports dev.sluice.linux.process;
   exports dev.sluice.linux.socket;
   exports dev.sluice.linux.state;
+  exports dev.sluice.linux.thread;
 }

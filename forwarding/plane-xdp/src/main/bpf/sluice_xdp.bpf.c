@@ -328,6 +328,13 @@ int sluice_xdp_icmp6(struct xdp_md *ctx)
 	return xdp_icmp_again(ctx, FAMILY_IPV6);
 }
 
+/* Holds the hook of a device that has fallen back to tc: most drivers reset the link when the hook is emptied. */
+SEC("xdp")
+int sluice_idle(struct xdp_md *ctx)
+{
+	return XDP_PASS;
+}
+
 /* Returns jiffies to a test-run, for Java's sweep. */
 SEC("xdp")
 int sluice_clock(struct xdp_md *ctx)

@@ -76,7 +76,7 @@ static __noinline int hook_fast_request6(HOOK_CTX *ctx, void *data, struct conn 
 }
 
 /* A NAT server's reply, or TO_STAGES. */
-static __always_inline int hook_fast_reply(HOOK_CTX *ctx, void *data, __u32 family)
+static __always_inline int hook_fast_reply(HOOK_CTX *ctx, void *data, __u32 family, __u32 sender)
 {
 	struct packet p = {
 		.ctx = ctx,
@@ -87,7 +87,7 @@ static __always_inline int hook_fast_reply(HOOK_CTX *ctx, void *data, __u32 fami
 	int complete;
 
 	locate_headers(&p, family, data);
-	route = find_fast_reply(&p);
+	route = find_fast_reply(&p, sender);
 	if (!route)
 		return TO_STAGES;
 	complete = hook_is_checksum_complete(&p);
@@ -98,20 +98,20 @@ static __always_inline int hook_fast_reply(HOOK_CTX *ctx, void *data, __u32 fami
 	return bpf_redirect(route->ifindex, 0);
 }
 
-static __noinline int hook_fast_reply4(HOOK_CTX *ctx, void *data)
+static __noinline int hook_fast_reply4(HOOK_CTX *ctx, void *data, __u32 sender)
 {
-	return hook_fast_reply(ctx, data, FAMILY_IPV4);
+	return hook_fast_reply(ctx, data, FAMILY_IPV4, sender);
 }
 
-static __noinline int hook_fast_reply6(HOOK_CTX *ctx, void *data)
+static __noinline int hook_fast_reply6(HOOK_CTX *ctx, void *data, __u32 sender)
 {
-	return hook_fast_reply(ctx, data, FAMILY_IPV6);
+	return hook_fast_reply(ctx, data, FAMILY_IPV6, sender);
 }
 
 /* Is the packet certainly for no service? There may be services that its address and port do not show. */
 static __always_inline int is_foreign(__u32 found)
 {
-	return !found && !config.features;
+	return !found && !(config.features & (WILDCARDS | FEATURE_TRACE));
 }
 
 /*
@@ -183,7 +183,7 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 	found = service_find(endpoint);
 	service = confirm_service(&p, found);
 	if (!service) {
-		if (config.nat || !is_foreign(found))
+		if (!is_foreign(found) || (config.nat && find_sender(&p)))
 			return TO_STAGES;
 		return hook_pass(ctx, VERDICT_NO_SERVICE);
 	}
@@ -206,20 +206,26 @@ static __noinline int hook_fast_syn6(HOOK_CTX *ctx, void *data)
 /* A packet to an address and port without a service: perhaps a NAT server's reply. */
 static __always_inline int hook_no_service(HOOK_CTX *ctx, void *data, __u32 family, __u32 found)
 {
+	struct packet p;
+	__u32 sender;
+	int action;
+
 	if (config.features & NO_FAST_PATH)
 		return TO_STAGES;
-	if (config.nat) {
-		int action = family == FAMILY_IPV6 ? hook_fast_reply6(ctx, data)
-						   : hook_fast_reply4(ctx, data);
-
-		if (likely(action != TO_STAGES) || !(config.features & FEATURE_FULL))
+	OPAQUE(data); /* else clang keeps the headers for this in registers that requests need */
+	locate_headers(&p, family, data);
+	sender = config.nat ? find_sender(&p) : 0;
+	if (!sender && is_foreign(found))
+		return hook_pass(ctx, VERDICT_NO_SERVICE);
+	if (sender && !has_full_nat(sender)) {
+		action = family == FAMILY_IPV6 ? hook_fast_reply6(ctx, data, sender)
+					       : hook_fast_reply4(ctx, data, sender);
+		if (likely(action != TO_STAGES))
 			return action;
-		return family == FAMILY_IPV6 ? hook_fast_return6(ctx)
-					     : hook_fast_return4(ctx);
 	}
-	if (!is_foreign(found))
+	if (!(config.features & FEATURE_FULL))
 		return TO_STAGES;
-	return hook_pass(ctx, VERDICT_NO_SERVICE);
+	return family == FAMILY_IPV6 ? hook_fast_return6(ctx) : hook_fast_return4(ctx);
 }
 
 /* A packet that needs more than new MACs, or TO_STAGES. One call for each method: a return takes as long as the rest. */

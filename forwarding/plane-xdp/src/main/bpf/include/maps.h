@@ -89,6 +89,7 @@ static __always_inline void *value_at(void *map, __u32 number)
 #define GIVEN_EMBRYO_MASK 0x5eed000f
 #define LOCK_MASK 0x5eed0010
 #define OWN_MASK 0x5eed0011
+#define WAY_FLAGS_MASK 0x5eed0012
 
 const __u32 service_mask = SERVICE_MASK;
 const __u32 nat_mask = NAT_MASK;
@@ -107,6 +108,7 @@ const __u32 local_mask = LOCAL_MASK;
 const __u32 given_embryo_mask = GIVEN_EMBRYO_MASK;
 const __u32 lock_mask = LOCK_MASK;
 const __u32 own_mask = OWN_MASK;
+const __u32 way_flags_mask = WAY_FLAGS_MASK;
 
 #define BAKED(constant)                                                                            \
 	({                                                                                         \
@@ -140,6 +142,8 @@ const __u32 own_mask = OWN_MASK;
 #define CUT_TO_conns(n) CUT(n, CONN_MASK)
 #define CUT_TO_clients6(n) CUT(n, CONN_MASK)
 #define CUT_TO_presence(n) CUT(n, PRESENCE_MASK)
+#define CUT_TO_way_flags(n) CUT(n, WAY_FLAGS_MASK)
+#define CUT_TO_block_flags(n) CUT(n, BLOCK_WORDS - 1)
 #define CUT_TO_embryos(n) CUT(n, EMBRYO_MASK)
 #define CUT_TO_embryos6(n) CUT(n, EMBRYO_MASK)
 #define CUT_TO_owns(n) CUT(n, OWN_MASK)
@@ -231,6 +235,10 @@ PERCPU_MAP(counters, __u64, VERDICT_COUNT + EVENT_COUNT);
 
 /* set number -> four connections; programs, and Java's sweep. A power of two of them. */
 TABLE(conns, struct conn_set);
+
+/* way / 64, and way / BLOCK_WAYS / 64 -> what has changed in conns; programs set bits, Java clears them. */
+TABLE(way_flags, struct way_flags);
+TABLE_OF(block_flags, __u64, BLOCK_WORDS);
 
 /* set number -> four connections that have only shown a SYN; programs, and Java's sweep. */
 TABLE(embryos, struct conn_set);

@@ -29,7 +29,7 @@ static __always_inline __u64 word64(const void *at)
 }
 
 #define SLUICE_MAGIC 0x736c7563
-#define SLUICE_LAYOUT 28
+#define SLUICE_LAYOUT 29
 
 #define WAYS 4
 #define STATES 32
@@ -389,6 +389,15 @@ struct client_set {
 	struct address way[WAYS];
 };
 
+/* Of 64 ways of the main table, a bit each: stages/changes.h */
+struct way_flags {
+	__u64 changed;
+	__u64 copied; /* from another director */
+};
+
+#define BLOCK_WAYS 4096
+#define BLOCK_WORDS 256 /* enough for 2^24 sets */
+
 #define KEY_LOCK (1ULL << 63)
 #define SERVICE_SHIFT 48
 #define MAX_SERVICES 32768
@@ -698,6 +707,8 @@ struct config {
 	__u16 several; /* programs set it, Java clears it each second: several processors open many connections */
 	__u32 ports_crowded; /* programs set it, Java clears it: free ports had no free slot in local_ports */
 	__u64 awaiting_from; /* CLOCK_MONOTONIC, ns: from then on as with KNOB_AWAITING; 0: never */
+	__u32 quiet; /* jiffies: stages/changes.h; 0: nobody reads changes */
+	__u32 spare;
 };
 
 #endif

@@ -95,6 +95,8 @@ static __always_inline __u64 lesser(__u64 a, __u64 b)
 #define PLACED 0x200
 /* Added to a state: there was no room in the part in use before. */
 #define SPILLED 0x400
+/* Added to a state: it is another director's. */
+#define COPIED 0x800
 
 static __always_inline void write_client(enum table table, __u32 number, __u32 way,
 					 const struct address *client)
@@ -340,6 +342,8 @@ static __always_inline int claim_in(enum table table, struct flow *f, __u32 real
 			write_client(table, w.set, w.way, &f->client);
 		WRITE(w.c->seen, f->since);
 		PUBLISH(w.c->key, f->key);
+		if (table == MAIN && (state & STATE_MASK) != ST_UDP_NEW)
+			note_change(w.c, state & COPIED);
 		return 1;
 	}
 	return 0;

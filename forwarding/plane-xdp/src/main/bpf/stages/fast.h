@@ -144,7 +144,7 @@ static __always_inline int keep_alive(struct conn *c, __u32 meta, __u32 now)
 		return 1;
 	state = state_of(meta);
 	if (state == ST_ESTABLISHED || state == ST_UDP) {
-		if (now - seen > config.common)
+		if (now - seen > config.common || ends_silence(now - seen))
 			return 0;
 		if (now - seen > config.settle / 4)
 			WRITE(c->seen, now);

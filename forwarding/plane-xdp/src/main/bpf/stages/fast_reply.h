@@ -13,24 +13,25 @@
 #define SLUICE_FAST_REPLY_H
 
 #include "fast.h"
-#include "route.h"
+#include "hop_hint.h"
 
 /* With these a reply may belong to another service than the one found here. */
 #define NO_FAST_REPLY (NO_FAST_PATH | FEATURE_FTP | FEATURE_PORTS | FEATURE_CALLS)
 
-/* The only NAT server with the reply's source address and port; 0: there is none, or several. */
-static __always_inline struct real *only_nat_server(struct packet *p)
+/* The first NAT server with the packet's source address and port; of an IPv6 address only a hash is compared. */
+static __always_inline __u32 find_sender(struct packet *p)
+{
+	if (is_ipv6(p))
+		return nat_find(endpoint_key6(address_of(&p->ip6->saddr), p->source_port, p->protocol));
+	return nat_find(endpoint_key(p->ip->saddr, p->source_port, p->protocol));
+}
+
+/* That server, if it is the only one and has the whole address; else 0. */
+static __always_inline struct real *only_nat_server(struct packet *p, __u32 number)
 {
 	struct real *real;
 	struct load *load;
-	__u32 number;
 
-	if (is_ipv6(p))
-		number = nat_find(endpoint_key6(address_of(&p->ip6->saddr), p->source_port, p->protocol));
-	else
-		number = nat_find(endpoint_key(p->ip->saddr, p->source_port, p->protocol));
-	if (!number)
-		return 0;
 	real = AT(reals, number);
 	load = AT(loads, number);
 	if (!real || !load || READ(load->same) || real->flags & (REAL_REMOVED | REAL_FULL))
@@ -43,7 +44,7 @@ static __always_inline struct real *only_nat_server(struct packet *p)
  * The route to the client. The caller has filled in ctx, segment, ingress and the headers, and has found no
  * service at the packet's destination.
  */
-static __always_inline struct route *find_fast_reply(struct packet *p)
+static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sender)
 {
 	__u32 number, meta, now = clock_now();
 	struct service *service;
@@ -52,11 +53,11 @@ static __always_inline struct route *find_fast_reply(struct packet *p)
 	struct route *route;
 	struct flow f;
 	void *client;
-	int found;
+	__u64 hash;
 
 	if (config.features & NO_FAST_REPLY || has_no_checksum(p))
 		return 0;
-	real = only_nat_server(p);
+	real = only_nat_server(p, sender);
 	if (!real)
 		return 0;
 	number = real->service;
@@ -66,14 +67,16 @@ static __always_inline struct route *find_fast_reply(struct packet *p)
 	client = is_ipv6(p) ? (void *)&p->ip6->daddr : (void *)&p->ip->daddr;
 	f.key = client_key(p, client, p->destination_port);
 	set_endpoint(&f, number, service->key);
+	p->translated = &service->address;
+	p->new_address = service->address.word[0];
+	hash = route_hash(p, client);
+	fetch_reply(hash, &f);
 	c = find_fast_conn(p, &f, client, &meta);
 	if (!c || (meta & REAL_MASK) != p->real_number)
 		return 0;
-	p->translated = &service->address;
-	p->new_address = service->address.word[0];
 	p->new_port = service->port;
-	route = find_route(p->ctx, p, longest_of(p), &found);
-	if (!route || found != BPF_FIB_LKUP_RET_SUCCESS || !keep_alive(c, meta, now))
+	route = hinted_route(hash, longest_of(p)) ?: find_fast_route(p, hash);
+	if (!route || !keep_alive(c, meta, now))
 		return 0;
 	count(rewrite_reply(p));
 	return route;

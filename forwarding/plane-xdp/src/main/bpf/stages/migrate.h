@@ -9,13 +9,14 @@
  *
  * A connection may come several times, as packets go on while the old tables are read: the newest version
  * counts. Another director's times have gone through a network, so its word counts within half a second.
- * No other entry is evicted for them.
+ * Only another director's connections evict other entries: make_room.h.
  */
 #ifndef SLUICE_MIGRATE_H
 #define SLUICE_MIGRATE_H
 
 #include "claim.h"
 #include "free_port.h"
+#include "make_room.h"
 #include "sharing.h"
 #include "states.h"
 
@@ -89,21 +90,44 @@ static __always_inline int is_past_handshake(struct flow *f)
 	return find_conn(MAIN, f, &meta) && is_active(state_of(meta));
 }
 
-/* Enters the flow, which is locked, unless what is here is as new. 0: there was no room. */
+static __always_inline int is_over(__u32 state)
+{
+	return state == ST_TIME_WAIT || state == ST_CLOSE || state == ST_SCTP_CLOSED;
+}
+
+/* A failover loses nothing if such a copy has found no room. */
+static __always_inline int is_dispensable(const struct migrated_conn *h)
+{
+	return h->kind == MIGRATED_FOREIGN && is_over(h->state);
+}
+
+/* An enum room. */
+static __always_inline int claim_migrated(struct flow *f, const struct migrated_conn *h)
+{
+	int room;
+
+	if (h->kind == MIGRATED_HALF_OPEN)
+		return claim_embryo(f, h->real, h->state | PLACED) ? ROOM_MADE : ROOM_NONE;
+	if (claim_conn(f, h->real, h->state | PLACED | (h->kind == MIGRATED_FOREIGN ? COPIED : 0)))
+		return ROOM_MADE;
+	room = h->kind == MIGRATED_FOREIGN ? make_room(f, h->state) : ROOM_NONE;
+	return room != ROOM_NONE && claim_conn(f, h->real, h->state | PLACED | COPIED) ? room : ROOM_NONE;
+}
+
+/* Enters the flow, which is locked, unless what is here is as new. An enum room. */
 static __always_inline int enter_migrated(struct flow *f, const struct migrated_conn *h)
 {
 	__u32 slack = h->kind == MIGRATED_FOREIGN ? config.settle : 0;
+	int room;
 
 	if (h->kind == MIGRATED_HALF_OPEN && is_past_handshake(f))
-		return 1;
+		return ROOM_MADE;
 	if (!gives_way(MAIN, f, slack) || !gives_way(EMBRYONIC, f, slack))
-		return 1;
-	if (!(h->kind == MIGRATED_HALF_OPEN ? claim_embryo(f, h->real, h->state | PLACED) :
-					      claim_conn(f, h->real, h->state | PLACED)))
-		return 0;
-	if (config.features & FEATURE_FULL)
+		return ROOM_MADE;
+	room = claim_migrated(f, h);
+	if (room != ROOM_NONE && config.features & FEATURE_FULL)
 		forget_port(f);
-	return 1;
+	return room;
 }
 
 /*
@@ -119,7 +143,7 @@ __noinline int has_port_to(struct flow *f, __u32 real)
 	       read_given(h.given).owner == h.owner;
 }
 
-/* Enters a connection that comes without a local port. 1; 0: there was no room. */
+/* Enters a connection that comes without a local port. 1; 0: there was no room, for it or for another. */
 __noinline int migrate_conn(struct migrated_conn *h)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
@@ -131,7 +155,8 @@ __noinline int migrate_conn(struct migrated_conn *h)
 	lock = lock_key(&f);
 	if (!lock)
 		return 0;
-	there = (config.features & FEATURE_FULL && has_port_to(&f, h->real)) || enter_migrated(&f, h);
+	there = (config.features & FEATURE_FULL && has_port_to(&f, h->real)) ||
+		enter_migrated(&f, h) == ROOM_MADE || is_dispensable(h);
 	unlock_key(lock);
 	if (is_nat(h->real))
 		remember_server(&f, h->real); /* else its next reply would go through all services */

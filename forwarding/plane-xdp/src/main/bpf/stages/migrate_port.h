@@ -48,14 +48,17 @@ enum port_outcome {
 
 #define PORTS_AT_ONCE 48
 
-static __always_inline int is_over(__u32 state)
+/* The other director may have evicted a closing connection or a UDP flow, and given its port out again. */
+static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 {
-	return state == ST_TIME_WAIT || state == ST_CLOSE || state == ST_SCTP_CLOSED;
+	__u32 state = state_of(READ(holder->meta));
+
+	return is_over(state) || (!is_active(state) && (__s32)(f->since - READ(holder->seen)) > (__s32)config.settle);
 }
 
 /*
  * Locks the port for the flow, unless another one has it here. That one is locked meanwhile, as in take_port(), and
- * gives the port up if it is over and the flow is not. An enum port_outcome.
+ * may give the port up to a flow that is not over. An enum port_outcome.
  */
 __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 state)
 {
@@ -78,7 +81,7 @@ __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 s
 			return OUTCOME_NO_ROOM;
 	}
 	held = key && key != f->key && has_port(&other, at, &h);
-	if (held && (is_over(state) || !is_over(state_of(READ(h.conn->meta))))) {
+	if (held && (is_over(state) || !gives_port_up(h.conn, f))) {
 		if (at->port == port) /* else another server or address has the same slot */
 			outcome = OUTCOME_CLASHED;
 	} else if (__sync_val_compare_and_swap(&at->key, key, f->key | KEY_LOCK) == key) {
@@ -173,19 +176,22 @@ __noinline int migrate_with_port(struct migrated_port *m)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
 	struct lock *lock;
-	int outcome = OUTCOME_NO_ROOM;
+	int room, outcome = OUTCOME_NO_ROOM;
 
 	if (!m || !make_migrated_flow(&f, &m->conn))
 		return OUTCOME_NO_ROOM;
 	lock = lock_key(&f);
 	if (!lock)
 		return OUTCOME_NO_ROOM;
-	if (enter_migrated(&f, &m->conn))
+	room = enter_migrated(&f, &m->conn);
+	if (room != ROOM_NONE)
 		outcome = enter_port(&f, m);
 	if (outcome != OUTCOME_ENTERED)
 		forget_flow(&f);
 	unlock_key(lock);
 	remember_server(&f, m->conn.real);
+	if (room != ROOM_MADE)
+		return is_dispensable(&m->conn) ? OUTCOME_ENTERED : OUTCOME_NO_ROOM;
 	return outcome;
 }
 

@@ -169,7 +169,11 @@ __noinline int find_template(struct opening *o)
 	}
 	c = find_conn(MAIN, t, &meta);
 	if (c && template_holds(meta & REAL_MASK, service, t->now - READ(c->seen))) {
+		__u32 idle = t->now - READ(c->seen);
+
 		WRITE_IF_OTHER(c->seen, t->now);
+		if (ends_silence(idle))
+			note_change(c, 0);
 		let_go(o);
 		return meta & REAL_MASK;
 	}
@@ -201,8 +205,10 @@ static __always_inline void assure(struct opening *o)
 		return;
 	template_of(o, service);
 	c = find_conn(MAIN, &o->template, &meta);
-	if (c && state_of(meta) == ST_TEMPLATE)
+	if (c && state_of(meta) == ST_TEMPLATE) {
 		change_state(c, meta, ST_TEMPLATE_ASSURED);
+		note_change(c, 0);
+	}
 }
 
 #endif

@@ -178,6 +178,8 @@ static __always_inline void follow(struct conn *c, __u32 meta, __u32 event, __u3
 		change_state(c, meta, next);
 	if (seen != now)
 		WRITE(c->seen, now);
+	if (next != state || ends_silence(now - seen))
+		note_change(c, 0);
 }
 
 #undef NO

@@ -30,6 +30,7 @@
 #include "entry.h"
 #include "flow.h"
 #include "conn_filter.h"
+#include "changes.h"
 
 static __always_inline struct conn_set *conn_set_at(enum table table, __u32 number)
 {

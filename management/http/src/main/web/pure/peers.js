@@ -19,6 +19,7 @@ export const isDown = (director) => (director.state ? director.state.sync === "d
 const SYNC = {
   in_sync: { word: "in sync", tone: "ok" },
   syncing: { word: "syncing", tone: "off" },
+  behind: { word: "not in sync", tone: "warn" },
   connecting: { word: "connecting", tone: "off" },
   one_way: { word: "one direction only", tone: "warn" },
   down: { word: "down", tone: "bad" },

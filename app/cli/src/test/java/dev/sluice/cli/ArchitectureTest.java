@@ -70,7 +70,7 @@ class ArchitectureTest {
               Map.entry("api", Set.of("linux")),
               Map.entry("http", Set.of("api", "linux")),
               Map.entry("snmp", Set.of("api", "vrrp", "bfd", "lvs", "config", "linux")),
-              Map.entry("dbus", Set.of("config")),
+              Map.entry("dbus", Set.of("config", "linux")),
               Map.entry("vrrp", Set.of("config", "linux")),
               Map.entry("bfd", Set.of("linux")),
               Map.entry("announce", Set.of("config", "linux")),

@@ -109,11 +109,12 @@ class MainTest {
                    sluice -n -l -D -f FILE    keepalived's own options
 
             On a director:
+              init               [FILE]              write the configuration of a new cluster
               run                [-f FILE]           run the daemon in the foreground
               reload             [--force]           reload the configuration
               diff               [FILE]              show what a configuration file would change
-              apply              FILE [--confirm T]  activate another file, optionally on trial
-              rollback                               restore the previous configuration
+              apply              FILE [--all]        activate a file here, or on all directors
+              rollback           [--all]             restore the previous configuration
               stop                                   stop the daemon and wait until it has exited
               switchover         INSTANCE [--back]   move addresses to the other director
               check              FILE                test a configuration file, as keepalived -t does
@@ -211,7 +212,7 @@ class MainTest {
         "status --runtime-dir | --runtime-dir needs a directory",
         "-f | option '-f' needs a value",
         "-t | -t needs -f FILE",
-        "realserver frob 192.0.2.1 | realserver: expected 'add' or 'remove', not 'frob'",
+        "realserver frob 192.0.2.1 | realserver: expected 'add', 'remove' or 'script', not 'frob'",
         "realserver add 192.0.2.300 | realserver: '192.0.2.300' is not an IPv4 or IPv6 address",
         "realserver add 192.0.2.1/24 | realserver: '192.0.2.1/24': a hidden VIP is a single",
         "realserver add 127.0.0.1 | realserver: '127.0.0.1' is not an address that clients",

@@ -33,6 +33,7 @@ class ManualTest {
           "no-such-interface",
           "server-behind-router",
           "no-sync-key",
+          "no-director",
           "no-kubeconfig",
           "api-certificate",
           "script-absent");
@@ -177,7 +178,8 @@ class ManualTest {
         return Optional.empty(); // the text only names the command
       } else if (verb.equals("ipvsadm")) {
         return IpvsadmSyntax.error(arguments);
-      } else if (SAFE_TO_RUN.contains(verb)) {
+      } else if (SAFE_TO_RUN.contains(verb)
+          && !(verb.equals("apply") && arguments.contains("--all"))) {
         CommandLine run =
             CommandLine.run(
                 Map.of("SLUICE_RUNTIME_DIR", folder.toString()), words.toArray(String[]::new));

@@ -24,6 +24,7 @@ class OutputTest {
           "ipvsadm",
           "genhash",
           "sync-key",
+          "init",
           "announce-config",
           "kubernetes-config",
           "realserver",

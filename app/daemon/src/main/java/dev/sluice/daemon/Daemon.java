@@ -10,12 +10,14 @@ import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.RuntimeOwner;
 import dev.sluice.daemon.process.StartException;
 import dev.sluice.daemon.process.StartLog;
+import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.ReloadResult;
 import dev.sluice.daemon.systemd.Supervision;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.process.RealTime;
 import dev.sluice.linux.socket.SystemdNotify;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.report.dump.Dumps;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,6 +50,9 @@ public final class Daemon {
   /** Real-time priority of the JVM's pauses, below that of VRRP's thread. */
   private static final int PAUSE_PRIORITY = 1;
 
+  /** EX_SOFTWARE of sysexits.h, after which the unit restarts the daemon at once. */
+  private static final int CRASHED = 70;
+
   private final RunOptions options;
   private final CommandTexts texts;
   private final Orders orders = new Orders();
@@ -66,6 +71,8 @@ public final class Daemon {
   /** Runs until SIGTERM or SIGINT; answers the process's exit code. */
   public static int run(RunOptions options, CommandTexts texts) {
     Logs.configure(options.logLevel(), options.logTarget());
+    Thread.setDefaultUncaughtExceptionHandler(Supervisor::died);
+    Supervisor.onVitalLoss(Daemon::crash);
     var daemon = new Daemon(options, texts);
     try (Orders _ = daemon.orders) {
       return daemon.live();
@@ -78,6 +85,20 @@ public final class Daemon {
       return e.exitCode();
     } finally {
       Logs.flush();
+    }
+  }
+
+  /** Ends as if killed: the next daemon adopts the plane and the addresses. */
+  private static void crash() {
+    try {
+      LOG.log(
+          System.Logger.Level.ERROR,
+          "the daemon cannot run without the thread {0}, and exits; forwarding and the VIPs stay"
+              + " for its next start",
+          Thread.currentThread().getName());
+      Logs.flush();
+    } finally {
+      Runtime.getRuntime().halt(CRASHED);
     }
   }
 
@@ -94,7 +115,8 @@ public final class Daemon {
     // Commands look there, even if the operator has another pid file.
     Path ownPath = options.runtimeDir().pidFile();
     Path asked = options.pidFile();
-    var answers = new DaemonAnswers(orders, texts, options);
+    var wait = new AddressWait(orders::endWaits, text -> manager.ifPresent(m -> m.status(text)));
+    var answers = new DaemonAnswers(orders, texts, options, wait);
     try (ControlServer _ = ControlServer.open(options.runtimeDir(), answers);
         PidFile _ = PidFile.write(ownPath);
         Closeable _ =
@@ -103,11 +125,11 @@ public final class Daemon {
                     .toList());
         Engine engine =
             Engine.start(
-                options, answers, orders, time -> manager.ifPresent(m -> m.extend(time)))) {
+                options, wait, answers, orders, time -> manager.ifPresent(m -> m.extend(time)))) {
       StartLog.end(options.runtimeDir());
       answers.started(engine.answers());
       try (Supervision supervision = Supervision.begin(manager, engine)) {
-        serve(engine, supervision);
+        Supervisor.run(() -> false, () -> serve(engine, supervision));
       }
       manager.ifPresent(SystemdNotify::stopping);
     } catch (BindException e) {
@@ -208,8 +230,8 @@ public final class Daemon {
   private static <T> void complete(CompletableFuture<T> result, Supplier<T> order) {
     try {
       result.complete(order.get());
-    } catch (RuntimeException e) {
-      LOG.log(System.Logger.Level.ERROR, "a command was not executed", e);
+    } catch (RuntimeException | Error e) {
+      Supervisor.failed("a command", e);
       result.completeExceptionally(e);
     }
   }

@@ -18,6 +18,7 @@ import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.daemon.loop.BusyException;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.GenerationGuard;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.reload.Restoration;
@@ -42,6 +43,7 @@ final class DaemonAnswers implements DaemonApi {
   private final RuntimeDir runtimeDir;
   private final Restoration restoration;
   private final RunOptions options;
+  private final AddressWait addressWait;
   private final GenerationGuard guard = new GenerationGuard(() -> inspect(Reloader::generation));
 
   /** The network namespace that the daemon forwards in, by the kernel's word; null: unknown. */
@@ -50,7 +52,8 @@ final class DaemonAnswers implements DaemonApi {
   /** Null: the daemon starts. */
   private volatile @Nullable EngineAnswers engine;
 
-  DaemonAnswers(Orders orders, CommandTexts texts, RunOptions options) {
+  DaemonAnswers(Orders orders, CommandTexts texts, RunOptions options, AddressWait addressWait) {
+    this.addressWait = addressWait;
     this.orders = orders;
     this.texts = texts;
     this.options = options;
@@ -66,6 +69,10 @@ final class DaemonAnswers implements DaemonApi {
 
   @Override
   public Answer answer(Request request, @Nullable String network) {
+    String waiting = addressWait.reason();
+    if (waiting != null && !(request instanceof Request.Stop)) {
+      return Answer.of(new Failure(waiting));
+    }
     boolean queued = request instanceof Request.Order || request instanceof Request.Guarded;
     String elsewhere = queued ? elsewhere(network) : null;
     if (elsewhere != null) {
@@ -101,6 +108,10 @@ final class DaemonAnswers implements DaemonApi {
         yield Answer.of(order.result().join().answer());
       }
       case Request.Restore _ -> Answer.of(restoration.run());
+      case Request.ListFiles _ -> inspect(Reloader::files);
+      case Request.Preview(Candidate candidate, boolean force) ->
+          inspect(
+              r -> r.rollout().of(candidate, force, force ? null : options.conflictingDaemon()));
       case Request.Stop _ ->
           Answer.of(new StopAnswer(ProcessHandle.current().pid()))
               .followedBy(() -> orders.add(new LifeOrder.Stop()));

@@ -7,6 +7,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.daemon.reload.EditedFiles;
 import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.thread.Supervisor;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,10 +27,25 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
             parts.discovery.problems(),
             parts.overrides.problems(),
             edited.problems(),
+            failingThreads(),
+            edited.differing(),
             damaged(runtime.directory()),
             damaged(runtime.state()))
         .flatMap(List::stream)
         .toList();
+  }
+
+  private static List<Problem> failingThreads() {
+    return Supervisor.failing(System.nanoTime()).entrySet().stream()
+        .map(thread -> failing(thread.getKey(), thread.getValue().count()))
+        .toList();
+  }
+
+  private static Problem failing(String thread, long count) {
+    return ProblemCode.THREAD_FAILING.of(
+        Subject.of(Subject.Kind.THREAD, thread),
+        "the thread %s has failed %s, and its work is retried"
+            .formatted(thread, count == 1 ? "once" : count + " times"));
   }
 
   private static List<Problem> damaged(Path folder) {

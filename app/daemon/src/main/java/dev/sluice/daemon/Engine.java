@@ -10,6 +10,7 @@ import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
+import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.ConfigurationLog;
 import dev.sluice.daemon.reload.HomeNamespace;
 import dev.sluice.daemon.reload.KeyFiles;
@@ -99,10 +100,15 @@ final class Engine implements Supervision.Subject, AutoCloseable {
    * @param orders those that wait for the start to end, and those that D-Bus gives
    * @param manager gets the expected duration of a long start or stop
    */
-  static Engine start(RunOptions options, DaemonApi api, Orders orders, Consumer<Duration> manager)
+  static Engine start(
+      RunOptions options,
+      AddressWait wait,
+      DaemonApi api,
+      Orders orders,
+      Consumer<Duration> manager)
       throws StartException {
     // Before the first thread: each thread inherits the namespace of the one that starts it.
-    HomeNamespace.Entered entered = HomeNamespace.enter(options);
+    HomeNamespace.Entered entered = wait.enter(options);
     HeapReclaimer.startUp();
     CheckEngine.prepareTls();
     Orphans.reapIfInit();
@@ -144,7 +150,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             () -> parts.rows.tick(parts.plane.get()),
             this::lookAtFirewall,
             TemporarySysctls::tick,
-            () -> parts.heap.tick(System.nanoTime())));
+            parts::reclaimHeap));
   }
 
   private void lookAtAdverts() {

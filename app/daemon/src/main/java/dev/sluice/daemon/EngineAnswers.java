@@ -66,6 +66,7 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -102,12 +103,12 @@ final class EngineAnswers implements CommandTexts.Subject {
     this.running = parts.configuration;
     this.refusal = refusal;
     this.metrics = new MetricsAnswer(parts);
-    this.edited = new EditedFiles(home.source(), StateFile.thread());
+    this.edited = new EditedFiles(home.source(), options.runtimeDir(), StateFile.thread());
     this.comparison = new PeerComparison(parts.director, core);
     this.problems =
         new ProblemMonitor(
             parts.sync,
-            () -> status("").problems(),
+            () -> afterDiskReads(this::currentProblems),
             history,
             parts.journal::append,
             parts.director::post,
@@ -213,9 +214,13 @@ final class EngineAnswers implements CommandTexts.Subject {
 
   @Override
   public StatusReport status(@Nullable String name) {
+    return afterDiskReads(() -> report(name));
+  }
+
+  private <T> T afterDiskReads(Callable<T> question) {
     new Tokens(options.runtimeDir()).verify(); // Here: the core thread must not wait for a disk.
     Failovers _ = parts.events.failovers(EventMemory.BRIEF);
-    return core.ask(CoreThread.ANSWER_MILLIS, () -> report(name));
+    return core.ask(CoreThread.ANSWER_MILLIS, question);
   }
 
   /** What decided on the state of an object, or that there is none. */
@@ -303,16 +308,27 @@ final class EngineAnswers implements CommandTexts.Subject {
         });
   }
 
-  private StatusReport report(@Nullable String name) {
+  private StatusReports reports() {
     return new StatusReports(
-            parts.services,
-            parts.vrrp,
-            parts.rivals,
-            parts.bfd,
-            parts.sync,
-            parts.services.behindFirewall() ? List.of() : parts.firewall.rules(),
-            core,
-            history)
+        parts.services,
+        parts.vrrp,
+        parts.rivals,
+        parts.bfd,
+        parts.sync,
+        parts.firewall.problems(parts.services, core),
+        core,
+        history);
+  }
+
+  private List<Problem> currentProblems() {
+    var own = new ArrayList<>(refusal.get());
+    own.addAll(faultsOfFile());
+    own.addAll(new DaemonProblems(parts, options.runtimeDir(), edited).all());
+    return reports().problems(own, parts.kubernetes.reports());
+  }
+
+  private StatusReport report(@Nullable String name) {
+    return reports()
         .report(
             name,
             Version.CURRENT,

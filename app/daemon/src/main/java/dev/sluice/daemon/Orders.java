@@ -2,6 +2,7 @@ package dev.sluice.daemon;
 
 import dev.sluice.daemon.process.DaemonSignal;
 import dev.sluice.linux.loop.SignalFd;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.report.dbus.BusService;
 import dev.sluice.report.dump.Dumps;
 import java.time.Duration;
@@ -32,7 +33,7 @@ final class Orders implements BusService.Daemon, AutoCloseable {
   Orders() {
     if (Arrays.stream(DaemonSignal.numbers()).allMatch(SignalFd::blocked)) {
       SignalFd signals = SignalFd.open(DaemonSignal.numbers());
-      Thread _ = Thread.ofPlatform().name("sluice-signals").daemon().start(() -> read(signals));
+      Thread _ = Supervisor.start("sluice-signals", () -> false, () -> read(signals));
     } else {
       LOG.log(
           System.Logger.Level.WARNING,

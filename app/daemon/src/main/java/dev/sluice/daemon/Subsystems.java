@@ -41,6 +41,8 @@ import dev.sluice.director.port.Options.PlanePolicy;
 import dev.sluice.hooks.notify.Notifier;
 import dev.sluice.hooks.script.ScriptRunner;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.linux.thread.SupervisedTimers;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.dbus.BusService;
@@ -61,9 +63,10 @@ import org.jspecify.annotations.Nullable;
  * tells the drivers; nothing is decided here.
  */
 final class Subsystems {
-  final ScheduledThreadPoolExecutor coreExecutor = executor("sluice-core");
+  final ScheduledThreadPoolExecutor coreExecutor =
+      configured(new ScheduledThreadPoolExecutor(1, Subsystems::coreThread));
   final CoreThread core = new CoreThread(coreExecutor);
-  final ScheduledThreadPoolExecutor timers = executor("sluice-scripts");
+  final ScheduledThreadPoolExecutor timers = configured(new SupervisedTimers("sluice-scripts"));
   final ScriptRunner scripts = new ScriptRunner(timers);
   final FloatingService floating = new FloatingService(scripts);
   final EventMemory events;
@@ -186,10 +189,11 @@ final class Subsystems {
         options.vrrp(), options.checkers(), policy, options.xdpMode().equals("native"));
   }
 
-  private static ScheduledThreadPoolExecutor executor(String name) {
-    var executor =
-        new ScheduledThreadPoolExecutor(
-            1, task -> Thread.ofPlatform().name(name).daemon().unstarted(task));
+  private static Thread coreThread(Runnable work) {
+    return Thread.ofPlatform().name("sluice-core").daemon().unstarted(() -> Supervisor.vital(work));
+  }
+
+  private static ScheduledThreadPoolExecutor configured(ScheduledThreadPoolExecutor executor) {
     executor.setRemoveOnCancelPolicy(true);
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return executor;
@@ -239,6 +243,19 @@ final class Subsystems {
   private void bfdChanged(String session, @Nullable Boolean up, String evidence) {
     vrrp.bfd(session, up, evidence);
     director.post(new Input.BfdSession(session, up, evidence));
+  }
+
+  /** Once a second. */
+  void reclaimHeap() {
+    heap.tick(System.nanoTime());
+    heap.limitGrowth(configuration.get(), this::countServers);
+  }
+
+  private long countServers() {
+    return director.view().all().stream()
+            .mapToLong(pool -> pool.config().realServers().size())
+            .sum()
+        + director.view().byHand().stream().mapToLong(service -> service.reals().size()).sum();
   }
 
   private void prepare(Plane opened) {

@@ -37,7 +37,6 @@ final class DirectorsDemo {
   private static final int UNDER_WAY = 20;
 
   private final Lab lab;
-  private final Path launcher;
   private final DemoOutput output;
   private final DemoNetwork network;
   private final Path key;
@@ -54,17 +53,12 @@ final class DirectorsDemo {
   DirectorsDemo(Lab lab, Path launcher, DemoOutput output, boolean web) {
     this.lab = lab;
     this.web = web;
-    this.launcher = launcher;
     this.output = output;
     output.say("sluice demo: a pair of directors on this machine, out of network namespaces");
     this.network = new DemoNetwork(lab);
     this.key = lab.folder("etc").resolve("sync.key");
-    this.director1 = director(network.director1, "MASTER", 150);
-    this.director2 = director(network.director2, "BACKUP", 100);
-  }
-
-  private Director director(Host host, String state, int priority) {
-    return Director.sluice(host, launcher, configuration(host.name(), state, priority, PLAIN));
+    this.director1 = Director.sluice(network.director1, launcher, configuration(PLAIN));
+    this.director2 = Director.sluice(network.director2, launcher, configuration(PLAIN));
   }
 
   /** Builds the network and starts everything but the client. */
@@ -81,9 +75,9 @@ final class DirectorsDemo {
                    '-- VIP .222 ---'          weight 3  weight 2  weight 1
                                               '-- the VIP hidden on lo --'
 
-        director1's keepalived.conf (director2: state BACKUP, priority 100):
+        The configuration, the same on both directors:
         """);
-    output.say(configuration("director1", "MASTER", 150, PLAIN).indent(4));
+    output.say(configuration(PLAIN).indent(4));
     output.say("");
     for (Host web : network.webs) {
       web.hideVip(VIP);
@@ -297,8 +291,8 @@ final class DirectorsDemo {
   }
 
   private String cablePulled(Probe probe) {
-    director1.configure(configuration("director1", "MASTER", 150, FAST));
-    director2.configure(configuration("director2", "BACKUP", 100, FAST));
+    director1.configure(configuration(FAST));
+    director2.configure(configuration(FAST));
     director1.reload();
     director2.reload();
     output.watch(
@@ -365,73 +359,31 @@ final class DirectorsDemo {
     }
   }
 
-  private String configuration(String name, String state, int priority, String more) {
+  private String configuration(String more) {
     var reals = new StringBuilder();
     for (int i = 0; i < WEIGHTS.size(); i++) {
       reals.append(
-          """
-              real_server %s 80 {
-                  weight %d
-                  HTTP_GET {
-                      url {
-                          path /health
-                          status_code 200
-                      }
-                      connect_timeout 1
-                      retry 1
-                      delay_before_retry 1
-                  }
-              }
-          """
+          "    real_server %s 80 { weight %d }\n"
               .formatted(DemoNetwork.WEBS.get(i), WEIGHTS.get(i)));
     }
     return """
-    global_defs {
-        router_id %s
-    }
-    %s
-    connection_sync {
+    cluster {
         key %s
-        peer %s
-        peer %s
+        director director1 %s
+        director director2 %s
     }
-
     vrrp_instance web {
-        state %s
-        interface eth0
-        virtual_router_id 88
-        priority %d
-        advert_int 1
-        authentication {
-            auth_type PASS
-            auth_pass sluice88
-        }%s
+        virtual_router_id 88%s
         virtual_ipaddress {
             %s/24
         }
     }
-
     virtual_server %s 80 {
-        delay_loop 1
         lb_algo wrr
         lb_kind DR
-        protocol TCP
-
     %s}
     """
-        .formatted(
-            name,
-            web && name.equals("director2")
-                ? "\napi {\n    listen 127.0.0.1:%d\n}\n".formatted(PAGE_PORT)
-                : "",
-            key,
-            DemoNetwork.DIRECTOR1,
-            DemoNetwork.DIRECTOR2,
-            state,
-            priority,
-            more,
-            VIP,
-            VIP,
-            reals);
+            .formatted(key, DemoNetwork.DIRECTOR1, DemoNetwork.DIRECTOR2, more, VIP, VIP, reals)
+        + (web ? "@director2 api { listen 127.0.0.1:%d }\n".formatted(PAGE_PORT) : "");
   }
 }

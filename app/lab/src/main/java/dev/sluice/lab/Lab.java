@@ -184,7 +184,7 @@ public final class Lab implements AutoCloseable {
    * From now on each program gets an equal share of the processors. Otherwise the starting daemons
    * of other labs, which run at nice -10, starve this lab's clients and servers.
    */
-  void shareMachine() {
+  public void shareMachine() {
     sharesMachine = true;
   }
 

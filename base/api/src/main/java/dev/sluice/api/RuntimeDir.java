@@ -116,6 +116,16 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve(candidate.content());
   }
 
+  /** Stands for {@code /} to the includes of {@link Candidate#ofRollout}. */
+  public Path offeredIncludes() {
+    return directory.resolve("candidate-includes");
+  }
+
+  /** Says why the directors' files may differ, while they may. */
+  public Path rolloutWarning() {
+    return state.resolve("rollout-incomplete");
+  }
+
   /** The text of the daemon's configuration file as it came into force last. */
   public Path runningFile() {
     return state.resolve("running.conf");

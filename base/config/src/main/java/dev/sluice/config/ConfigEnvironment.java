@@ -19,6 +19,16 @@ public interface ConfigEnvironment {
     return List.of();
   }
 
+  /** The usable addresses of both families, without those that VRRP has added. */
+  default List<OwnAddress> ownAddresses() {
+    return List.of();
+  }
+
+  /** Whether this stands in for the director called {@link #configId}, on another machine. */
+  default boolean isRemote() {
+    return false;
+  }
+
   /** Whether a user of this name exists. */
   boolean userExists(String user);
 
@@ -112,6 +122,11 @@ public interface ConfigEnvironment {
    * Names that {@code /etc/iproute2} gives numbers: kind is {@code rt_tables}, {@code rt_scopes}…
    */
   Optional<Integer> routeName(String kind, String name);
+
+  /** A director of a cluster, whose interfaces, users and files are assumed to exist. */
+  static ConfigEnvironment ofDirector(String name) {
+    return new DirectorEnvironment(ofThisMachine(), name);
+  }
 
   /** This machine, with its short host name as configuration id. */
   static ConfigEnvironment ofThisMachine() {

@@ -5,6 +5,7 @@ import dev.sluice.config.read.Loader;
 import dev.sluice.config.read.service.UnchangedServices;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.ExpandedText;
 import dev.sluice.config.text.LineReader;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -23,6 +24,8 @@ public final class ConfigFile {
   private final Predicate<LineReader> open;
   private UnchangedServices services = UnchangedServices.none();
   private final Set<String> interfaces;
+  private boolean expanding;
+  private ExpandedText expanded = ExpandedText.discarding();
   private volatile Reading last = List::of;
 
   /** One reading of the file. */
@@ -53,6 +56,16 @@ public final class ConfigFile {
    */
   public ConfigFile successor(Path content, String name, Path place) {
     return new ConfigFile(reader -> reader.open(content, name, place), new HashSet<>(interfaces));
+  }
+
+  /** The same with its own included files, which are in a folder that stands for {@code /}. */
+  public ConfigFile successor(Path content, String name, Path place, Path includeRoot) {
+    return new ConfigFile(
+        reader -> {
+          reader.includeFrom(includeRoot);
+          return reader.open(content, name, place);
+        },
+        new HashSet<>(interfaces));
   }
 
   /** A text that is no file. */
@@ -90,7 +103,7 @@ public final class ConfigFile {
 
   /** Reads it. A file that cannot be read is a diagnostic, verdict 6. */
   public LoadResult read(ConfigEnvironment environment) {
-    LoadResult result = read(environment, services);
+    LoadResult result = read(environment, services, null);
     return result == null ? whole(environment) : result;
   }
 
@@ -99,18 +112,41 @@ public final class ConfigFile {
     return last;
   }
 
+  /**
+   * Reads the file, and returns an equivalent one without a {@code cluster} block, includes,
+   * variables and conditional lines. Secrets are not masked.
+   */
+  public String expand(ConfigEnvironment environment) {
+    expanding = true;
+    LoadResult _ = whole(environment);
+    expanding = false;
+    return Formatter.format(expanded.text());
+  }
+
   private LoadResult whole(ConfigEnvironment environment) {
-    LoadResult result = read(environment, UnchangedServices.none());
+    LoadResult result = read(environment, UnchangedServices.none(), null);
     if (result == null) {
       throw new IllegalStateException("a first reading fits nothing");
     }
     return result;
   }
 
-  /** Null: the earlier services mean something else now. */
-  private @Nullable LoadResult read(ConfigEnvironment environment, UnchangedServices unchanged) {
+  /**
+   * Null: the earlier services mean something else now.
+   *
+   * @param director the name for conditional lines above the {@code cluster} block, if known
+   */
+  private @Nullable LoadResult read(
+      ConfigEnvironment environment, UnchangedServices unchanged, @Nullable String director) {
     Diagnostics diagnostics = new Diagnostics();
     LineReader reader = new LineReader(environment, diagnostics);
+    if (director != null) {
+      reader.id().set(director);
+    }
+    if (expanding) {
+      reader.recordExpansion();
+    }
+    expanded = reader.expanded();
     if (!open.test(reader)) {
       last = reader.filesRead()::edited;
       return new LoadResult(
@@ -123,6 +159,9 @@ public final class ConfigFile {
       Loader.Loaded loaded = Loader.load(context, unchanged);
       if (loaded == null) {
         return null;
+      }
+      if (director == null && reader.id().changedLate()) {
+        return read(environment, unchanged, reader.id().get());
       }
       last = reader.filesRead()::edited;
       configuration = loaded.configuration();
@@ -147,6 +186,6 @@ public final class ConfigFile {
         diagnostics.verdict(),
         new Positions(context.positions()),
         onIpvs,
-        new ConfigText(reader.transcript()));
+        new ConfigText(reader.transcript(), reader.filesRead()));
   }
 }

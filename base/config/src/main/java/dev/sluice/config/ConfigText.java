@@ -1,9 +1,12 @@
 package dev.sluice.config;
 
+import dev.sluice.config.text.FilesRead;
 import dev.sluice.config.text.Transcript;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * The text of a configuration as it was read: includes and variables are expanded, and comments and
@@ -17,13 +20,26 @@ public final class ConfigText {
 
   private final Transcript transcript;
 
-  ConfigText(Transcript transcript) {
+  private final FilesRead files;
+
+  ConfigText(Transcript transcript, FilesRead files) {
+    this.files = files;
     this.transcript = transcript;
   }
 
   /** The text of a configuration that was not read. */
   public static ConfigText none() {
-    return new ConfigText(new Transcript());
+    return new ConfigText(new Transcript(), new FilesRead());
+  }
+
+  /** The CRC-32C of the file and of each included one when it was read, in hexadecimal digits. */
+  public Map<Path, String> checksums() {
+    return files.checksums();
+  }
+
+  /** The files that the includes match on the disk now, and did not match in the reading. */
+  public List<Path> unreadMatches() {
+    return files.newMatches();
   }
 
   /**

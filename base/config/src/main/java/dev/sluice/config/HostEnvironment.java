@@ -3,6 +3,8 @@ package dev.sluice.config;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.Identity;
 import dev.sluice.config.pem.SslProblem;
+import dev.sluice.linux.netlink.InterfaceAddress;
+import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.process.ScriptDefect;
 import dev.sluice.linux.process.ScriptEnvironment;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,6 +43,7 @@ final class HostEnvironment implements ConfigEnvironment {
   private @Nullable Map<String, List<InetAddress>> addresses;
   private @Nullable Map<String, String> usersById;
   private @Nullable Set<String> groups;
+  private @Nullable List<OwnAddress> ownAddresses;
 
   HostEnvironment(@Nullable String configId) {
     this.configId = configId != null ? configId : shortHostName();
@@ -82,6 +86,26 @@ final class HostEnvironment implements ConfigEnvironment {
     } catch (SocketException e) {
       return Map.of(); // then nothing is said about them
     }
+  }
+
+  /** By netlink: the JDK takes IPv6 addresses from the namespace of the process's first thread. */
+  @Override
+  public List<OwnAddress> ownAddresses() {
+    if (ownAddresses == null) {
+      try (RouteNetlink kernel = RouteNetlink.open()) {
+        Map<Integer, String> names = new HashMap<>();
+        kernel.links().forEach(link -> names.put(link.index(), link.name()));
+        List<OwnAddress> found = new ArrayList<>();
+        for (InterfaceAddress own : kernel.addresses()) {
+          String name = names.get(own.ifindex());
+          if (name != null && own.usable() && !own.movable()) {
+            found.add(new OwnAddress(name, own.address(), own.prefixLength()));
+          }
+        }
+        ownAddresses = List.copyOf(found);
+      }
+    }
+    return ownAddresses;
   }
 
   @Override

@@ -25,6 +25,9 @@ public record LoadResult(
   /** The code of a service that the kernel's IPVS cannot serve. */
   public static final String UNSERVED_BY_IPVS = "ipvs-unserved";
 
+  /** The code of a {@code cluster} block that lists no address of this machine. */
+  public static final String NO_DIRECTOR = "no-director";
+
   /** The code of a line that has no effect there. */
   public static final String IGNORED_BY_IPVS = "ipvs-ignored";
 

@@ -37,6 +37,14 @@ public class FakeEnvironment implements ConfigEnvironment {
   }
 
   @Override
+  public List<OwnAddress> ownAddresses() {
+    return addresses.entrySet().stream()
+        .flatMap(
+            link -> link.getValue().stream().map(own -> new OwnAddress(link.getKey(), own, 24)))
+        .toList();
+  }
+
+  @Override
   public boolean isOwn(InetAddress address) {
     return addresses.values().stream().anyMatch(own -> own.contains(address));
   }

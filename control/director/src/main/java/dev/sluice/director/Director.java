@@ -37,6 +37,10 @@ public final class Director {
 
   private @Nullable Configuration configuration;
   private String hostName = "";
+
+  /** What the peers call this director. */
+  private String name = "";
+
   private PeerProblems problems = PeerProblems.UNKNOWN;
   private boolean reloaded;
   private long tickAt;
@@ -183,6 +187,7 @@ public final class Director {
       }
     }
     hostName = machine.hostName();
+    name = hostName;
     reloaded = true;
     configuration = next;
     parts.sources().cluster().configure(next, options.services());
@@ -192,7 +197,8 @@ public final class Director {
     boolean nativeXdp = options.nativeXdp() || !next.lvs().nativeXdp().isEmpty();
     parts.loader().nativeXdp(options.services() && nativeXdp);
 
-    parts.shared().configure(next, options.services(), hostName);
+    name = next.directorName().orElse(hostName);
+    parts.shared().configure(next, options.services(), name);
     parts.changes().recompute();
     parts.drains().configure(options.services() ? next.site() : null);
     parts.readiness().configure(next);
@@ -321,7 +327,7 @@ public final class Director {
     if (isStopping()) {
       parts.kubernetes().stop();
     } else {
-      parts.kubernetes().reconcile(view.instances(), hostName, view.isReady(), now);
+      parts.kubernetes().reconcile(view.instances(), name, view.isReady(), now);
     }
   }
 
@@ -329,7 +335,7 @@ public final class Director {
     if (parts.peers().runs()) {
       out.set(
           new Effect.Tell(
-              OwnSummary.of(parts, hostName, problems, view.isHandingOver(), isStopping())));
+              OwnSummary.of(parts, name, problems, view.isHandingOver(), isStopping())));
     }
   }
 

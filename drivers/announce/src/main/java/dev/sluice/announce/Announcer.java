@@ -5,6 +5,7 @@ import dev.sluice.announce.router.RouterWatch;
 import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ErrorText;
+import dev.sluice.linux.thread.Supervisor;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -49,7 +50,11 @@ public final class Announcer implements AutoCloseable {
       Consumer<AnnounceEvent> events) {
     this.desired = first;
     this.refusalsChanged = refusalsChanged;
-    this.thread = Thread.ofPlatform().name("sluice-announce").daemon().unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform()
+            .name("sluice-announce")
+            .daemon()
+            .unstarted(Supervisor.restarting(() -> closed, this::run));
     this.router =
         new RouterWatch(() -> desired.settings(), () -> announced, routerAnswered, events);
   }

@@ -60,7 +60,7 @@ public final class CheckEngine implements AutoCloseable {
     // At ten thousand servers the collector and the compiler want the same processor for a tenth of
     // a second now and then: half of it is not enough for the checks of that time.
     boolean _ = RealTime.ahead(AHEAD);
-    loop.run();
+    loop.runSupervised();
   }
 
   /**

@@ -24,11 +24,14 @@ final class ForwardingPath implements AutoCloseable {
   private static final long LOOK_AGAIN_NANOS = 10_000_000_000L;
 
   /** The ways to servers behind a device that is set up. */
-  private final Map<InetAddress, Way> ways = new HashMap<>();
+  private final Map<Target, Way> ways = new HashMap<>();
 
   private @Nullable DestinationRewrite swap;
   private @Nullable RouteNetlink routes;
   private boolean unsupported;
+
+  /** A server, and the interface or VRF that its check is bound to. */
+  private record Target(InetAddress address, @Nullable String device) {}
 
   /**
    * How a server is reached, and until when that is assumed.
@@ -53,7 +56,7 @@ final class ForwardingPath implements AutoCloseable {
         by = DestinationRewrite.open();
         swap = by;
       }
-      return local(by, to.address()) ? 0 : by.to(vip);
+      return local(by, new Target(to.address(), to.bindInterface())) ? 0 : by.to(vip);
     } catch (UnsupportedKernelException e) {
       unsupported = true;
       LOG.log(
@@ -64,7 +67,7 @@ final class ForwardingPath implements AutoCloseable {
     }
   }
 
-  private boolean local(DestinationRewrite by, InetAddress server) {
+  private boolean local(DestinationRewrite by, Target server) {
     long now = System.nanoTime();
     Way known = ways.get(server);
     if (known != null && now - known.untilNanos < 0) {
@@ -75,7 +78,8 @@ final class ForwardingPath implements AutoCloseable {
       netlink = RouteNetlink.open();
       routes = netlink;
     }
-    Route route = netlink.routeTo(server).orElse(null);
+    int bound = server.device == null ? 0 : netlink.link(server.device).map(Link::index).orElse(0);
+    Route route = netlink.routeTo(server.address, bound).orElse(null);
     boolean local = route != null && route.local();
     if (route != null && route.forwards() && !by.knows(route.outInterface())) {
       Link device = netlink.link(route.outInterface()).orElse(null);

@@ -99,7 +99,7 @@ final class WatchedFiles implements AutoCloseable {
             .name("check-files")
             .daemon(true)
             .start(() -> {
-              own.run();
+              own.runSupervised();
               watch.close();
               own.close();
             });

@@ -4,6 +4,7 @@ import dev.sluice.config.model.service.ServerSource.Kind;
 import dev.sluice.config.model.service.ServerSource.Origin;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.ErrorText;
+import dev.sluice.linux.thread.Supervisor;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,7 +73,10 @@ public final class Source implements AutoCloseable {
     this.changed = changed;
     this.state = new State(known, null, null, null);
     this.services = Set.copyOf(services);
-    this.thread = Thread.ofVirtual().name("sluice-discovery").unstarted(this::run);
+    this.thread =
+        Thread.ofVirtual()
+            .name("sluice-discovery")
+            .unstarted(Supervisor.restarting(() -> closed, this::run));
   }
 
   /**

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param fault what keeps them from reaching us, or will after the next start; null: nothing
  */
 public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers) {
+  /** A receiver that is further behind is not in sync. An idle one confirms only once a second. */
+  public static final Duration LAG_LIMIT = Duration.ofSeconds(3);
+
   public SyncSnapshot {
     peers = List.copyOf(peers);
   }
@@ -36,8 +39,39 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
    * @param connections sent since this daemon began, repetitions included
    * @param behind how long ago the receiving side knew everything, as far as is known here: up to a
    *     second while nothing changes; null: it does not yet
+   * @param lag the same, with the time that the last round took to enter
+   * @param lagging whether the lag is above the limit, or was when the last round ended
+   * @param withoutRoom live connections that have found no room at the receiver since its last full
+   *     copy began, repetitions included; an older version does not tell its sender
    */
-  public record Way(Stage stage, String reason, long connections, @Nullable Duration behind) {}
+  public record Way(
+      Stage stage,
+      String reason,
+      long connections,
+      @Nullable Duration behind,
+      @Nullable Duration lag,
+      boolean lagging,
+      long withoutRoom) {
+    /** One whose receiver keeps up. */
+    public Way(Stage stage, String reason, long connections, @Nullable Duration behind) {
+      this(stage, reason, connections, behind, behind, false, 0);
+    }
+
+    /** Whether a failover to the receiver would keep the connections. */
+    public boolean isInSync() {
+      return stage == Stage.IN_STEP && shortfall() == null;
+    }
+
+    /**
+     * Why a receiver that is connected lacks connections, to follow its name; null: it keeps up.
+     */
+    public @Nullable String shortfall() {
+      if (withoutRoom > 0) {
+        return "has had no room for some connections";
+      }
+      return lagging ? "lags behind in connection sync" : null;
+    }
+  }
 
   /**
    * Another director.

@@ -50,7 +50,8 @@ public interface InspectedPlane {
   List<Connection> connections(int limit);
 
   /**
-   * Connections a page at a time, in no order, each as it is when its page is read.
+   * Connections a page at a time, in no order, each as it is when its page is read. From any
+   * thread; the kernel may take long, so not from the director's.
    *
    * @param from where the page before ended; 0: the first one
    * @param templates those of persistence alone

@@ -1,5 +1,6 @@
 package dev.sluice.dbus;
 
+import dev.sluice.linux.thread.Supervisor;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,7 +67,11 @@ final class BusLink {
     this.name = name;
     this.greeting = greeting;
     this.answers = answers;
-    this.thread = Thread.ofPlatform().name("sluice-dbus").daemon().unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform()
+            .name("sluice-dbus")
+            .daemon()
+            .unstarted(Supervisor.restarting(() -> ended.getCount() == 0, this::run));
     thread.start();
   }
 
@@ -183,6 +188,9 @@ final class BusLink {
       connection.serve(answers);
     } catch (IOException | RuntimeException e) {
       tasks.add(new Task.Lost(connection, e));
+    } catch (Error e) {
+      tasks.add(new Task.Lost(connection, new IOException("its thread has failed", e)));
+      throw e;
     }
   }
 

@@ -10,6 +10,7 @@ import dev.sluice.http.answer.Desk;
 import dev.sluice.http.server.OpenListener;
 import dev.sluice.http.server.ServerTls;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.thread.Supervisor;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -63,15 +64,22 @@ public final class HttpApi implements AutoCloseable {
   }
 
   private void keep() {
+    Supervisor.run(() -> ended, this::maintain);
+    open.values().forEach(OpenListener::close);
+  }
+
+  private void maintain() {
     try {
       while (!ended) {
         round();
-        boolean _ = news.tryAcquire(1, TimeUnit.SECONDS);
+        if (wanted.isEmpty() && open.isEmpty()) {
+          news.acquire();
+        } else {
+          boolean _ = news.tryAcquire(1, TimeUnit.SECONDS);
+        }
       }
     } catch (InterruptedException e) {
       // Nobody interrupts it but the end of the process.
-    } finally {
-      open.values().forEach(OpenListener::close);
     }
   }
 
@@ -94,7 +102,7 @@ public final class HttpApi implements AutoCloseable {
       tell(ProblemCode.API_FAILED.ofEach(Subject.Kind.ADDRESS, found));
       desk.hurry();
     } catch (RuntimeException e) {
-      LOG.log(System.Logger.Level.ERROR, "the HTTP addresses were not looked after", e);
+      Supervisor.failed("opening the HTTP addresses", e);
     }
   }
 

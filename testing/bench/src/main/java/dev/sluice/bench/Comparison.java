@@ -81,6 +81,8 @@ final class Comparison {
 
   /** The lines that a build prints, each by the words in it; empty: it does not know the name. */
   private Map<String, String> measure(Path checkout, String name) {
+    // These need only a launcher, so they also measure checkouts that do not have them.
+    Path jar = jar(name.startsWith("load-") ? run.root() : checkout);
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -88,7 +90,7 @@ final class Comparison {
                 "--enable-native-access=dev.sluice.linux",
                 "-Dsluice.root=" + checkout,
                 "--module-path",
-                jar(checkout).resolveSibling("module-path") + ":" + jar(checkout),
+                jar.resolveSibling("module-path") + ":" + jar,
                 "--module",
                 "dev.sluice.bench/dev.sluice.bench.Main",
                 name));

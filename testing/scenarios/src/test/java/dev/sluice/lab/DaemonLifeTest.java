@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -27,6 +28,26 @@ class DaemonLifeTest {
   @Tag("long")
   void forwardingOutlivesAKilledDaemonAndTheNextOneTakesOver(Lab lab) throws IOException {
     killAndStart(false, lab);
+  }
+
+  @Test
+  void aFullHeapIsACrashThatKeepsForwarding(Lab lab) throws IOException {
+    DirectRouting net = DirectRouting.serving(lab);
+    net.director.process().kill();
+    net.director.environment("SLUICE_JAVA_OPTS", "-XX:MaxRAM=64m").start();
+    net.awaitServing();
+
+    String tooMuch = ("# " + "x".repeat(97) + "\n").repeat(300_000);
+    net.director.configure(Files.readString(net.director.configurationFile()) + tooMuch);
+    net.director.reload();
+    lab.await("the daemon to end", () -> !net.director.process().alive());
+
+    assertThat(net.director.process().log()).contains("OutOfMemoryError");
+    assertThat(net.director.process().exitStatus())
+        .as("SIGALRM, after which systemd restarts")
+        .isEqualTo(142);
+    assertThat(net.director.holds(DirectRouting.VIP)).isTrue();
+    assertThat(Probe.sequence(net.client, DirectRouting.VIP, 80, 6).failures()).isEmpty();
   }
 
   /**

@@ -2,10 +2,15 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.UnsupportedKernelException;
+import dev.sluice.linux.process.ProcessEvents;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -79,39 +84,34 @@ class DemoTest {
   @Tag("keepalived")
   @Tag("long")
   @ExtendWith(LabExtension.class)
-  void proxiesWatchedByKeepalived(Lab lab) {
+  void proxiesWatchedByKeepalived(Lab lab) throws IOException {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
-    assumeKeepalivedSeesProcesses(lab);
-    var demo = new ProxyDemo(lab, Requirements.keepalived(), new DemoOutput(out, false));
+    var demo = new ProxyDemo(lab, keepalivedThatSeesProcesses(lab), new DemoOutput(out, false));
     assertThat(demo.run()).as(shown.toString(StandardCharsets.UTF_8)).isZero();
     System.out.println(shown.toString(StandardCharsets.UTF_8));
   }
 
-  /** keepalived needs the process connector in its own namespace; sluice can do without. */
-  private static void assumeKeepalivedSeesProcesses(Lab lab) {
-    String configuration =
+  /**
+   * Linux has the process connector only in the first network namespace, so keepalived has to start
+   * there, and enter its host's namespace by itself.
+   */
+  private static Director.Program keepalivedThatSeesProcesses(Lab lab) throws IOException {
+    Requirements.tool("keepalived", "keepalived");
+    try {
+      ProcessEvents.open().close();
+    } catch (UnsupportedKernelException e) {
+      Assumptions.abort(e.getMessage());
+    }
+    String script =
         """
-        vrrp_track_process any {
-          process keepalived
-        }
-        vrrp_instance trial {
-          interface eth0
-          virtual_router_id 1
-          virtual_ipaddress {
-            192.0.2.100
-          }
-          track_process {
-            any
-          }
-        }
-        """;
-    Host host = lab.segment("aside").join(lab.host("trial"), "192.0.2.1/24");
-    LabProcess keepalived =
-        Director.of(host, Requirements.keepalived(), configuration).start().process();
-    keepalived.awaitLog("VRRP sockpool", Lab.PATIENCE);
-    Assumptions.assumeFalse(
-        keepalived.log().contains("Failed to set/clear process event listen"),
-        "this kernel has no process connector in a network namespace");
+        #!/bin/sh
+        host=$(ip netns identify)
+        exec nsenter --net=/proc/%d/ns/net %s --namespace "${host:?}" "$@"
+        """
+            .formatted(ProcessHandle.current().pid(), Director.Program.keepalived().binary());
+    Path launcher = Files.writeString(lab.folder("bin").resolve("keepalived"), script);
+    Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+    return new Director.Program.Keepalived(launcher);
   }
 }

@@ -7,6 +7,8 @@ import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.rollout.AgentProcess;
+import dev.sluice.cli.rollout.RolloutCall;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,11 +29,15 @@ public final class ApplyVerb implements Verb {
             "With --confirm, FILE is only activated on trial: after that time the previous"
                 + " configuration returns, unless you repeat the command without --confirm. A"
                 + " change that locks you out therefore undoes itself. A reload or restart also"
-                + " ends the trial.")
+                + " ends the trial.",
+            "With --all, FILE and its includes go to every director of its cluster block. Each"
+                + " checks it; then the backups and at last the master try it. If a new or changed"
+                + " server fails its check, or a critical problem appears, all roll back.")
         .footer(
             "",
             "Exit status 1: the file was refused, and the previous configuration stays"
-                + " active.");
+                + " active.",
+            "With --all, 3: the trial failed and was rolled back.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -51,17 +57,31 @@ public final class ApplyVerb implements Verb {
         OptionSpec.builder("--force")
             .type(boolean.class)
             .description(
-                "apply even if an error removes something that runs, or nothing would remain")
+                "apply even if an error removes something that runs, or nothing would remain;"
+                    + " with --all also past unreachable directors, edits by hand and failed trials")
             .build());
+    RolloutCall.declare(spec);
+    spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());
     Output.declare(spec);
   }
 
   @Override
   public int run(ParseResult line, Context context) {
+    if (line.hasMatchedOption("--agent")) {
+      return AgentProcess.run(context);
+    }
     Output output = Output.of(line);
     boolean force = line.hasMatchedOption("--force");
     Path file = RunSettings.path("apply", line.matchedPositionalValue(0, ""));
     String confirm = line.matchedOptionValue("--confirm", (String) null);
+    var all = new RolloutCall(line, context);
+    if (all.isWanted()) {
+      if (confirm != null) {
+        throw CommandException.usage(
+            "apply: --all runs and confirms its own trial; leave --confirm out");
+      }
+      return all.apply(file);
+    }
     var call = new ConfigurationCall(context, force);
     if (confirm == null) {
       return ReloadVerb.tell(call.keep(file), output, context);

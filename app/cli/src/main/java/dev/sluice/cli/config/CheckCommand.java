@@ -5,6 +5,7 @@ import dev.sluice.cli.command.Terminal;
 import dev.sluice.cli.doctor.LocalAddressCheck;
 import dev.sluice.cli.doctor.RoutedServers;
 import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigFile;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.DiagnosticPrinter;
@@ -25,6 +26,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Testing a configuration: {@code sluice check} and keepalived's {@code -t}. */
@@ -61,7 +64,10 @@ public final class CheckCommand {
    * @param plane what {@code --plane} says; null: nothing
    */
   public static LoadResult load(Path file, @Nullable String configId, @Nullable PlaneKind plane) {
-    LoadResult loaded = atHome(file, configId);
+    return forPlane(atHome(file, configId), plane);
+  }
+
+  static LoadResult forPlane(LoadResult loaded, @Nullable PlaneKind plane) {
     boolean ipvs =
         plane == null
             ? loaded.configuration().global().lvs().lvsPlane() == PlaneWish.IPVS
@@ -76,20 +82,41 @@ public final class CheckCommand {
   /** With {@code net_namespace}, its interfaces are looked for in there, where that is allowed. */
   private static LoadResult atHome(Path file, @Nullable String configId) {
     LoadResult here = ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId));
-    String home = here.configuration().process().networkNamespace();
-    if (home == null || !Files.exists(NetworkNamespace.named(home))) {
-      return withMachine(here);
-    }
+    Path home = home(here);
+    return home == null
+        ? withMachine(here)
+        : inNamespace(
+                home,
+                () ->
+                    withMachine(ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId))))
+            .orElse(here);
+  }
+
+  /** The expansion of a file that was loaded for this machine. */
+  static String expand(Path file, @Nullable String configId, LoadResult loaded) {
+    Supplier<String> text =
+        () -> new ConfigFile(file).expand(ConfigEnvironment.ofThisMachine(configId));
+    Path home = home(loaded);
+    return home == null ? text.get() : inNamespace(home, text).orElseGet(text);
+  }
+
+  private static @Nullable Path home(LoadResult loaded) {
+    String name = loaded.configuration().process().networkNamespace();
+    return name != null && Files.exists(NetworkNamespace.named(name))
+        ? NetworkNamespace.named(name)
+        : null;
+  }
+
+  /** Empty: the namespace cannot be entered. */
+  private static <T> Optional<T> inNamespace(Path namespace, Supplier<T> read) {
     try {
-      return NetworkNamespace.in(
-          NetworkNamespace.named(home),
-          () -> withMachine(ConfigLoader.load(file, ConfigEnvironment.ofThisMachine(configId))));
+      return Optional.of(NetworkNamespace.in(namespace, read::get));
     } catch (SyscallException e) {
-      return here;
+      return Optional.empty();
     } catch (RuntimeException e) {
       throw e;
     } catch (Exception e) {
-      throw new IllegalStateException("interrupted while reading " + file, e);
+      throw new IllegalStateException("interrupted in " + namespace, e);
     }
   }
 

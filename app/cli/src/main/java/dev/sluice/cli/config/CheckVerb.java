@@ -7,15 +7,22 @@ import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
 import dev.sluice.cli.doctor.BfdPortCheck;
 import dev.sluice.cli.doctor.DoctorVerb;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigFile;
+import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.KeywordDocs;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.diagnose.otherdaemons.OtherDaemons;
 import dev.sluice.discovery.ServerFileCheck;
+import dev.sluice.linux.ByteText;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -58,6 +65,19 @@ public final class CheckVerb implements Verb {
                 "the ID that '@id ...' lines are compared with (default: the short host name)")
             .build());
     spec.addOption(
+        OptionSpec.builder("--director")
+            .paramLabel("NAME")
+            .type(String.class)
+            .description(
+                "check a file with a cluster block as this director reads it, on any machine")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--expand")
+            .type(boolean.class)
+            .description(
+                "print an equivalent file without cluster block, includes and variables; secrets are not masked")
+            .build());
+    spec.addOption(
         OptionSpec.builder("--plane")
             .paramLabel("KIND")
             .type(String.class)
@@ -82,29 +102,78 @@ public final class CheckVerb implements Verb {
     }
     Output output = Output.of(line);
     Path file = RunSettings.path("check", line.matchedPositionalValue(0, ""));
-    LoadResult result =
-        withPorts(
-            CheckCommand.load(
-                file,
-                line.matchedOptionValue("-i", (String) null),
-                RunSettings.plane(line.matchedOptionValue("--plane", (String) null))),
-            context);
+    String configId = line.matchedOptionValue("-i", (String) null);
+    String director = line.matchedOptionValue("--director", (String) null);
+    var plane = RunSettings.plane(line.matchedOptionValue("--plane", (String) null));
+    boolean expand = line.hasMatchedOption("--expand");
+    if (expand && output == Output.JSON) {
+      throw CommandException.usage("check: --expand prints a configuration, not JSON");
+    }
+    if ((expand || director != null) && Files.exists(file) && !Files.isRegularFile(file)) {
+      throw CommandException.usage(
+          "check: --director and --expand need a regular file, not " + file);
+    }
+    LoadResult result = CheckCommand.load(file, configId, plane);
+    ConfigEnvironment remote = director == null ? null : remote(director, file, result);
+    result =
+        remote == null
+            ? withPorts(result, context)
+            : CheckCommand.forPlane(ConfigLoader.load(file, remote), plane);
     int status =
         line.hasMatchedOption("--strict")
             ? result.verdict().strictExitStatus(result.diagnostics())
             : result.verdict().exitStatus();
     // Behind the status: other programs write these files, perhaps only later.
-    result = ServerFileCheck.addTo(result);
+    result = remote == null ? ServerFileCheck.addTo(result) : result;
     var out = context.terminal().out();
     if (output == Output.JSON) {
       out.println(CheckCommand.json(file, result, status));
+      return status;
+    }
+    if (expand) {
+      context.terminal().err().print(CheckCommand.diagnostics(result, false));
+      if (result.verdict().startable()) {
+        String text =
+            remote == null
+                ? CheckCommand.expand(file, configId, result)
+                : new ConfigFile(file).expand(remote);
+        // As fmt does: a password must keep its bytes.
+        context.terminal().raw().writeBytes(ByteText.bytes(text));
+        context.terminal().raw().flush();
+      }
     } else {
       boolean color = CheckCommand.colorful(context.terminal());
       // The printer of diagnostics replaces control characters itself.
       (color ? context.terminal().raw() : out).print(CheckCommand.diagnostics(result, color));
-      context.terminal().err().println(CheckCommand.summary(file, result, status));
+    }
+    context.terminal().err().println(CheckCommand.summary(file, result, status));
+    if (remote != null && result.verdict().startable()) {
+      context
+          .terminal()
+          .err()
+          .println(
+              "The interfaces, users, scripts and keys of "
+                  + director
+                  + " can only be checked there.");
     }
     return status;
+  }
+
+  /** The stand-in for a director's machine; null: the result for this machine applies. */
+  private static @Nullable ConfigEnvironment remote(String director, Path file, LoadResult here) {
+    Cluster cluster = here.configuration().cluster();
+    if (cluster == null && here.verdict().startable()) {
+      throw CommandException.usage(
+          "check: "
+              + file
+              + " has no cluster block; for its @"
+              + director
+              + " lines, use -i "
+              + director);
+    }
+    return cluster == null || (cluster.self() != null && cluster.self().name().equals(director))
+        ? null
+        : ConfigEnvironment.ofDirector(director);
   }
 
   /** Also says who has the ports of BFD here; only root sees that. */

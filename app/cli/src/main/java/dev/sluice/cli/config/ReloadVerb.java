@@ -4,6 +4,7 @@ import dev.sluice.api.Api;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
@@ -60,7 +61,27 @@ public final class ReloadVerb implements Verb {
       throw CommandException.failed(complaint(answer));
     }
     context.terminal().out().println(success(answer, output == Output.WIDE));
+    if (!answer.changes().isEmpty() && hasOtherDirectors(context)) {
+      context
+          .terminal()
+          .err()
+          .println(
+              "only this director was changed; for the others: sluice apply "
+                  + answer.configFile()
+                  + " --all");
+    }
     return ExitCode.OK;
+  }
+
+  private static boolean hasOtherDirectors(Context context) {
+    try {
+      return DaemonQuestion.ask(context.runtime(), new Request.ListFiles(), RunningFiles.class)
+              .members()
+              .size()
+          > 1;
+    } catch (CommandException _) {
+      return false; // An older daemon knows neither this request nor the cluster block.
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,11 +34,12 @@ final class FullNatCheck {
   static Map<InetAddress, String> ways(
       LoadResult file, RouteNetlink netlink, Map<Integer, String> devices) {
     Map<InetAddress, String> ways = new LinkedHashMap<>();
+    var routes = new VrfRoutes(netlink);
     servers(file.configuration())
         .distinct()
         .limit(MOST)
         .forEach(server -> {
-          Route way = netlink.routeTo(server).orElse(null);
+          Route way = routes.to(server).orElse(null);
           if (way != null && way.forwards()) {
             ways.put(server, devices.getOrDefault(way.outInterface(), "?"));
           }

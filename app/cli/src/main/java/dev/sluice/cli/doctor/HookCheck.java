@@ -136,6 +136,13 @@ final class HookCheck {
               "rx-gro-hw is on: packets merged by the card do not fit XDP",
               Permanent.network("ethtool -K " + name + " rx-gro-hw off")));
     }
+    if (features.contains("rx-vlan-offload")) {
+      findings.add(
+          Finding.ok(
+              name,
+              "hides VLAN tags from XDP; if its switch port sends tagged frames, also with ID 0,"
+                  + " run 'ethtool -K %s rxvlan off'".formatted(name)));
+    }
     if (device.mtu() > XDP_MTU) {
       findings.add(
           Finding.warn(

@@ -15,6 +15,7 @@ import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -169,7 +170,7 @@ public final class LocalAddressCheck {
 
   /** The default local address is that of the route; it may belong to one of several uplinks. */
   private void survivesAnUplink(InetAddress server) {
-    Route route = netlink.routeTo(server).orElse(null);
+    Route route = new VrfRoutes(netlink).to(server).orElse(null);
     InetAddress source = route == null || route.gateway() == null ? null : route.preferredSource();
     Set<Integer> uplinks = source == null ? Set.of() : netlink.devicesTo(server);
     if (source == null || uplinks.size() < 2) {

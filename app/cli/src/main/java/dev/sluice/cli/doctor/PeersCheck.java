@@ -16,6 +16,8 @@ public final class PeersCheck {
           ProblemCode.SYNC_PEER_MISSING,
           ProblemCode.PEER_DOWN,
           ProblemCode.PEER_NOT_IN_SYNC,
+          ProblemCode.SYNC_LAGGING,
+          ProblemCode.SYNC_NO_ROOM,
           ProblemCode.PEER_SERVICES_DIFFER,
           ProblemCode.PEER_TABLES_DIFFER,
           ProblemCode.PEER_SERVER_UNKNOWN);

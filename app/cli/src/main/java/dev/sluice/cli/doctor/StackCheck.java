@@ -80,12 +80,12 @@ final class StackCheck {
     if (service.realServers().stream()
         .flatMap(server -> server.checkers().stream())
         .flatMap(StackCheck::connections)
-        .anyMatch(to -> to.bindInterface() == null || to.through() != null)) {
+        .anyMatch(to -> to.bindInterface() == null)) {
       findings.add(
           Finding.warn(
               "vrf",
               service.key() + " is in a VRF, but its health checks use the default VRF",
-              "give each check 'bind_if' with the VRF's name, and no 'through_vip'"));
+              "give each check 'bind_if' with the VRF's name"));
     }
   }
 

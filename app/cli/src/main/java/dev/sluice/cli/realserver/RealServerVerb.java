@@ -25,15 +25,17 @@ public final class RealServerVerb implements Verb {
         .description(
             "Sets this machine up to serve a VIP behind a director (direct routing or"
                 + " tunnel): the VIP is added to lo as a host"
-                + " address and hidden from ARP. Needs no daemon. 'remove' undoes it.");
+                + " address and hidden from ARP. Needs no daemon. 'remove' undoes it.",
+            "'script' changes nothing, and prints shell commands that set up a server without sluice"
+                + " for direct routing, now and at every boot. They need systemd.");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
             .arity("1")
             .required(true)
-            .paramLabel("add|remove")
+            .paramLabel("add|remove|script")
             .type(String.class)
-            .description("add or remove")
+            .description("add, remove or script")
             .build());
     spec.addPositional(
         PositionalParamSpec.builder()
@@ -64,8 +66,18 @@ public final class RealServerVerb implements Verb {
   @Override
   public int run(ParseResult line, Context context) {
     String action = line.matchedPositionalValue(0, "");
+    if (action.equals("script")) {
+      if (line.hasMatchedOption("--tunnel") || line.hasMatchedOption("--root")) {
+        throw CommandException.usage(
+            "realserver script: --tunnel and --root are only for 'add' and 'remove'");
+      }
+      vips(line.matchedPositionalValue(1, List.of()))
+          .forEach(vip -> context.terminal().out().print(ServerScript.of(vip)));
+      return ExitCode.OK;
+    }
     if (!action.equals("add") && !action.equals("remove")) {
-      throw CommandException.usage("realserver: expected 'add' or 'remove', not '" + action + "'");
+      throw CommandException.usage(
+          "realserver: expected 'add', 'remove' or 'script', not '" + action + "'");
     }
     List<InetAddress> vips = vips(line.matchedPositionalValue(1, List.of()));
     boolean tunnel = line.hasMatchedOption("--tunnel");

@@ -37,7 +37,7 @@ public final class SimulateVerb implements Verb {
             "",
             "Each TCP service gets 10 clients, which send once a second and reconnect every 20 seconds. All files with connection_sync are peers of each other.",
             "",
-            "Each router is named after its file (a.conf is a), or after its directory if"
+            "One file with a cluster block stands for all its directors. Otherwise each router is named after its file (a.conf is a), or after its directory if"
                 + " the file names are equal. Instances with the same virtual_router_id and"
                 + " address family form a group; if a router has several, the interface decides."
                 + " Tracked scripts and processes count as healthy. All routers start at 0s"
@@ -58,6 +58,7 @@ public final class SimulateVerb implements Verb {
             "Exit codes: 0 each instance has one master at the end, 1 failed, 2 bad usage, 3 one"
                 + " has none or several, or an address has. With announced addresses 3 means that clients get no answer at the end, or for longer than it takes to notice while a director could serve them. Broken connections do not change the exit code.",
             "",
+            "Example: sluice simulate sluice.conf --kill lb1@5s",
             "Example: sluice simulate a.conf b.conf --kill a@5s --partition a,b@10s..12s",
             "Example: sluice simulate lb1.conf lb2.conf lb3.conf --runs 1000");
     spec.addPositional(
@@ -67,7 +68,7 @@ public final class SimulateVerb implements Verb {
             .paramLabel("FILE")
             .type(List.class)
             .auxiliaryTypes(String.class)
-            .description("the keepalived.conf of each router")
+            .description("one file with a cluster block, or the keepalived.conf of each router")
             .build());
     many(spec, "--kill", "ROUTER@TIME", "power failure, without a last advert (a@5s)");
     many(spec, "--stop", "ROUTER@TIME", "its daemon stops cleanly and sends priority 0");

@@ -4,9 +4,11 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.simulate.fabric.FabricSimulation;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.sim.cluster.Physics;
 import dev.sluice.sim.preview.VrrpGroup;
 import dev.sluice.sim.preview.VrrpRun;
@@ -88,7 +90,7 @@ public final class Simulation {
                 && files.values().stream().anyMatch(file -> file.announce() != null));
     int place = 0;
     for (Configuration file : files.values()) {
-      Path path = request.files().get(place++);
+      Path path = request.files().get(request.files().size() == 1 ? 0 : place++);
       if (announced && file.announce() == null) {
         throw CommandException.failed(
             "announced addresses are simulated, and there is no block announce in " + path);
@@ -132,9 +134,11 @@ public final class Simulation {
   }
 
   private static SequencedMap<String, Configuration> load(List<Path> paths) {
-    if (paths.size() < 2) {
-      throw CommandException.usage(
-          "simulate: name the keepalived.conf of two routers or more ('sluice help simulate')");
+    if (paths.size() == 1) {
+      return loadCluster(paths.getFirst());
+    }
+    if (paths.isEmpty()) {
+      throw tooFewRouters();
     }
     List<String> names = RouterNames.of(paths);
     SequencedMap<String, Configuration> files = new LinkedHashMap<>();
@@ -147,11 +151,48 @@ public final class Simulation {
     return files;
   }
 
-  private static LoadResult load(Path file, String name) {
+  private static SequencedMap<String, Configuration> loadCluster(Path path) {
+    requireFile(path);
+    Cluster cluster =
+        ConfigLoader.load(path, ConfigEnvironment.ofDirector("")).configuration().cluster();
+    SequencedMap<String, Configuration> directors = new LinkedHashMap<>();
+    for (String name : cluster == null ? List.<String>of() : cluster.names()) {
+      directors.put(name, loadDirector(path, name).configuration());
+    }
+    if (directors.size() < 2) {
+      throw tooFewRouters();
+    }
+    return directors;
+  }
+
+  private static LoadResult loadDirector(Path file, String name) {
+    LoadResult result = ConfigLoader.load(file, ConfigEnvironment.ofDirector(name));
+    if (!result.verdict().startable()) {
+      throw CommandException.failed(
+          "%s does not start with %s: 'sluice check --director %s %s' says why"
+              .formatted(name, file, name, file));
+    }
+    return result;
+  }
+
+  private static CommandException tooFewRouters() {
+    return CommandException.usage(
+        "simulate: name the keepalived.conf of two routers or more, or one file whose cluster block"
+            + " lists them ('sluice help simulate')");
+  }
+
+  private static void requireFile(Path file) {
     if (!Files.isRegularFile(file)) {
       throw CommandException.failed("there is no file " + file);
     }
+  }
+
+  private static LoadResult load(Path file, String name) {
+    requireFile(file);
     LoadResult result = ConfigLoader.load(file, TargetMachine.of(name));
+    if (result.configuration().cluster() != null) {
+      return loadDirector(file, name);
+    }
     if (!result.verdict().startable()) {
       throw CommandException.failed(
           "no daemon starts with " + file + ": 'sluice check " + file + "' says why");

@@ -104,7 +104,9 @@ final class Header {
             + (state.version() == null ? "" : " " + state.version())
             + (state.drifted() > 0
                 ? " differs"
-                : state.sync().equals("one_way") ? " not in sync" : " " + state.text())
+                : state.sync().equals("one_way") || state.sync().equals("behind")
+                    ? " not in sync"
+                    : " " + state.text())
             + (trouble == 0 ? "" : ", trouble " + trouble),
         calm ? Style.PLAIN : Style.WARNING);
   }

@@ -21,6 +21,7 @@ import dev.sluice.cli.config.ReloadVerb;
 import dev.sluice.cli.config.RollbackVerb;
 import dev.sluice.cli.doctor.DoctorVerb;
 import dev.sluice.cli.handover.SwitchoverVerb;
+import dev.sluice.cli.init.InitVerb;
 import dev.sluice.cli.ipvsadm.IpvsadmVerb;
 import dev.sluice.cli.realserver.RealServerVerb;
 import dev.sluice.cli.run.DemoVerb;
@@ -59,12 +60,12 @@ public final class Verbs {
           new Group(
               "On a director",
               List.of(
+                  new Entry("init", "[FILE]", "write the configuration of a new cluster"),
                   new Entry("run", "[-f FILE]", "run the daemon in the foreground"),
                   new Entry("reload", "[--force]", "reload the configuration"),
                   new Entry("diff", "[FILE]", "show what a configuration file would change"),
-                  new Entry(
-                      "apply", "FILE [--confirm T]", "activate another file, optionally on trial"),
-                  new Entry("rollback", "", "restore the previous configuration"),
+                  new Entry("apply", "FILE [--all]", "activate a file here, or on all directors"),
+                  new Entry("rollback", "[--all]", "restore the previous configuration"),
                   new Entry("stop", "", "stop the daemon and wait until it has exited"),
                   new Entry(
                       "switchover", "INSTANCE [--back]", "move addresses to the other director"),
@@ -131,6 +132,7 @@ public final class Verbs {
   /** The verb, or null when there is none of this name. */
   public static @Nullable Verb create(String name) {
     return switch (name) {
+      case "init" -> new InitVerb();
       case "run" -> new RunVerb();
       case "reload" -> new ReloadVerb();
       case "diff" -> new DiffVerb();

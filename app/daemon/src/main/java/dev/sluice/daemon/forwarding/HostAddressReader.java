@@ -5,6 +5,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -87,13 +88,14 @@ public final class HostAddressReader {
   private static Set<InetAddress> nowhere(
       RouteNetlink netlink, Collection<InetAddress> awaited, Set<InetAddress> local) {
     Set<InetAddress> nowhere = new HashSet<>();
+    var routes = new VrfRoutes(netlink);
     awaited.stream()
         .distinct()
         .filter(address -> !local.contains(address))
         .limit(MOST_AWAITED)
         .forEach(address -> {
           try {
-            if (netlink.routeTo(address).isEmpty()) {
+            if (routes.to(address).isEmpty()) {
               nowhere.add(address);
             }
           } catch (SyscallException e) {

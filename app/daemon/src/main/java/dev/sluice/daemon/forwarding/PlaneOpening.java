@@ -75,7 +75,7 @@ final class PlaneOpening {
       return () -> deliver(plane);
     } catch (CancellationException e) {
       return () -> {};
-    } catch (RuntimeException | LinkageError e) {
+    } catch (RuntimeException | Error e) {
       Diagnosis why = diagnosis(e);
       return () -> failed.accept(why);
     }

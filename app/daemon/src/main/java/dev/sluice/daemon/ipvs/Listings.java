@@ -202,11 +202,9 @@ final class Listings {
 
     @Override
     public Plane.Page next() {
+      Plane plane = services.plane();
       Plane.Page page =
-          core.take(() -> {
-            Plane plane = services.plane();
-            return plane == null ? new Plane.Page(List.of(), -1) : plane.connections(at, templates);
-          });
+          plane == null ? new Plane.Page(List.of(), -1) : plane.connections(at, templates);
       at = page.next();
       return page;
     }

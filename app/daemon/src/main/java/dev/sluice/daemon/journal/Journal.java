@@ -1,6 +1,7 @@
 package dev.sluice.daemon.journal;
 
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.linux.thread.Supervisor;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -38,7 +39,7 @@ public final class Journal implements AutoCloseable {
   /** A running journal. */
   public Journal(List<Reader> readers) {
     this.readers = List.copyOf(readers);
-    thread = Thread.ofPlatform().name("sluice-journal").daemon().start(this::run);
+    thread = Supervisor.start("sluice-journal", () -> false, this::run);
   }
 
   /** Appends from any thread, without waiting; events beyond the capacity are counted and lost. */
@@ -83,20 +84,12 @@ public final class Journal implements AutoCloseable {
       try {
         reader.read(event);
       } catch (Throwable t) {
-        failed(event, t);
+        Supervisor.failed("a journal reader at " + event, t);
       }
     }
   }
 
   /** An error, too, is one reader's: without the journal there are no notify scripts. */
-  private static void failed(JournalEvent event, Throwable t) {
-    try {
-      LOG.log(System.Logger.Level.ERROR, "a journal reader failed at " + event, t);
-    } catch (Throwable _) {
-      // For want of memory, perhaps: the next event may find some.
-    }
-  }
-
   @Override
   public void close() {
     close(1000);

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.log;
 
 import dev.sluice.config.PlainText;
+import dev.sluice.linux.thread.Supervisor;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,7 +28,7 @@ public final class LogWriter {
   private volatile System.Logger.Level threshold = System.Logger.Level.INFO;
 
   private LogWriter() {
-    Thread.ofPlatform().name("sluice-log").daemon().start(this::run);
+    Supervisor.start("sluice-log", () -> false, this::run);
   }
 
   /** An entry of the queue. */

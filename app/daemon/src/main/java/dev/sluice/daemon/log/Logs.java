@@ -7,16 +7,12 @@ import dev.sluice.linux.socket.Syslog;
 public final class Logs {
   private static final long FLUSH_MILLIS = 500;
 
-  private static final System.Logger LOG = System.getLogger(Logs.class.getName());
-
   private Logs() {}
 
   /** For the rest of the process. */
   public static void configure(System.Logger.Level level, RunOptions.LogTarget target) {
     var writer = LogWriter.instance();
     writer.threshold(level);
-    Thread.setDefaultUncaughtExceptionHandler((thread, thrown) ->
-        LOG.log(System.Logger.Level.ERROR, "the thread " + thread.getName() + " ended", thrown));
     switch (target) {
       case STDERR -> {}
       case SYSLOG -> {

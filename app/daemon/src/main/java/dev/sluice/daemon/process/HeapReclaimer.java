@@ -1,15 +1,16 @@
 package dev.sluice.daemon.process;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Releases the memory of previous configurations after reloads of a large one. The serial collector
- * would keep it until the heap is full, many reloads later, and then stop all threads, adverts
- * included. The half second that this takes with a hundred thousand checked servers does no harm
- * where adverts come every second; with shorter intervals it is left to the collector.
+ * Decides when the whole heap is collected. The serial collector would let garbage grow to the
+ * heap's limit, and then pause all threads, adverts included, for much longer.
  */
 public final class HeapReclaimer {
   private static final long LARGE_BYTES = 200L << 20;
@@ -17,23 +18,45 @@ public final class HeapReclaimer {
   /** The heap after reading a large configuration; that of a thousand services is smaller. */
   private static final long LARGE_START_BYTES = 40L << 20;
 
-  private static final Duration SHORTEST_INTERVAL = Duration.ofSeconds(1);
+  /** Growth of the heap that is always tolerated; new objects take up to half of it. */
+  private static final long SLACK_BYTES = 48L << 20;
+
+  // The expected pause, on a slow processor: half a second with 100,000 checked servers.
+  private static final Duration BASE_PAUSE = Duration.ofMillis(40);
+  private static final Duration PAUSE_PER_SERVER = Duration.ofNanos(5_000);
+
+  /** With fast_failover, two of three BFD packets may be missing. */
+  private static final Duration FAST_FAILOVER_SILENCE = Duration.ofMillis(100);
+
+  /** What a peer tolerates with adverts every second. */
+  private static final Duration USUAL_SILENCE = Duration.ofSeconds(2);
 
   /** Delay after a reload, when its consequences are complete. */
   private static final long REST_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final LongSupplier usedBytes;
   private final Runnable collect;
+
+  /** The growth that is tolerated where a collection may cause a failover. */
+  private final long riskySlackBytes;
+
   private volatile @Nullable Long dueNanos;
 
   /** Memory in use after the last collection; 0: there was none. */
   private long keptBytes;
 
+  /** The growth at which a collection is considered next. */
+  private long nextCheckBytes = SLACK_BYTES;
+
   public HeapReclaimer() {
-    this(() -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(), System::gc);
+    this(
+        () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
+        System::gc,
+        Runtime.getRuntime().maxMemory());
   }
 
-  public HeapReclaimer(LongSupplier usedBytes, Runnable collect) {
+  public HeapReclaimer(LongSupplier usedBytes, Runnable collect, long limitBytes) {
+    this.riskySlackBytes = limitBytes / 4;
     this.usedBytes = usedBytes;
     this.collect = collect;
   }
@@ -69,18 +92,53 @@ public final class HeapReclaimer {
       long used = usedBytes.getAsLong();
       // A reload that changed little leaves little behind.
       if (used > LARGE_BYTES && used > keptBytes + keptBytes / 2) {
-        collect.run();
-        keptBytes = usedBytes.getAsLong();
+        collectNow();
       }
     }
   }
 
-  /** Whether all neighbours tolerate a silence of half a second. */
+  /**
+   * Collects once the heap has doubled, or much later if peers might notice; called once a second.
+   *
+   * @param servers counts the real servers
+   */
+  public void limitGrowth(Configuration running, LongSupplier servers) {
+    long growth = usedBytes.getAsLong() - keptBytes;
+    if (growth < Math.max(nextCheckBytes, keptBytes)) {
+      return;
+    }
+    Duration pause = BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(servers.getAsLong()));
+    if (growth >= riskySlackBytes
+        || pause.multipliedBy(2).compareTo(toleratedSilence(running)) <= 0) {
+      collectNow();
+    } else {
+      nextCheckBytes = Math.min(growth + SLACK_BYTES, riskySlackBytes);
+    }
+  }
+
+  private void collectNow() {
+    collect.run();
+    keptBytes = usedBytes.getAsLong();
+    nextCheckBytes = SLACK_BYTES;
+  }
+
+  /** Whether all neighbours tolerate a silence of half a second, with a wide margin. */
   private static boolean isPatient(Configuration configuration) {
-    return configuration.trackers().bfdInstances().isEmpty()
-        && configuration.vrrpInstances().stream()
-            .allMatch(i ->
-                !i.timing().fastFailover()
-                    && i.timing().advertInterval().compareTo(SHORTEST_INTERVAL) >= 0);
+    return toleratedSilence(configuration).compareTo(USUAL_SILENCE) >= 0;
+  }
+
+  private static Duration toleratedSilence(Configuration configuration) {
+    Stream<Duration> bfd =
+        configuration.trackers().bfdInstances().stream()
+            .map(session ->
+                session.timing().minTx().multipliedBy(session.timing().multiplier() - 1));
+    Stream<Duration> vrrp =
+        configuration.vrrpInstances().stream()
+            .map(VrrpInstance::timing)
+            .flatMap(timing ->
+                Stream.of(
+                    timing.advertInterval().multipliedBy(2),
+                    timing.fastFailover() ? FAST_FAILOVER_SILENCE : USUAL_SILENCE));
+    return Stream.concat(bfd, vrrp).min(Comparator.naturalOrder()).orElse(USUAL_SILENCE);
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
@@ -18,6 +19,7 @@ public final class EditedFiles {
 
   private final @Nullable ConfigFile source;
   private final Executor disk;
+  private final RolloutWarning rollout;
   private final AtomicBoolean looking = new AtomicBoolean();
   private int ticks;
   private volatile @Nullable Look last;
@@ -33,7 +35,8 @@ public final class EditedFiles {
    * @param source null: the daemon was started without a file
    * @param disk a thread that may wait for a disk
    */
-  public EditedFiles(@Nullable ConfigFile source, Executor disk) {
+  public EditedFiles(@Nullable ConfigFile source, RuntimeDir runtime, Executor disk) {
+    this.rollout = new RolloutWarning(runtime.rolloutWarning());
     this.source = source;
     this.disk = disk;
   }
@@ -54,6 +57,7 @@ public final class EditedFiles {
   }
 
   private void look() {
+    rollout.poll();
     ConfigFile.Reading files = Objects.requireNonNull(source).lastReading();
     Look before = last;
     List<Path> edited = files.edited();
@@ -70,6 +74,11 @@ public final class EditedFiles {
                 Subject.of(Subject.Kind.FILE, path),
                 path + " was edited and not reloaded, so a restart would change what runs"))
         .toList();
+  }
+
+  /** The problem of files that {@code apply --all} has left different; from any thread. */
+  public List<Problem> differing() {
+    return rollout.problems();
   }
 
   /** The edited files; from any thread. */

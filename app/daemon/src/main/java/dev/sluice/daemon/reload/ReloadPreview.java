@@ -3,6 +3,7 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
@@ -49,7 +50,7 @@ final class ReloadPreview {
         running.generation(),
         changes,
         target.overridden(loaded),
-        Objects.toString(refusal(loaded, running, false, null, candidate != null), null));
+        Objects.toString(refusal(loaded, running, false, null, candidate), null));
   }
 
   /**
@@ -68,7 +69,7 @@ final class ReloadPreview {
     ConfigFile other =
         candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
     LoadResult next = target.judged(HomeNamespace.load(options, other));
-    Diagnosis refusal = refusal(next, running, force, rival, candidate != null);
+    Diagnosis refusal = refusal(next, running, force, rival, candidate);
     return refusal == null
         ? possible(name, next, running)
         : new ReloadResult.Refused(name, running.generation(), refusal).answer();
@@ -94,12 +95,18 @@ final class ReloadPreview {
   ConfigFile successor(ConfigFile source, Candidate candidate, Path file) {
     // Only a name: who may ask may not have any file of this machine read.
     Path content = options.runtimeDir().candidate(candidate);
-    return source.successor(content, candidate.name(), file);
+    return candidate.rollsOut()
+        ? source.successor(content, candidate.name(), file, options.runtimeDir().offeredIncludes())
+        : source.successor(content, candidate.name(), file);
   }
 
   /** Why a file may not replace the running one; null: it may. */
   @Nullable Diagnosis refusal(
-      LoadResult next, Running running, boolean force, @Nullable String rival, boolean offered) {
+      LoadResult next,
+      Running running,
+      boolean force,
+      @Nullable String rival,
+      @Nullable Candidate offered) {
     String refusal = ReloadRule.refusal(next);
     if (refusal == null) {
       refusal = rival;
@@ -110,14 +117,29 @@ final class ReloadPreview {
     if (refusal != null) {
       return Diagnosis.of(refusal);
     }
-    return force
-        ? null
-        : ReloadRule.loss(
-            running.loaded(),
-            next,
-            options.vrrp(),
-            options.checkers(),
-            offered ? "apply" : "reload");
+    if (force) {
+      return null;
+    }
+    String verb = offered != null ? "apply" : "reload";
+    Diagnosis loss =
+        ReloadRule.loss(running.loaded(), next, options.vrrp(), options.checkers(), verb);
+    if (loss != null || !options.vrrp()) {
+      return loss;
+    }
+    // A rollout compares all directors itself, and may bring this one back into agreement.
+    Diagnosis split =
+        offered != null && offered.rollsOut()
+            ? null
+            : PeerRule.disagreement(running.loaded().configuration(), next.configuration(), verb);
+    if (split != null) {
+      return split;
+    }
+    ConfigEnvironment machine = ConfigEnvironment.ofThisMachine();
+    return PeerRule.refusal(
+        running.loaded().configuration(),
+        next.configuration(),
+        address -> machine.ownAddresses().stream().anyMatch(own -> own.address().equals(address)),
+        verb);
   }
 
   /** The number of diagnostics of this severity or a higher one. */

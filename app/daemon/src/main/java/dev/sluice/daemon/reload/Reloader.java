@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.Answer;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
@@ -92,15 +93,6 @@ public final class Reloader {
   /** A configuration file in force; {@code loaded} is what was read for it. */
   public record Running(LoadResult loaded, KeyFiles keys, long generation) {}
 
-  /**
-   * A configuration that runs for a while.
-   *
-   * @param name of its file
-   * @param before what ran before
-   * @param generation that it began with
-   */
-  private record Trial(String name, Running before, Instant until, long generation) {}
-
   public Reloader(
       RunOptions options,
       HomeNamespace home,
@@ -120,14 +112,7 @@ public final class Reloader {
     Trial now = trial;
     List<Problem> all = new ArrayList<>();
     if (now != null) {
-      all.add(
-          ProblemCode.CONFIG_ON_TRIAL.of(
-              Subject.of(Subject.Kind.FILE, now.name),
-              now.name
-                  + " is on trial until "
-                  + now.until
-                  + ", then the previous configuration returns",
-              "'sluice apply " + now.name + "' keeps it, 'sluice rollback' ends the trial now"));
+      all.add(now.problem());
     }
     Subject file = Subject.of(Subject.Kind.FILE, String.valueOf(options.configFile()));
     Stream.ofNullable(refusal).forEach(why -> all.add(ProblemCode.CONFIG_REFUSED.of(file, why)));
@@ -168,7 +153,7 @@ public final class Reloader {
             file.toString(),
             () -> {
               LoadResult loaded = target.judged(HomeNamespace.load(options, source));
-              return put(file.toString(), loaded, force, rival, false);
+              return put(file.toString(), loaded, force, rival, null);
             });
     switch (result) {
       case ReloadResult.InForce _ -> {
@@ -208,7 +193,7 @@ public final class Reloader {
     }
     String name = candidate.name();
     Trial running = trial;
-    Running before = running == null ? target.running() : running.before;
+    Running before = running == null ? target.running() : running.before();
     ReloadResult result =
         guarded(
             name,
@@ -216,12 +201,12 @@ public final class Reloader {
               LoadResult loaded =
                   target.judged(
                       HomeNamespace.load(options, preview.successor(source, candidate, file)));
-              return put(name, loaded, force, rival, true);
+              return put(name, loaded, force, rival, candidate);
             });
     if (result instanceof ReloadResult.InForce inForce) {
-      trial = new Trial(name, before, now().plus(time), inForce.generation());
+      trial = new Trial(candidate, before, now().plus(time), inForce.generation());
     } else if (result instanceof ReloadResult.Halfway half) {
-      trial = new Trial(name, before, now(), half.generation());
+      trial = new Trial(candidate, before, now(), half.generation());
       ReloadResult back = rollback(half.generation(), "it could only be applied in part");
       if (back instanceof ReloadResult.InForce again) {
         return new ReloadResult.Refused(name, again.generation(), Diagnosis.of(half.reason()));
@@ -238,28 +223,35 @@ public final class Reloader {
    */
   public ReloadResult rollback(@Nullable Long generation, String why) {
     Trial ended = trial;
-    if (ended == null || (generation != null && generation != ended.generation)) {
+    if (ended == null || (generation != null && generation != ended.generation())) {
       return new ReloadResult.NoTrial(target.generation());
     }
     String file = String.valueOf(options.configFile());
-    LoadResult before = ended.before.loaded();
+    LoadResult before = ended.before().loaded();
     ReloadResult result =
         guarded(
             file,
             () -> {
               KeyFiles files = KeyFiles.of(before.configuration());
               return enter(
-                  file, before, files, "the trial of " + ended.name + " ended, " + why, true);
+                  file,
+                  before,
+                  files,
+                  "the trial of "
+                      + ended.name()
+                      + " ended, "
+                      + ended.cause(generation == null, why),
+                  true);
             });
     trial = null;
     if (!(result instanceof ReloadResult.InForce)) {
       refusal =
           Diagnosis.of(
               "after the trial of "
-                  + ended.name
+                  + ended.name()
                   + " the previous configuration could not be fully restored: "
                   + result.answer().reason());
-    } else if (ended.name.equals(file)) {
+    } else if (ended.name().equals(file) && !ended.candidate().rollsOut()) {
       refusal =
           Diagnosis.of(
               file
@@ -287,13 +279,23 @@ public final class Reloader {
     return preview.dryRun(candidate, force, rival);
   }
 
+  /** Answers {@code apply --all}. */
+  public RolloutPreview rollout() {
+    return new RolloutPreview(options, home, target, preview);
+  }
+
+  /** The files that are active. */
+  public Answer files() {
+    return rollout().files(trial);
+  }
+
   /** What {@link #rollback} would answer. */
   public ReloadAnswer dryRunRollback() {
     Trial now = trial;
     return now == null
         ? new ReloadResult.NoTrial(target.generation()).answer()
         : preview.possible(
-            String.valueOf(options.configFile()), now.before.loaded(), target.running());
+            String.valueOf(options.configFile()), now.before().loaded(), target.running());
   }
 
   /** A defect of ours must not stop a running daemon. */
@@ -329,7 +331,11 @@ public final class Reloader {
   }
 
   private ReloadResult put(
-      String name, LoadResult read, boolean force, @Nullable String rival, boolean onTrial) {
+      String name,
+      LoadResult read,
+      boolean force,
+      @Nullable String rival,
+      @Nullable Candidate onTrial) {
     Running running = target.running();
     LoadResult loaded =
         new LoadResult(
@@ -342,7 +348,7 @@ public final class Reloader {
     ConfigurationLog.write(loaded, running.loaded, name);
     Diagnosis refusal = preview.refusal(loaded, running, force, rival, onTrial);
     return refusal == null
-        ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial)
+        ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial != null)
         : new ReloadResult.Refused(name, running.generation, refusal);
   }
 

@@ -108,6 +108,10 @@ public final class SyncService implements SyncSource, AutoCloseable {
   /** Sets which connections the peers get. */
   public void share(Sharing next) {
     connections.share(next);
+    SyncDriver of = driver;
+    if (of != null) {
+      of.onSharingChanged();
+    }
   }
 
   /** The way to this director's connections, for another protocol. */

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.systemd;
 
 import dev.sluice.linux.socket.SystemdNotify;
+import dev.sluice.linux.thread.Supervisor;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -72,10 +73,10 @@ public final class Supervision implements AutoCloseable {
   static Supervision begin(Manager manager, Subject subject, Duration pause) {
     var supervision = new Supervision(manager);
     Thread _ =
-        Thread.ofPlatform()
-            .name("sluice-manager")
-            .daemon()
-            .start(() -> supervision.tell(manager, subject, pause));
+        Supervisor.start(
+            "sluice-manager",
+            supervision::hasEnded,
+            () -> supervision.tell(manager, subject, pause));
     return supervision;
   }
 
@@ -84,9 +85,11 @@ public final class Supervision implements AutoCloseable {
       subject.awaitPlane();
       String reported = status(subject.planeNote());
       manager.status.accept(reported);
-      subject.awaitConnections();
-      manager.ready.run();
-      started = true;
+      if (!started) {
+        subject.awaitConnections();
+        manager.ready.run();
+        started = true;
+      }
       long due = System.nanoTime();
       long wait = 0;
       while (!ended.await(wait, TimeUnit.NANOSECONDS)) {
@@ -106,9 +109,17 @@ public final class Supervision implements AutoCloseable {
           wait = Math.min(wait, Math.max(0, due - System.nanoTime()));
         }
       }
-    } catch (InterruptedException | RuntimeException e) {
-      // The daemon ends, or one of its threads has: the watchdog will see to that.
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      if (!hasEnded()) {
+        throw e;
+      }
     }
+  }
+
+  private boolean hasEnded() {
+    return ended.getCount() == 0;
   }
 
   /**

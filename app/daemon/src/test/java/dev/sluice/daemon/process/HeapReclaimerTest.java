@@ -15,7 +15,8 @@ class HeapReclaimerTest {
 
   private final AtomicInteger collections = new AtomicInteger();
   private long heap = 300L << 20;
-  private final HeapReclaimer care = new HeapReclaimer(() -> heap, collections::incrementAndGet);
+  private final HeapReclaimer care =
+      new HeapReclaimer(() -> heap, collections::incrementAndGet, 2L << 30);
 
   private static Configuration router(String lines) {
     return ConfigLoader.parse(
@@ -45,6 +46,26 @@ class HeapReclaimerTest {
   })
   void nobodyIsKeptWaiting(String line, int expected) {
     assertThat(after(router(line))).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "advert_int 1, 100000, 48",
+    "@sluice fast_failover, 100, 48",
+    "@sluice fast_failover, 100000, 512",
+    "advert_int 0.01, 100, 512"
+  })
+  void garbageIsCollectedEarlyUnlessPeersWouldNotice(String line, long servers, int megabytes) {
+    Configuration running = router(line);
+    heap = 0;
+    while (collections.get() == 0 && heap < 1L << 30) {
+      heap += 1 << 20;
+      care.limitGrowth(running, () -> servers);
+    }
+    assertThat(heap >> 20).isEqualTo(megabytes);
+    heap += heap / 2;
+    care.limitGrowth(running, () -> servers);
+    assertThat(collections).as("what stays alive is not collected again and again").hasValue(1);
   }
 
   @Test

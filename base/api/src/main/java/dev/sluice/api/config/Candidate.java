@@ -11,6 +11,18 @@ import io.avaje.jsonb.Json;
  */
 @Json
 public record Candidate(String content, String name) {
+  private static final String ROLLOUT = "candidate-all";
+
+  /** That of {@code apply --all}, which runs once at a time and brings the included files along. */
+  public static Candidate ofRollout(String name) {
+    return new Candidate(ROLLOUT, name);
+  }
+
+  /** Whether it is {@link #ofRollout}. */
+  public boolean rollsOut() {
+    return content.equals(ROLLOUT);
+  }
+
   /**
    * Demands a file directly in the runtime directory.
    *

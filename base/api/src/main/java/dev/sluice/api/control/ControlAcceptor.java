@@ -4,6 +4,7 @@ import dev.sluice.api.Answer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
+import dev.sluice.linux.thread.Supervisor;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -44,6 +45,10 @@ final class ControlAcceptor implements AutoCloseable {
 
   private final Path path;
   private final ClientLimits limits;
+  private final Thread idleWatch =
+      Thread.ofVirtual()
+          .name("sluice-control-idle")
+          .unstarted(Supervisor.restarting(this::isClosed, this::watch));
   private final DaemonApi daemon;
   private final ServerSocketChannel server;
   private final Optional<Object> key;
@@ -79,8 +84,8 @@ final class ControlAcceptor implements AutoCloseable {
       throw e;
     }
     var acceptor = new ControlAcceptor(path, limits, daemon, server);
-    Thread.ofPlatform().name(THREAD).daemon().start(acceptor::accept);
-    Thread _ = Thread.ofVirtual().name("sluice-control-idle").start(acceptor::watch);
+    acceptor.idleWatch.start();
+    Supervisor.start(THREAD, acceptor::isClosed, acceptor::accept);
     return acceptor;
   }
 
@@ -142,6 +147,7 @@ final class ControlAcceptor implements AutoCloseable {
             late ? ClientLimits.HURRY : limits.idle(),
             limits.request());
     conversations.add(conversation);
+    LockSupport.unpark(idleWatch);
     boolean begun = false;
     try {
       // No virtual thread: the first one that waits for a socket opens descriptors for all later
@@ -182,15 +188,24 @@ final class ControlAcceptor implements AutoCloseable {
   /** Ends conversations in which the client does nothing. */
   private void watch() {
     while (server.isOpen()) {
-      LockSupport.parkNanos(Math.min(GLANCE_NANOS, limits.idle().toNanos() / 4));
+      if (conversations.isEmpty()) {
+        LockSupport.park();
+      } else {
+        LockSupport.parkNanos(Math.min(GLANCE_NANOS, limits.idle().toNanos() / 4));
+      }
       long now = System.nanoTime();
       conversations.forEach(c -> c.endIfIdle(now));
     }
   }
 
+  private boolean isClosed() {
+    return !server.isOpen();
+  }
+
   @Override
   public void close() throws IOException {
     server.close();
+    LockSupport.unpark(idleWatch);
     // If the directory was deleted, another daemon may serve a new one of the same name.
     if (key.equals(key(path))) {
       Files.deleteIfExists(path);

@@ -123,6 +123,8 @@ public final class RequestReader {
       case "exporter-metrics" -> new Request.Metrics(true);
       case "ipvs-table" -> new Request.Services(service(in), false);
       case "ipvs-templates" -> new Request.Services(service(in), true);
+      case "files" -> new Request.ListFiles();
+      case "preview" -> new Request.Preview(candidate(in.object("candidate")), in.flag("force"));
       case "diff-peers" -> new Request.DiffPeers();
       case "ipvs-connections" -> new Request.Connections();
       case "trace" -> new Request.Trace(trace(in.object("trace")));

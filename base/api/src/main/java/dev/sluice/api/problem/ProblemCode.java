@@ -161,6 +161,14 @@ public enum ProblemCode {
       WARNING,
       "Connections are not shared with a peer in both directions.",
       "open the sync port in both firewalls, and give both directors the same key"),
+  SYNC_LAGGING(
+      WARNING,
+      "Connection sync is more than 3 s behind, so a failover would break the newest connections. Planned moves and preemption are held back.",
+      "check the CPU load of both directors, and the bandwidth and packet loss between them"),
+  SYNC_NO_ROOM(
+      WARNING,
+      "A director has had no room for live connections of its peer, so a failover would break them. Planned moves and preemption are held back until a full copy succeeds.",
+      "raise 'connections' in lvs_settings to the same value on all directors, and reload"),
   PEER_SERVICES_DIFFER(
       WARNING,
       "A peer has other services or servers, so a failover would change how clients are served.",
@@ -255,6 +263,10 @@ public enum ProblemCode {
       WARNING,
       "The last reload was refused, or was applied only in part.",
       "fix the file, then run 'sluice reload'"),
+  ROLLOUT_INCOMPLETE(
+      WARNING,
+      "A change of all directors was interrupted or left one out, so their files may differ.",
+      "repeat 'sluice apply FILE --all', or run 'sluice rollback --all'"),
   CONFIG_IGNORED(
       WARNING,
       "A line of the active configuration has an error, and is ignored.",
@@ -267,6 +279,12 @@ public enum ProblemCode {
       WARNING,
       "A state file was found damaged, and its contents are lost.",
       "restore what is missing, then delete the damaged file"),
+  THREAD_FAILING(
+      WARNING,
+      "A thread of the daemon has died or keeps failing, and its work is retried. The problem ends"
+          + " after a minute without a failure.",
+      "report the error in the log as a bug; if it lasts, run 'sluice switchover' and restart the"
+          + " daemon"),
   API_FAILED(
       WARNING,
       "An address of the HTTP API is not open, or its certificate needs attention.",

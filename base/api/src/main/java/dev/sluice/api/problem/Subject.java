@@ -36,6 +36,7 @@ public record Subject(Kind kind, String id, @Nullable String name) {
     /** A DNS name or a file that lists real servers. */
     SOURCE,
     KUBERNETES_SERVICE,
+    THREAD,
     /** A kind of a later version. */
     UNKNOWN;
 

@@ -197,6 +197,12 @@ public sealed interface Request {
    */
   record Diff(@Nullable Candidate candidate) implements Order {}
 
+  /** Asks which files are active; the answer is a {@code RunningFiles}. */
+  record ListFiles() implements Order {}
+
+  /** Asks what {@code apply --all} has to know of a file; the answer is a {@code ChangePreview}. */
+  record Preview(Candidate candidate, boolean force) implements Order {}
+
   /**
    * Run a configuration on trial; the answer is a {@link ReloadAnswer}.
    *
@@ -243,6 +249,8 @@ public sealed interface Request {
       case Site _ -> "site";
       case Reload _ -> "reload";
       case Diff _ -> "diff";
+      case ListFiles _ -> "files";
+      case Preview _ -> "preview";
       case DiffPeers _ -> "diff-peers";
       case Apply _ -> "apply";
       case Rollback _ -> "rollback";

@@ -120,6 +120,10 @@ public record RequestLine(
       }
       case Request.Reload(boolean force) -> line.force = force;
       case Request.Diff(Candidate candidate) -> line.candidate = candidate;
+      case Request.Preview(Candidate candidate, boolean force) -> {
+        line.candidate = candidate;
+        line.force = force;
+      }
       case Request.Apply apply -> {
         line.candidate = apply.candidate();
         line.seconds = apply.seconds();
@@ -134,6 +138,7 @@ public record RequestLine(
       case Request.Metrics _,
           Request.Connections _,
           Request.DiffPeers _,
+          Request.ListFiles _,
           Request.Rollback _,
           Request.Restore _,
           Request.Stop _ -> {}

@@ -212,13 +212,22 @@ public record StatusReport(
   /**
    * One direction.
    *
-   * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code apart}
+   * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code
+   *     behind}: the receiver lags or has had no room, {@code apart}
    * @param reason why it is not in sync; empty: it is
    * @param connections sent since the daemon began, repetitions included
    * @param behindMs age of the newest news that was not confirmed; null: not known
+   * @param withoutRoom live connections that have found no room at the receiver since its last full
+   *     copy, repetitions included
    */
   @Json(naming = Json.Naming.LowerUnderscore)
-  public record Way(String state, String reason, long connections, @Nullable Double behindMs) {}
+  public record Way(
+      String state, String reason, long connections, @Nullable Double behindMs, long withoutRoom) {
+    /** One whose receiver has had room for all. */
+    public Way(String state, String reason, long connections, @Nullable Double behindMs) {
+      this(state, reason, connections, behindMs, 0);
+    }
+  }
 
   /**
    * A sign that clients are not served.

@@ -78,6 +78,8 @@ class RequestLineTest {
         new Request.Overview(),
         new Request.History("192.0.2.10:80/tcp"),
         new Request.ShowConfiguration("web"),
+        new Request.ListFiles(),
+        new Request.Preview(Candidate.ofRollout("new.conf"), true),
         new Request.Diff(null),
         new Request.DiffPeers(),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),

@@ -226,6 +226,9 @@ public final class ConfigurationChanges {
     if (c.lvs().clientCertificate() != null) {
       blocks.put("SSL", c.lvs().clientCertificate());
     }
+    if (c.cluster() != null) {
+      blocks.put("cluster", c.cluster());
+    }
     if (c.connectionSync() != null) {
       blocks.put("connection_sync", c.connectionSync());
     }

@@ -4,6 +4,7 @@ import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.model.global.ApiSettings;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.global.ProcessSettings;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param site null: the director belongs to none
  * @param api null: nothing is answered by HTTP
  * @param kubernetes null: no cluster is served
+ * @param cluster null: the file does not name its directors
  */
 public record Configuration(
     GlobalDefs global,
@@ -49,7 +52,8 @@ public record Configuration(
     @Nullable Site site,
     @Nullable ApiSettings api,
     List<FloatingAddress> floatingAddresses,
-    @Nullable Kubernetes kubernetes) {
+    @Nullable Kubernetes kubernetes,
+    @Nullable Cluster cluster) {
 
   public Configuration {
     vrrpInstances = List.copyOf(vrrpInstances);
@@ -103,7 +107,13 @@ public record Configuration(
         site,
         api,
         floatingAddresses,
-        kubernetes);
+        kubernetes,
+        cluster);
+  }
+
+  /** The name of this director in the {@code cluster} block. */
+  public Optional<String> directorName() {
+    return Optional.ofNullable(cluster).map(Cluster::self).map(Cluster.Director::name);
   }
 
   /** Whether it has a virtual server of any kind, or a cluster that brings some. */
@@ -135,6 +145,7 @@ public record Configuration(
         null,
         null,
         List.of(),
+        null,
         null);
   }
 }

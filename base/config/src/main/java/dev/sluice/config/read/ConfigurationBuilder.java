@@ -11,6 +11,7 @@ import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.cluster.ClusterBuilder;
 import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.global.GlobalBuilder;
 import dev.sluice.config.read.service.ClientGroups;
@@ -86,6 +87,7 @@ public final class ConfigurationBuilder {
   final List<CarrierDelay> delays = new ArrayList<>();
   public @Nullable ClientCertificate certificate;
   public @Nullable ConnectionSyncBuilder connectionSync;
+  public @Nullable ClusterBuilder cluster;
   public @Nullable AnnounceBuilder announce;
   public @Nullable KubernetesBuilder kubernetes;
   public @Nullable Site site;

@@ -4,6 +4,7 @@ import dev.sluice.config.Diagnostic;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.FloatingAddress;
 import dev.sluice.config.model.address.StaticObjects;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.global.ProcessSettings;
 import dev.sluice.config.model.service.LvsDefs;
@@ -68,6 +69,7 @@ public final class Loader {
     if (!unchanged.fit(config)) {
       return null;
     }
+    Cluster cluster = config.cluster == null ? null : config.cluster.expand(config, context);
     Scripts scripts = new Scripts(context.environment(), context.diagnostics(), config.global);
     VrrpCompletion vrrp = new VrrpCompletion(config, context, scripts);
     VirtualServerCompletion lvs = new VirtualServerCompletion(config, context, scripts);
@@ -115,7 +117,8 @@ public final class Loader {
             config.site,
             ApiBuilder.build(config.apis, context),
             floating,
-            config.kubernetes == null ? null : config.kubernetes.build(config, running, context));
+            config.kubernetes == null ? null : config.kubernetes.build(config, running, context),
+            cluster);
     scripts.judge(configuration);
     VrrpLint.run(config, configuration, context);
     new ServiceLint(config, configuration, context).run();

@@ -8,6 +8,7 @@ import dev.sluice.config.read.address.RouteLine;
 import dev.sluice.config.read.address.RuleLine;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.cluster.ClusterBuilder;
 import dev.sluice.config.read.floating.FloatingTable;
 import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.KubernetesBuilder;
@@ -191,6 +192,7 @@ final class RootTable {
         .block(
             "global_defs", "", GlobalTable.TABLE, (b, args) -> b.global, (b, child, context) -> {})
         .meaning("Global settings.");
+    ClusterBuilder.add(TABLE);
     processes();
     statics();
     TrackerDefinitions.add(TABLE);

@@ -110,6 +110,19 @@ public final class Context {
     return keywords != null && keywords.contains(keyword);
   }
 
+  /**
+   * Records the default of a keyword that has no value.
+   *
+   * @return false: the keyword is written but faulty, and its message has said what applies instead
+   */
+  public boolean useDefault(Object builder, String keyword, Object value) {
+    if (hasFailed(builder, keyword)) {
+      return false;
+    }
+    reader.expanded().addDefault(builder, keyword + " " + value);
+    return true;
+  }
+
   /** Whether any of these keywords stands in a block and was not understood. */
   public boolean hasFailed(Object builder, Set<String> keywords) {
     Set<String> faulty = failed.get(builder);

@@ -461,6 +461,7 @@ public final class Parser {
           "the lines that follow are read as its content",
           "write '{' at the end of this line");
     }
+    reader.expanded().opened(child);
     UnchangedBlocks<C> blocks = opened ? unchanged(sub.block()) : null;
     Place begin = blocks == null ? null : reader.place();
     if (blocks == null || begin == null || blocks.repeat(child, begin)) {

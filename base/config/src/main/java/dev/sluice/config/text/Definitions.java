@@ -28,12 +28,14 @@ final class Definitions {
 
   private final Map<String, Definition> user = new HashMap<>();
   private final ConfigEnvironment environment;
+  private final ConditionalId id;
   private final Diagnostics diagnostics;
   private Random random = new Random();
   private long produced;
 
-  Definitions(ConfigEnvironment environment, Diagnostics diagnostics) {
+  Definitions(ConfigEnvironment environment, ConditionalId id, Diagnostics diagnostics) {
     this.environment = environment;
+    this.id = id;
     this.diagnostics = diagnostics;
   }
 
@@ -208,7 +210,7 @@ final class Definitions {
     }
     return switch (name) {
       case "_PWD" -> parameters.isEmpty() ? directory(source) : null;
-      case "_INSTANCE" -> parameters.isEmpty() ? environment.configId() : null;
+      case "_INSTANCE" -> parameters.isEmpty() ? id.get() : null;
       case "_HASH" -> parameters.isEmpty() ? "#" : null;
       case "_BANG" -> parameters.isEmpty() ? "!" : null;
       case "_ENV" ->

@@ -6,6 +6,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.util.Collections;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,12 +20,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The files that one reading of a configuration has opened or looked for, so that a later edit can
- * be noticed. Reading notes only their attributes; the first {@link #edited} that finds these
- * unchanged adds a checksum, by which a file that was only touched is told from an edited one. Used
- * by one thread at a time.
+ * be noticed. Reading notes their attributes; the first {@link #edited} that finds these unchanged
+ * adds a checksum, by which a file that was only touched is told from an edited one. Used by one
+ * thread at a time.
  */
 public final class FilesRead {
   private final Map<Path, File> files = new LinkedHashMap<>();
+  private final Map<Path, String> checksums = new LinkedHashMap<>();
   private final Map<Include, List<Path>> includes = new LinkedHashMap<>();
 
   private record Include(@Nullable Path directory, String pattern) {}
@@ -69,13 +72,33 @@ public final class FilesRead {
         edited.add(path);
       }
     });
+    edited.addAll(newMatches());
+    return List.copyOf(edited);
+  }
+
+  /** Notes the checksum of a part of the configuration, whose text is in {@code content}. */
+  void fingerprint(Path path, Path content) {
+    Long sum = Files.isRegularFile(content) ? checksum(content) : null;
+    if (sum != null) {
+      checksums.putIfAbsent(path, HexFormat.of().toHexDigits(sum.intValue()));
+    }
+  }
+
+  /** The checksums of the first file and the included ones; from any thread. */
+  public Map<Path, String> checksums() {
+    return Collections.unmodifiableMap(checksums);
+  }
+
+  /** The files that would be included in addition. */
+  public List<Path> newMatches() {
+    Set<Path> added = new LinkedHashSet<>();
     includes.forEach((include, before) -> {
       Set<Path> known = Set.copyOf(before);
       Includes.matches(include.directory, include.pattern).stream()
           .filter(path -> !known.contains(path))
-          .forEach(edited::add);
+          .forEach(added::add);
     });
-    return List.copyOf(edited);
+    return List.copyOf(added);
   }
 
   private static boolean isEdited(Path path, File file) {

@@ -19,6 +19,8 @@ public final class LineReader {
   private final Transcript transcript = new Transcript();
   private final ConfigEnvironment environment;
   private final Diagnostics diagnostics;
+  private final ConditionalId id;
+  private ExpandedText expanded = ExpandedText.discarding();
   private final Definitions definitions;
   private final SourceFiles files;
   private final CommentStripper comments;
@@ -51,9 +53,15 @@ public final class LineReader {
   public LineReader(ConfigEnvironment environment, Diagnostics diagnostics) {
     this.environment = environment;
     this.diagnostics = diagnostics;
-    this.definitions = new Definitions(environment, diagnostics);
+    this.id = new ConditionalId(environment.configId());
+    this.definitions = new Definitions(environment, id, diagnostics);
     this.files = new SourceFiles(pool, diagnostics);
     this.comments = new CommentStripper(pool, diagnostics);
+  }
+
+  /** Looks for included files in a folder that stands for {@code /}. */
+  public void includeFrom(Path root) {
+    files.includeFrom(root);
   }
 
   /** Begins with a text. */
@@ -129,6 +137,19 @@ public final class LineReader {
     return open(other, other.toString(), other);
   }
 
+  public ConditionalId id() {
+    return id;
+  }
+
+  /** Records the lines from here on, for {@link #expanded}. */
+  public void recordExpansion() {
+    expanded = ExpandedText.recording();
+  }
+
+  public ExpandedText expanded() {
+    return expanded;
+  }
+
   /** The lines that were read so far. */
   public Transcript transcript() {
     return transcript;
@@ -192,6 +213,7 @@ public final class LineReader {
     }
     line = splitBraces(line);
     last = line;
+    expanded.read(line);
     return line;
   }
 
@@ -452,9 +474,6 @@ public final class LineReader {
     frames.push(frame);
   }
 
-  /** So that one file can serve keepalived and us. */
-  private static final String OWN_ID = "sluice";
-
   /** {@code @id text}, {@code @^id text}; the id {@code sluice} is always ours. */
   private @Nullable TracedText conditional(TracedText line) {
     String text = line.text();
@@ -467,8 +486,7 @@ public final class LineReader {
     if (blank >= text.length()) {
       return null;
     }
-    String id = text.substring(from, blank);
-    boolean equal = id.equals(environment.configId()) || id.equals(OWN_ID);
+    boolean equal = id.matches(text.substring(from, blank), new TextSpan(line, 0, blank));
     if (equal == differs) {
       return null;
     }

@@ -22,6 +22,9 @@ final class SourceFiles {
   private int files;
   private long totalBytes;
 
+  /** Stands for {@code /} to the includes; null: they are read where they are. */
+  private @Nullable Path root;
+
   SourceFiles(StringPool pool, Diagnostics diagnostics) {
     this.pool = pool;
     this.diagnostics = diagnostics;
@@ -29,6 +32,29 @@ final class SourceFiles {
 
   FilesRead read() {
     return read;
+  }
+
+  void includeFrom(Path folder) {
+    root = folder;
+  }
+
+  /** The matches of a pattern, by the paths that they have or will have on this machine. */
+  private List<Path> matches(@Nullable Path directory, String pattern) {
+    Path top = root;
+    if (top == null || directory == null) {
+      return Includes.matches(directory, pattern);
+    }
+    List<Path> found =
+        pattern.startsWith("/")
+            ? Includes.matches(top, pattern.replaceFirst("/+", ""))
+            : Includes.matches(content(directory), pattern);
+    return found.stream()
+        .map(path -> Path.of("/", path.toString().substring(top.toString().length())))
+        .toList();
+  }
+
+  private Path content(Path file) {
+    return root == null ? file : Path.of(root.toString(), file.toString());
   }
 
   /** A text that is no file. */
@@ -49,6 +75,9 @@ final class SourceFiles {
    */
   @Nullable SourceText first(Path file, String name, Path place) {
     read.opening(file);
+    if (files == 0) {
+      read.fingerprint(place, file);
+    }
     return switch (Includes.read(file, true)) {
       case Includes.Content.Unreadable(String reason) -> {
         diagnostics.add(
@@ -133,7 +162,7 @@ final class SourceFiles {
     boolean missed = false;
     boolean matched = false;
     for (String alternative : Includes.alternatives(pattern.text())) {
-      List<Path> matches = Includes.matches(includer.directory(), alternative);
+      List<Path> matches = matches(includer.directory(), alternative);
       read.matched(includer.directory(), alternative, matches);
       missed |= matches.isEmpty();
       matched |= !matches.isEmpty();
@@ -171,7 +200,7 @@ final class SourceFiles {
   /** Null: the file is left out, which is reported. */
   private @Nullable SourceText included(
       Path file, Word pattern, boolean mustBeReadable, SourceText includer) {
-    Path real = real(file);
+    Path real = real(content(file));
     if (real != null && includer.isInside(real)) {
       refuse(pattern, file + " would include itself", "it is not read again", CIRCLE);
       return null;
@@ -187,7 +216,8 @@ final class SourceFiles {
       return null;
     }
     read.opening(file);
-    return switch (Includes.read(file, false)) {
+    read.fingerprint(file, content(file));
+    return switch (Includes.read(content(file), false)) {
       case Includes.Content.Unreadable(String reason) -> {
         failed(
             mustBeReadable,

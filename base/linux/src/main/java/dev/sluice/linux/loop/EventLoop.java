@@ -1,7 +1,9 @@
 package dev.sluice.linux.loop;
 
+import dev.sluice.linux.thread.Supervisor;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +37,8 @@ public final class EventLoop implements AutoCloseable {
   /** Readiness only: the other side is gone. Comes with what was asked for. */
   public static final int HANGUP = Epoll.HUP;
 
-  private static final System.Logger LOG = System.getLogger(EventLoop.class.getName());
+  /** Limit of the back-off after failed turns: the other handlers wait meanwhile. */
+  private static final int MAX_BACKOFF_MILLIS = 100;
 
   /**
    * Descriptors handled in one turn. With few of them a loop that has much to do looks at its
@@ -120,12 +123,25 @@ public final class EventLoop implements AutoCloseable {
     }
     owner = Thread.currentThread();
     try {
+      int backoffMillis = 0;
       while (!stopped) {
+        long before = failures;
         turn();
+        // A handler that throws before it reads is called again at once. A paced loop rests anyway.
+        backoffMillis =
+            failures == before || pace != null
+                ? 0
+                : Math.min(backoffMillis + 1, MAX_BACKOFF_MILLIS);
+        rest(TimeUnit.MILLISECONDS.toNanos(backoffMillis));
       }
     } finally {
       owner = null;
     }
+  }
+
+  /** As {@link #run}, and again with back-off if the loop itself fails. */
+  public void runSupervised() {
+    Supervisor.run(() -> stopped, this::run);
   }
 
   /** Makes {@link #run} return after the present turn, or at once when it has not begun. */
@@ -273,11 +289,7 @@ public final class EventLoop implements AutoCloseable {
   @SuppressWarnings("NonAtomicVolatileUpdate") // only the owner writes
   private void failed(String what, Throwable t) {
     failures++;
-    try {
-      LOG.log(System.Logger.Level.ERROR, "loop " + name + ": a " + what + " failed", t);
-    } catch (Throwable _) {
-      // A log that fails, for want of a descriptor perhaps, must not end the loop.
-    }
+    Supervisor.failed("loop " + name + ": a " + what, t);
   }
 
   private void mine() {

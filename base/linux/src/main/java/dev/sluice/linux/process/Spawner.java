@@ -78,7 +78,7 @@ final class Spawner {
     Runnable life =
         () -> {
           RootPrivileges.restore();
-          spawner.loop.run();
+          spawner.loop.runSupervised();
         };
     Thread _ = Thread.ofPlatform().name("sluice-spawner").daemon().start(life);
     return spawner;

@@ -148,7 +148,7 @@ public final class Instances {
     holds = readiness.ofVrrp();
     deadGateways = readiness.uncomparedGateways();
     publishHolds();
-    if (reconfigured || servicesChanged) {
+    if ((reconfigured || servicesChanged) && !(loader.willResetLinks() && addsInterface())) {
       Map<String, PlaneNeed> next =
           options.plane() == Options.PlanePolicy.NEVER
               ? Map.of()
@@ -166,6 +166,13 @@ public final class Instances {
       rolesChanged = false;
       followRoles();
     }
+  }
+
+  /** Whether the configuration starts VRRP on an interface that has no instance yet. */
+  private boolean addsInterface() {
+    Set<String> running = all().stream().map(Instance::interfaceName).collect(Collectors.toSet());
+    return configuration.vrrpInstances().stream()
+        .anyMatch(i -> !running.contains(Objects.requireNonNullElse(i.interfaceName(), "")));
   }
 
   private void publishHolds() {

@@ -190,6 +190,7 @@ final class DirectorRules {
     for (Peer peer : takers) {
       successors.add(peer.address());
       each.add(comparison.apply(peer));
+      each.add(Inquiry.Findings.ofSync(peer));
     }
     Inquiry.Findings found = Inquiry.Findings.of(each);
     findings.add(found);

@@ -15,6 +15,7 @@ import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,6 +58,10 @@ public final class Fitness {
   private Map<Claim, Long> claimedSince = Map.of();
   private @Nullable Basis basis;
   private Map<Claim, String> losses = Map.of();
+
+  /** The claims whose loss is a problem of connection sync. */
+  private final Set<Claim> unsynced = new HashSet<>();
+
   private final Map<Subject, Long> unfitSince = new HashMap<>();
 
   /** Since when another site sees a server differently. That may be so for good. */
@@ -70,7 +75,8 @@ public final class Fitness {
       long returned,
       List<Claim> claims,
       List<DirectorSummary> answers,
-      List<InetAddress> inStep) {}
+      List<InetAddress> inStep,
+      Map<InetAddress, String> shortfalls) {}
 
   /**
    * Begins without a question.
@@ -169,7 +175,8 @@ public final class Fitness {
             now.services().returnedNanos(),
             wanted,
             answers.values().stream().map(peer -> Objects.requireNonNull(peer.summary())).toList(),
-            answers.keySet().stream().filter(this::isSettled).toList());
+            answers.keySet().stream().filter(this::isSettled).toList(),
+            shortfalls());
     if (next.equals(basis)) {
       return;
     }
@@ -180,10 +187,20 @@ public final class Fitness {
     }
     Set<InetAddress> listed = new Group(now.instances().all()).addresses();
     losses = new LinkedHashMap<>();
+    unsynced.clear();
     Map<Claim, Long> doubted = new HashMap<>();
     for (Claim claim : wanted) {
       Peer holder = answers.get(claim.peer());
-      if (holder != null && !inquiry.servesMore(holder, null, claim.addresses())) {
+      // A tracker says that a lowered master does not serve.
+      String shortfall =
+          claim instanceof Claim.Preemption p && p.lowered()
+              ? null
+              : next.shortfalls().get(claim.peer());
+      if (shortfall != null
+          && (holder == null || !inquiry.servesMore(holder, null, claim.addresses()))) {
+        losses.put(claim, "this director " + shortfall);
+        unsynced.add(claim);
+      } else if (holder != null && !inquiry.servesMore(holder, null, claim.addresses())) {
         Inquiry.Findings found =
             switch (claim) {
               case Claim.Preemption p when p.lowered() ->
@@ -200,6 +217,18 @@ public final class Fitness {
       }
     }
     doubtedSince = doubted;
+  }
+
+  /** Why connections of each peer are missing here. */
+  private Map<InetAddress, String> shortfalls() {
+    Map<InetAddress, String> all = new HashMap<>();
+    for (Peer peer : now.peers().all()) {
+      String shortfall = peer.taking().shortfall();
+      if (shortfall != null) {
+        all.put(peer.address(), shortfall);
+      }
+    }
+    return all;
   }
 
   /** Another site may well reach other servers. */
@@ -252,7 +281,7 @@ public final class Fitness {
           "fitness",
           lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
           loss,
-          ProblemCode.DIRECTOR_UNFIT.remedy());
+          remedy(claim));
     }
     Long doubted = doubtedSince.get(claim);
     if (doubted != null && time.nanos() - doubted < now.peers().syncWait().toNanos()) {
@@ -268,6 +297,12 @@ public final class Fitness {
             "the services of "
                 + Addresses.text(claim.peer())
                 + " have not been compared with ours yet");
+  }
+
+  private String remedy(Claim claim) {
+    return unsynced.contains(claim)
+        ? "fix the connection_sync problem that 'sluice status' shows"
+        : ProblemCode.DIRECTOR_UNFIT.remedy();
   }
 
   private boolean hasLasted(Subject subject, Moment time) {
@@ -291,8 +326,11 @@ public final class Fitness {
                 "%s does not preempt %s: %s"
                     .formatted(
                         String.join(", ", group.names()),
-                        Objects.requireNonNull(answers.get(peer)).label(),
-                        loss)));
+                        answers.containsKey(peer)
+                            ? answers.get(peer).label()
+                            : Addresses.text(peer),
+                        loss),
+                remedy(claim)));
       }
     });
     problems = all;

@@ -61,6 +61,12 @@ final class Inquiry {
       return loss == null ? NONE : new Findings(List.of(loss), List.of());
     }
 
+    /** The loss of a move to a peer that lacks connections of ours. */
+    static Findings ofSync(Peer taker) {
+      String shortfall = taker.giving().shortfall();
+      return ofLoss(shortfall == null ? null : taker.label() + " " + shortfall);
+    }
+
     boolean isComplete() {
       return silent.isEmpty();
     }

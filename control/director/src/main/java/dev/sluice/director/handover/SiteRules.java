@@ -165,6 +165,10 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     for (SiteMove.Director serving : move.staying()) {
       for (SiteMove.Director returning : move.leaving()) {
         found.add(inquiry.compare(peer(serving), peer(returning), serving.announced()));
+        Peer taker = peer(returning);
+        if (taker != null && !serving.announced().isEmpty()) {
+          found.add(Inquiry.Findings.ofSync(taker));
+        }
       }
     }
     return Inquiry.Findings.of(found);
@@ -251,8 +255,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     for (Peer peer : now.peers().all()) {
       DirectorSummary its = peer.summary();
       if (its != null) {
-        boolean inStep =
-            peer.giving().stage() == Stage.IN_STEP && peer.taking().stage() == Stage.IN_STEP;
+        boolean inStep = peer.giving().isInSync() && peer.taking().isInSync();
         all.add(
             new SiteMove.Director(
                 Addresses.text(peer.address()), its.site(), its.announced(), inStep));

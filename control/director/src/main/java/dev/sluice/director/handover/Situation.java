@@ -83,7 +83,8 @@ public record Situation(
     }
     List<Peer> all = peers.all();
     if (all.stream().noneMatch(peer -> peer.taking().stage() == Stage.IN_STEP)
-        || all.stream().anyMatch(peer -> peer.taking().stage() == Stage.SNAPSHOT)) {
+        || all.stream().anyMatch(peer -> peer.taking().stage() == Stage.SNAPSHOT)
+        || all.stream().anyMatch(peer -> peer.taking().shortfall() != null)) {
       return "the other director's connections are not all in sync here, and would break:"
           + " 'sluice get peers' says why"
           + SiteMove.FORCE;

@@ -65,9 +65,13 @@ sealed interface SuccessorChoice {
         }
         priority = Math.min(priority, isBarred(summary, there) ? 1 : there.priority());
       }
+      String shortfall = peer.giving().shortfall();
+      String lack =
+          shortfall == null
+              ? "does not know all connections yet"
+              : shortfall + "; 'sluice status' says what to do" + SiteMove.FORCE;
       boolean ready = peer.giving().stage() == Stage.IN_STEP;
-      return new Candidate(
-          peer, name, ready ? null : "does not know all connections yet", !ready, priority);
+      return new Candidate(peer, name, ready ? null : lack, !ready, priority);
     }
 
     /** One that cannot serve takes over as late as with the lowest priority. */

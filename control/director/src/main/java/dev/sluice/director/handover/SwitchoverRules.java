@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Judges {@code sluice switchover}. */
@@ -53,7 +54,10 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       case SuccessorChoice.Successor(Peer _, List<Peer> possible) -> {
         Inquiry.Findings found =
             Inquiry.Findings.of(
-                possible.stream().map(peer -> inquiry.compare(group, peer)).toList());
+                possible.stream()
+                    .flatMap(peer ->
+                        Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
+                    .toList());
         String refusal = found.refusal();
         if (refusal != null && !order.force()) {
           yield new Verdict.Wait(refused(group, refusal));

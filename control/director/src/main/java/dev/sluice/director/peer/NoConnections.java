@@ -25,6 +25,11 @@ public final class NoConnections implements ConnectionStore {
   }
 
   @Override
+  public boolean isQuiet() {
+    return true;
+  }
+
+  @Override
   public Page changed(long after, long from) {
     return new Page(List.of(), -1);
   }

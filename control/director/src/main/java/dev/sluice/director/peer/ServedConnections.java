@@ -51,7 +51,12 @@ public final class ServedConnections implements ConnectionStore {
 
   @Override
   public long look() {
-    return of.look(byTable);
+    return of.look(byTable, elsewhere);
+  }
+
+  @Override
+  public boolean isQuiet() {
+    return !changing && of.isQuiet();
   }
 
   @Override

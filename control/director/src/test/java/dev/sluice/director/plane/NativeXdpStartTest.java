@@ -27,6 +27,19 @@ class NativeXdpStartTest {
   }
 
   @Test
+  void aReloadStartsVrrpOnAnotherInterfaceAfterThePlaneIsAttached() {
+    var director = TestDirector.of(INSTANCE);
+    director.opensPlane = false;
+    director.forget();
+    String second = INSTANCE.replace("web", "db").replace("eth0", "eth1").replace(".10", ".11");
+    director.configure(INSTANCE + second + XDP).pass(5000);
+    director.give(new Input.PlaneOpened(false));
+    assertThat(director.all(Effect.class).stream().map(e -> e.getClass().getSimpleName()))
+        .containsSubsequence("OpenPlane", "ApplyTable", "ConfigureVrrp")
+        .containsOnlyOnce("ConfigureVrrp");
+  }
+
+  @Test
   void aReloadOfRunningInstancesDoesNotWait() {
     var director = TestDirector.of(INSTANCE);
     director.opensPlane = false;

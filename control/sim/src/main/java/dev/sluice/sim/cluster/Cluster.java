@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
 /** Machines and the wires between them. The same seed and the same calls give the same run. */
 public final class Cluster {
   final Scheduler scheduler = new Scheduler();
+
+  /**
+   * Whether directors hear of all progress of sync, which takes many turns, and so know its lag.
+   */
+  boolean measuresLag;
+
   final Physics physics;
   final Observer observer;
   private final Reach reach;

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The socket and the timer of a {@link ReceivingLink}. */
 final class IncomingConnections {
+  private static final long SLOW_PAGE = 4 * Scheduler.SECOND;
+
   final ReceivingLink link;
 
   private final SyncThread sync;
@@ -111,7 +113,12 @@ final class IncomingConnections {
       case Step.Read _ -> await(Wait.MESSAGE, Timing.SILENCE);
       case Step.Enter enter -> {
         waitsFor = Wait.DIRECTOR;
-        sync.daemon.director.thread.post(() -> enter(enter));
+        Runnable post = () -> sync.daemon.director.thread.post(() -> enter(enter));
+        if (machine.syncIsSlow) {
+          machine.cluster.scheduler.after(SLOW_PAGE, post);
+        } else {
+          post.run();
+        }
       }
       case Step.AwaitPlane _ -> await(Wait.PLANE, Timing.SIGN_OF_LIFE);
       case Step.Close close -> fail(close.reason());

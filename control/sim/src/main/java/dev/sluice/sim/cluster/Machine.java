@@ -51,6 +51,9 @@ public final class Machine {
   private boolean routes = true;
   private @Nullable Daemon daemon;
 
+  boolean syncIsSlow;
+  boolean refusesCopies;
+
   Machine(Cluster cluster, int index, MachineSpec spec, SplittableRandom random) {
     this.cluster = cluster;
     this.index = index;
@@ -242,6 +245,17 @@ public final class Machine {
   /** Whether state files cannot be written. */
   public void diskFull(boolean full) {
     files.full(full, daemon != null);
+  }
+
+  /** Each page of its peers' connections takes seconds to enter. */
+  public void slowSync(boolean slow) {
+    syncIsSlow = slow;
+    cluster.measuresLag = true;
+  }
+
+  /** Its table has no room for its peers' connections. */
+  public void refuseCopies(boolean refuses) {
+    refusesCopies = refuses;
   }
 
   /** Sets the wall clock forward or back. */

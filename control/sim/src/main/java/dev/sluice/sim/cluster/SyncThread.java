@@ -144,7 +144,7 @@ final class SyncThread implements LinkHost {
       return null;
     }
     missing.note(connections, nanos());
-    return store.enter(connections);
+    return machine.refusesCopies ? new Entered(0, 0, connections.size()) : store.enter(connections);
   }
 
   ConnectedReceivers<SyncSocket> receivers() {
@@ -204,9 +204,17 @@ final class SyncThread implements LinkHost {
    */
   @Override
   public void onProgress() {
-    if (sharing.changing() || daemon.isStopping() || daemon.director.plane().holdsResets()) {
+    if (machine.cluster.measuresLag
+        || sharing.changing()
+        || daemon.isStopping()
+        || daemon.director.plane().holdsResets()) {
       onChange();
     }
+  }
+
+  @Override
+  public long lagLimit() {
+    return machine.cluster.measuresLag ? LinkHost.super.lagLimit() : Long.MAX_VALUE;
   }
 
   boolean listens() {

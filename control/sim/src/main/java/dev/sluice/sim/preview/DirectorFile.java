@@ -116,7 +116,8 @@ public final class DirectorFile {
         file.site(),
         file.api(),
         List.of(),
-        file.kubernetes());
+        file.kubernetes(),
+        file.cluster());
   }
 
   public String name() {

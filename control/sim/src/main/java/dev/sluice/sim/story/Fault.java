@@ -97,7 +97,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     DRAIN_SITE("on D: drain siteX", "on D: undrain siteX"),
     API_LOST("D loses the API server", "D reaches the API server"),
     BLOCK_REMOVED(
-        "a reload takes the block kubernetes from D", "a reload gives D the block kubernetes");
+        "a reload takes the block kubernetes from D", "a reload gives D the block kubernetes"),
+    SYNC_SLOW("D takes seconds to enter its peers' connections", "D enters connections at once"),
+    NO_ROOM("D has no room for its peers' connections", "D has room for its peers' connections");
 
     private final String begins;
     private final String ends;

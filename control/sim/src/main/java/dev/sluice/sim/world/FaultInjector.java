@@ -104,6 +104,8 @@ final class FaultInjector {
         }
       }
       case API_LOST -> {}
+      case SYNC_SLOW -> machine.slowSync(on);
+      case NO_ROOM -> machine.refuseCopies(on);
       case HOOKS_REFUSED -> machine.refuseHooks(on);
       case TABLES_REFUSED -> machine.refuseTables(on);
       case PLANE_REFUSED -> machine.refusePlane(on);

@@ -67,4 +67,32 @@ class PeerLinkTest {
     pair.stays("the link", 3, () -> peerOf(pair.a).taking().stage() == Stage.IN_STEP);
     assertThat(SyncProbe.missingServers(pair.b)).isEmpty();
   }
+
+  @RepeatedTest(3)
+  void aMasterThatCannotForwardGivesWayToABackupWithoutRoom(RepetitionInfo seed) {
+    ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + SERVICE);
+    pair.b.refuseCopies(true);
+    pair.connect(pair.a, 5);
+    pair.await("a to hear of it", () -> peerOf(pair.a).giving().withoutRoom() > 0);
+
+    pair.a.refuseHooks(true);
+
+    pair.await("b to take over", () -> pair.b.holds(WEB));
+  }
+
+  @RepeatedTest(3)
+  void idleConnectionsThatFoundNoRoomAreCopiedLater(RepetitionInfo seed) {
+    ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + SERVICE);
+    pair.b.refuseCopies(true);
+    pair.connect(pair.a, 5);
+    pair.pass(1);
+    pair.stays("the shortage", 20, () -> !peerOf(pair.a).giving().isInSync());
+
+    pair.b.refuseCopies(false);
+    pair.await("a full copy", () -> peerOf(pair.a).giving().isInSync());
+    pair.a.powerOff();
+
+    pair.await("b to take over", () -> pair.b.holds(WEB));
+    pair.assertConnectionsGoOn(pair.b);
+  }
 }

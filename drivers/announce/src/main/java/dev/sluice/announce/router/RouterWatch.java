@@ -4,6 +4,7 @@ import dev.sluice.announce.AnnounceEvent;
 import dev.sluice.announce.router.RouterTroubles.Trouble;
 import dev.sluice.announce.router.RouterView.Session;
 import dev.sluice.config.model.address.Announce;
+import dev.sluice.linux.thread.Supervisor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -49,7 +50,11 @@ public final class RouterWatch implements AutoCloseable {
     this.announced = announced;
     this.changed = changed;
     this.events = events;
-    this.thread = Thread.ofPlatform().name("sluice-router").daemon().unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform()
+            .name("sluice-router")
+            .daemon()
+            .unstarted(Supervisor.restarting(() -> closed, this::run));
   }
 
   /** Begins to ask. */

@@ -4,6 +4,7 @@ import dev.sluice.bfd.BfdDesired;
 import dev.sluice.bfd.BfdListener;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.thread.Supervisor;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -66,8 +67,10 @@ public final class BfdDriver implements AutoCloseable {
 
   private void run() {
     try {
-      engine.enterThread();
-      loop.run();
+      Supervisor.vital(() -> {
+        engine.enterThread();
+        loop.run();
+      });
     } finally {
       try {
         engine.close();

@@ -2,6 +2,7 @@ package dev.sluice.discovery.kubernetes;
 
 import dev.sluice.linux.ErrorText;
 import dev.sluice.linux.Plugins;
+import dev.sluice.linux.thread.Supervisor;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -94,9 +95,8 @@ public final class ClusterSource implements AutoCloseable {
       ConflictProbe probe,
       Runnable changed) {
     var source = new ClusterSource(scope, stored, connector, probe, changed);
-    source.threads.add(
-        Thread.ofPlatform().name("sluice-kubernetes").daemon().start(source::follow));
-    source.threads.add(Thread.ofPlatform().name("sluice-allocator").daemon().start(source::write));
+    source.threads.add(Supervisor.start("sluice-kubernetes", () -> source.closed, source::follow));
+    source.threads.add(Supervisor.start("sluice-allocator", () -> source.closed, source::write));
     return source;
   }
 
@@ -163,7 +163,7 @@ public final class ClusterSource implements AutoCloseable {
         }
       } catch (IOException e) {
         onFailure(server, String.valueOf(e.getMessage()));
-      } catch (RuntimeException | LinkageError e) {
+      } catch (RuntimeException | Error e) {
         onFailure(server, ErrorText.of(e, LOG));
       }
       if (current != null) {

@@ -5,6 +5,7 @@ import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HashSet;
@@ -33,7 +34,9 @@ public interface ConflictProbe {
               .map(InterfaceAddress::address)
               .filter(addresses::contains)
               .collect(Collectors.toCollection(HashSet::new));
-      List<InetAddress> asked = addresses.stream().filter(a -> solicit(netlink, a)).toList();
+      var routes = new VrfRoutes(netlink);
+      List<InetAddress> asked =
+          addresses.stream().filter(a -> solicit(netlink, routes, a)).toList();
       if (!asked.isEmpty()) {
         // Only silence shows that an address is free.
         long end = System.nanoTime() + WAIT.toNanos();
@@ -61,9 +64,9 @@ public interface ConflictProbe {
   }
 
   /** False: the address is on no segment of this machine. */
-  private static boolean solicit(RouteNetlink netlink, InetAddress address) {
+  private static boolean solicit(RouteNetlink netlink, VrfRoutes routes, InetAddress address) {
     try {
-      Route route = netlink.routeTo(address).orElse(null);
+      Route route = routes.to(address).orElse(null);
       if (route == null || !route.forwards() || route.gateway() != null) {
         return false;
       }

@@ -100,7 +100,11 @@ public final class FrameReader {
         }
         yield new Message.Hello(body.getShort() & 0xffff, body.getShort() & 0xffff, body.getLong());
       }
-      case FrameFormat.HAVE -> new Message.Have(need(type, body, 16).getLong(), body.getLong());
+      case FrameFormat.HAVE ->
+          new Message.Have(
+              need(type, body, 16).getLong(),
+              body.getLong(),
+              body.remaining() < Long.BYTES ? 0 : Math.max(0, body.getLong()));
       case FrameFormat.NOT_YET -> new Message.NotYet();
       case FrameFormat.ROUND ->
           new Message.Round(need(type, body, 24).getLong(), body.getLong(), body.getLong());

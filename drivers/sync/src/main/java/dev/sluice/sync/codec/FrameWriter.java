@@ -55,8 +55,13 @@ public final class FrameWriter {
               .putShort((short) version)
               .putShort((short) oldest)
               .putLong(director);
-      case Message.Have(long table, long scan) ->
-          begin(FrameFormat.HAVE, 16).putLong(table).putLong(scan);
+      case Message.Have(long table, long scan, long withoutRoom) -> {
+        ByteBuffer frame =
+            begin(FrameFormat.HAVE, withoutRoom == 0 ? 16 : 24).putLong(table).putLong(scan);
+        if (withoutRoom != 0) {
+          frame.putLong(withoutRoom);
+        }
+      }
       case Message.NotYet _ -> begin(FrameFormat.NOT_YET, 0);
       case Message.Round(long table, long after, long upTo) ->
           begin(FrameFormat.ROUND, 24).putLong(table).putLong(after).putLong(upTo);

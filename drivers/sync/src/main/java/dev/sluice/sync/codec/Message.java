@@ -32,10 +32,16 @@ public sealed interface Message {
    *
    * @param table the table that was scanned; see {@code ConnectionStore.table()}
    * @param scan 0: it has nothing
+   * @param withoutRoom except for so many connections; older versions neither send nor read it
    */
-  record Have(long table, long scan) implements Message {
+  record Have(long table, long scan, long withoutRoom) implements Message {
     /** It has nothing. */
     public static final Have NOTHING = new Have(0, 0);
+
+    /** Of a receiver that has had room for all. */
+    public Have(long table, long scan) {
+      this(table, scan, 0);
+    }
   }
 
   /** A sign of life of a director that does not forward yet. */

@@ -4,13 +4,17 @@ import dev.sluice.sync.machine.StoreReader;
 import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The thread that scans for changes, and wakes the senders. Without receivers it rests. */
+/**
+ * The thread that collects changes from the plane, and wakes the senders. While nothing changes, it
+ * wakes them only when they ask. Without receivers it rests.
+ */
 final class ChangeScanner implements Runnable {
   private final StoreReader reader;
   private final Runnable eachTurn;
@@ -18,26 +22,34 @@ final class ChangeScanner implements Runnable {
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition change = lock.newCondition();
+  private final Condition work = lock.newCondition();
+  private final AtomicBoolean wanted = new AtomicBoolean();
+  private volatile long activeAt = System.nanoTime();
   private int receivers;
-  private boolean closed;
+  private volatile boolean closed;
 
   private @Nullable Scan last;
 
   /**
    * Begins when it is run.
    *
-   * @param eachTurn runs after each scan
+   * @param eachTurn runs some times a second
    * @param broken gets the exception of a scan that failed
    */
   ChangeScanner(StoreReader reader, Runnable eachTurn, Consumer<RuntimeException> broken) {
+    this.broken = broken;
     this.reader = reader;
     this.eachTurn = eachTurn;
-    this.broken = broken;
   }
 
+  /** Null: none is needed, or possible. */
   private @Nullable Scan scan() {
+    boolean asked = wanted.getAndSet(false);
     try {
-      return reader.scan();
+      if (!reader.isQuiet()) {
+        activeAt = System.nanoTime();
+      }
+      return asked || !isIdle() ? reader.scan() : null;
     } catch (RuntimeException e) {
       broken.accept(e);
       return null;
@@ -49,7 +61,8 @@ final class ChangeScanner implements Runnable {
     lock.lock();
     try {
       receivers++;
-      change.signalAll();
+      activeAt = System.nanoTime();
+      work.signal();
       return last == null ? 0 : last.number();
     } finally {
       lock.unlock();
@@ -65,10 +78,12 @@ final class ChangeScanner implements Runnable {
     }
   }
 
-  /** Has those that wait in {@link #after} look at their {@code urgent} again. */
+  /** Ends idling, and has those that wait in {@link #after} look at their {@code urgent} again. */
   void wake() {
     lock.lock();
     try {
+      activeAt = System.nanoTime();
+      work.signal();
       change.signalAll();
     } finally {
       lock.unlock();
@@ -76,20 +91,20 @@ final class ChangeScanner implements Runnable {
   }
 
   /**
-   * Waits for a scan after this one; null: there is none in that time, or something is urgent.
+   * Waits for a scan after this one; null: there is none in time for a sign of life, or something
+   * is urgent.
    *
+   * @param due the nanoseconds after which it needs one, even if nothing has changed
    * @throws IOException scanning has ended
    */
-  @Nullable Scan after(long seen, long nanos, BooleanSupplier urgent)
+  @Nullable Scan after(long seen, long due, BooleanSupplier urgent)
       throws IOException, InterruptedException {
     lock.lock();
     try {
-      long left = nanos;
-      while (!closed
-          && left > 0
-          && !urgent.getAsBoolean()
-          && (last == null || last.number() <= seen)) {
-        left = change.awaitNanos(left);
+      if (!await(seen, due, urgent)) {
+        wanted.set(true);
+        work.signal();
+        boolean _ = await(seen, Timing.IDLE_POLL, urgent);
       }
       if (closed) {
         throw new IOException("synchronisation has stopped here");
@@ -100,17 +115,30 @@ final class ChangeScanner implements Runnable {
     }
   }
 
+  /** False: the time is over. */
+  private boolean await(long seen, long nanos, BooleanSupplier urgent) throws InterruptedException {
+    long left = nanos;
+    while (!closed && !urgent.getAsBoolean() && (last == null || last.number() <= seen)) {
+      if (left <= 0) {
+        return false;
+      }
+      left = change.awaitNanos(left);
+    }
+    return true;
+  }
+
+  boolean isIdle() {
+    return System.nanoTime() - activeAt > Timing.BEFORE_IDLING;
+  }
+
   @Override
   public void run() {
     try {
       while (awaitReceivers()) {
+        eachTurn.run();
         long began = System.nanoTime();
         Scan scan = scan();
-        long took = System.nanoTime() - began;
-        eachTurn.run();
-        if (!rest(scan, began + Timing.betweenScans(took))) {
-          return;
-        }
+        rest(scan, began, Timing.betweenScans(System.nanoTime() - began));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -121,7 +149,7 @@ final class ChangeScanner implements Runnable {
     lock.lock();
     try {
       while (receivers == 0 && !closed) {
-        change.await();
+        work.await();
       }
       return !closed;
     } finally {
@@ -129,26 +157,34 @@ final class ChangeScanner implements Runnable {
     }
   }
 
-  private boolean rest(@Nullable Scan scan, long until) throws InterruptedException {
+  private void rest(@Nullable Scan scan, long began, long whileActive) throws InterruptedException {
     lock.lock();
     try {
       if (scan != null) {
         last = scan;
         change.signalAll();
       }
-      for (long left = until - System.nanoTime(); left > 0 && !closed; ) {
-        left = change.awaitNanos(left);
+      while (!closed && !(isIdle() && wanted.get())) {
+        long left = began + (isIdle() ? Timing.IDLE_POLL : whileActive) - System.nanoTime();
+        if (left <= 0) {
+          return;
+        }
+        long _ = work.awaitNanos(left);
       }
-      return !closed;
     } finally {
       lock.unlock();
     }
+  }
+
+  boolean isClosed() {
+    return closed;
   }
 
   void close() {
     lock.lock();
     try {
       closed = true;
+      work.signal();
       change.signalAll();
     } finally {
       lock.unlock();

@@ -1,5 +1,6 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
@@ -32,6 +33,7 @@ final class DriverContext implements LinkHost {
   final RefusalReporter refusals;
   final ChangeScanner scanner;
   final ConnectedReceivers<PeerLink> receivers;
+  private volatile long progressAt = System.nanoTime();
   volatile Set<InetAddress> peers = Set.of();
 
   /** What we tell the others of ourselves; null: nothing yet. */
@@ -84,12 +86,18 @@ final class DriverContext implements LinkHost {
 
   @Override
   public void onChange() {
+    scanner.wake();
     changed.run();
   }
 
   @Override
   public void onProgress() {
-    changed.run();
+    // Each call costs the director a round, which the signs of life of an idle link are not worth.
+    long now = nanos();
+    if (!scanner.isIdle() || now - progressAt > Timing.BEFORE_IDLING) {
+      progressAt = now;
+      changed.run();
+    }
   }
 
   @Override
@@ -121,6 +129,7 @@ final class DriverContext implements LinkHost {
 
   /** Reports a fault in sluice, which ends only the one connection. */
   void broken(RuntimeException e) {
+    Supervisor.failed("connection sync", e);
     String where = e.getStackTrace().length == 0 ? "?" : e.getStackTrace()[0].toString();
     if (faults.size() < MOST_FAULTS && faults.add(where)) {
       events.accept(

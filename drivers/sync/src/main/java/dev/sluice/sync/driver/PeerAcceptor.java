@@ -121,6 +121,10 @@ final class PeerAcceptor implements Runnable {
     }
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   synchronized void close() {
     closed = true;
     ServerSocket open = socket;

@@ -75,6 +75,20 @@ final class PeerLink implements Transport, AutoCloseable {
     }
   }
 
+  /**
+   * The next message, however long it takes on a slow link, unless nothing at all comes for so
+   * long.
+   */
+  Message readUnlessSilent(long silenceNanos) throws IOException {
+    secured.setSoTimeout((int) (silenceNanos / MILLI) + 1);
+    Message message = reader.next();
+    while (message == null) {
+      reader.fill(in);
+      message = reader.next();
+    }
+    return message;
+  }
+
   /** Says why it ends, and gives the other side a moment to hear it. */
   @Override
   public void end(String reason) throws IOException {

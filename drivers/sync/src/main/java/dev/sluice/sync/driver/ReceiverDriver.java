@@ -45,9 +45,14 @@ final class ReceiverDriver implements Runnable {
     thread = Thread.currentThread();
     while (!receiving.isStopped()) {
       receiving.onConnecting();
-      String reason = attempt();
-      link = null;
-      long pause = receiving.onClosed(reason, ThreadLocalRandom.current().nextDouble());
+      String reason = "a fault in sluice";
+      long pause;
+      try {
+        reason = attempt();
+      } finally {
+        link = null;
+        pause = receiving.onClosed(reason, ThreadLocalRandom.current().nextDouble());
+      }
       rest(System.nanoTime() + pause);
     }
   }
@@ -136,7 +141,7 @@ final class ReceiverDriver implements Runnable {
   }
 
   private Step read(PeerLink from) throws IOException {
-    return receiving.onMessage(from.read(Timing.SILENCE), from);
+    return receiving.onMessage(from.readUnlessSilent(Timing.SILENCE), from);
   }
 
   /** Ends the connection if its key has been dropped. */

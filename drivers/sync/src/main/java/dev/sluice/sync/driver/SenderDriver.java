@@ -82,7 +82,7 @@ final class SenderDriver implements Runnable {
         } else if (sending.isAsked()) {
           sending.answer(
               shared.scanner.after(
-                  sending.lastScan(), Timing.SIGN_OF_LIFE, sending::hasUrgentChanges));
+                  sending.lastScan(), sending.untilDue(), sending::hasUrgentChanges));
         } else {
           sending.onMessage(hear(link));
         }

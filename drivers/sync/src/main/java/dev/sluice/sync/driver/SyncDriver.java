@@ -1,6 +1,7 @@
 package dev.sluice.sync.driver;
 
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncDesired;
@@ -60,7 +61,8 @@ public final class SyncDriver implements AutoCloseable {
    *
    * @param events called on any thread; must not block
    * @param changed called on any thread after each change of what {@link #snapshot} or {@link
-   *     #unnamed} shows, which is some ten times a second for each peer; must not block
+   *     #unnamed} shows, which is some ten times a second for each peer; while no connection
+   *     changes, the lag is reported only every few seconds; must not block
    */
   public static SyncDriver start(
       ConnectionAccess access, Consumer<SyncEvent> events, Runnable changed) {
@@ -103,7 +105,7 @@ public final class SyncDriver implements AutoCloseable {
             access, events, changed, source, Greeting.of(new SecureRandom().nextLong()));
     made.summary = told;
     shared = made;
-    DriverContext.start("scanner", made.scanner);
+    DriverContext.start("scanner", Supervisor.restarting(made.scanner::isClosed, made.scanner));
     return made;
   }
 
@@ -125,14 +127,14 @@ public final class SyncDriver implements AutoCloseable {
     }
     if (acceptor == null) {
       acceptor = new PeerAcceptor(with, own, port);
-      DriverContext.start("acceptor", acceptor);
+      DriverContext.start("acceptor", Supervisor.restarting(acceptor::isClosed, acceptor));
     }
     return acceptor;
   }
 
   private static ReceiverDriver connect(DriverContext with, InetAddress peer, int port) {
     var driver = new ReceiverDriver(with, peer, port);
-    DriverContext.start("receiver", driver);
+    DriverContext.start("receiver", Supervisor.restarting(driver.receiving::isStopped, driver));
     return driver;
   }
 
@@ -142,6 +144,14 @@ public final class SyncDriver implements AutoCloseable {
     if (shared != null) {
       shared.summary = summary;
       shared.scanner.wake();
+    }
+  }
+
+  /** Has the connections scanned soon, as others are to be sent now. */
+  public void onSharingChanged() {
+    Running now = running;
+    if (now != null) {
+      now.shared.scanner.wake();
     }
   }
 

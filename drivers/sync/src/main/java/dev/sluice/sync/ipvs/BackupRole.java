@@ -71,7 +71,7 @@ final class BackupRole implements Role {
     try (Arena arena = Arena.ofConfined()) {
       buffer = new PacketBuffer(arena, LONGEST_MESSAGE);
       loop.execute(this::lookAtInterface);
-      loop.run();
+      loop.runSupervised();
     } finally {
       leave();
       loop.close();
@@ -80,6 +80,7 @@ final class BackupRole implements Role {
 
   /** Opens the socket where there is none, or none of use. */
   private void lookAtInterface() {
+    interfaceTimer.after(INTERFACE_NANOS);
     SyncSocket<RawIpSocket> now = socket;
     if (now != null && !now.lasts(settings.device())) {
       leave();
@@ -97,7 +98,6 @@ final class BackupRole implements Role {
         }
       }
     }
-    interfaceTimer.after(INTERFACE_NANOS);
   }
 
   private void leave() {
@@ -149,14 +149,17 @@ final class BackupRole implements Role {
     if (waiting.isEmpty()) {
       return;
     }
-    ConnectionStore.Entered entered = connections.enter(List.copyOf(waiting));
+    // A batch that the plane fails on must not be tried for ever.
+    List<SharedConnection> batch = List.copyOf(waiting);
+    waiting.clear();
+    ConnectionStore.Entered entered = connections.enter(batch);
     if (entered == null) {
+      waiting.addAll(batch);
       planeTimer.after(PLANE_NANOS);
     } else {
       tally.connections(entered.taken());
       tally.refused(Refusal.SERVICE, entered.unknown());
       tally.refused(Refusal.ROOM, entered.homeless());
-      waiting.clear();
     }
     if (watch != null) {
       watch.interest(entered == null ? 0 : EventLoop.READ);

@@ -5,6 +5,7 @@ import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.socket.PacketDestination;
 import dev.sluice.linux.socket.UdpSocket;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ipvs.ChangeSource.Scan;
@@ -22,7 +23,6 @@ import java.util.function.Consumer;
  * starts later has no way to ask for them. Has a thread of its own.
  */
 final class MasterRole implements Role {
-  private static final System.Logger LOG = System.getLogger(MasterRole.class.getName());
 
   private static final long PATIENCE_MILLIS = 1_000;
   private static final long JOIN_MILLIS = 5_000;
@@ -73,7 +73,7 @@ final class MasterRole implements Role {
     this.services = new CachedServices(services);
     this.repeatNanos = repeat.toNanos();
     this.troubled = troubled;
-    this.thread = Thread.ofPlatform().name("sluice-ipvs-sync-master").daemon().start(this::run);
+    this.thread = Supervisor.start("sluice-ipvs-sync-master", () -> stopped, this::run);
   }
 
   private void run() {
@@ -87,10 +87,6 @@ final class MasterRole implements Role {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS));
       } catch (InterruptedException _) {
         return;
-      } catch (RuntimeException e) {
-        LOG.log(
-            System.Logger.Level.ERROR, "sending connections to IPVS failed, and begins again", e);
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS));
       }
     }
   }

@@ -13,6 +13,9 @@ final class DirectionStatus {
   private String reason;
   private long connections;
   private @Nullable Long knownAt;
+  private @Nullable Long scannedAt;
+  private boolean wasLate;
+  private long withoutRoom;
 
   DirectionStatus(String reason, LinkHost host) {
     this.host = host;
@@ -47,23 +50,57 @@ final class DirectionStatus {
 
   /**
    * Sets until when the receiver knows everything, by {@link LinkHost#nanos}; null: it does not.
+   *
+   * @param scanned when the sender read that from its table, as far as is known here
    */
-  void known(@Nullable Long until) {
+  void known(@Nullable Long until, @Nullable Long scanned) {
+    boolean late;
     synchronized (this) {
       if (Objects.equals(knownAt, until)) {
         return;
       }
       knownAt = until;
+      late = wasLate || isLate();
+      wasLate = scanned != null && isLate();
+      // The last copy goes on ageing while a new one is made.
+      scannedAt = scanned == null ? scannedAt : scanned;
     }
-    host.onProgress();
+    if (late) {
+      host.onChange();
+    } else {
+      host.onProgress();
+    }
+  }
+
+  /** Sets how many connections the receiver lacks for want of room. */
+  void withoutRoom(long count) {
+    synchronized (this) {
+      if (withoutRoom == count) {
+        return;
+      }
+      withoutRoom = count;
+    }
+    host.onChange();
+  }
+
+  private boolean isLate() {
+    return stage == Stage.IN_STEP
+        && scannedAt != null
+        && host.nanos() - scannedAt > host.lagLimit();
   }
 
   synchronized Way way() {
-    Long until = knownAt;
     return new Way(
         stage,
         reason,
         connections,
-        until == null ? null : Duration.ofNanos(Math.max(0, host.nanos() - until)));
+        age(knownAt),
+        age(scannedAt),
+        stage == Stage.IN_STEP && (wasLate || isLate()),
+        stage == Stage.APART ? 0 : withoutRoom);
+  }
+
+  private @Nullable Duration age(@Nullable Long nanos) {
+    return nanos == null ? null : Duration.ofNanos(Math.max(0, host.nanos() - nanos));
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.sync.machine;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.codec.Message;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,11 @@ public interface LinkHost {
 
   /** The monotonic clock. */
   long nanos();
+
+  /** The lag, in nanoseconds, above which a direction is not in sync. */
+  default long lagLimit() {
+    return SyncSnapshot.LAG_LIMIT.toNanos();
+  }
 
   /** The wall clock. */
   Instant instant();

@@ -4,8 +4,10 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,7 +35,13 @@ public final class MissingServers {
    */
   public void note(List<SharedConnection> connections, long nowNanos) {
     Set<Server> servers = new HashSet<>();
-    connections.forEach(c -> servers.add(c.server()));
+    // A link names a server by the same object again and again, which spares hashing its addresses.
+    Set<Server> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    for (SharedConnection c : connections) {
+      if (seen.add(c.server())) {
+        servers.add(c.server());
+      }
+    }
     for (Server s : servers) {
       if (s.removed()) {
         forget(s);

@@ -1,5 +1,6 @@
 package dev.sluice.sync.machine;
 
+import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.connection.ConnectionStore.Entered;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
@@ -43,6 +44,7 @@ public final class ReceivingLink {
   private final LongAdder unknown = new LongAdder();
   private final LongAdder homeless = new LongAdder();
   private final LongAdder clashed = new LongAdder();
+  private final RoomShortage room = new RoomShortage();
   private volatile long director;
   private volatile Contact contact = new Contact(false, null, null);
   private volatile boolean stopped;
@@ -74,6 +76,11 @@ public final class ReceivingLink {
     long catchUpNanos;
 
     int received;
+
+    /** When the last round began, and whether it is a full copy. */
+    long roundNanos;
+
+    boolean copying;
 
     /** The last sign of life while we wait for a plane. */
     long spokeNanos;
@@ -160,14 +167,35 @@ public final class ReceivingLink {
   public Step onMessage(Message message, Transport transport) throws IOException {
     if (!attempt.greeted) {
       attempt.catchUpNanos = host.nanos();
-    } else if (message instanceof Round round && round.snapshot()) {
-      host.onSnapshot();
+    } else if (message instanceof Round round) {
+      onRound(round);
+    } else if (message instanceof Message.End) {
+      onEnd();
     }
     attempt.message = message;
     attempt.before = receiver.stage();
     // Our table matters only between pages; asking for each would wait for all other readers.
     Long own = message instanceof Message.Connections ? null : host.reader().holding();
     return follow(receiver.on(message, own), transport);
+  }
+
+  private void onRound(Round round) {
+    attempt.roundNanos = host.nanos();
+    attempt.copying = round.snapshot();
+    if (attempt.copying) {
+      room.onCopyBegun();
+      host.onSnapshot();
+    }
+  }
+
+  private void onEnd() {
+    if (attempt.copying) {
+      room.onCopyEnded();
+      status.withoutRoom(room.count());
+    }
+    if (room.wantsCopy(host.nanos())) {
+      receiver.notEntered();
+    }
   }
 
   private Step follow(Next next, Transport transport) throws IOException {
@@ -179,7 +207,7 @@ public final class ReceivingLink {
         yield finishMessage();
       }
       case Next.Say(var have) -> {
-        transport.say(have);
+        transport.say(new Message.Have(have.table(), have.scan(), room.count()));
         yield finishMessage();
       }
       case Next.Wait _ -> {
@@ -203,6 +231,8 @@ public final class ReceivingLink {
     } else {
       unknown.add(result.unknown());
       homeless.add(result.homeless());
+      room.onEntered(result.homeless(), host.nanos());
+      status.withoutRoom(room.count());
       clashed.add(result.clashed());
       status.count(step.connections().size());
     }
@@ -246,13 +276,22 @@ public final class ReceivingLink {
   private void publishStage() {
     Stage now = receiver.stage();
     boolean waits = attempt.message instanceof Message.NotYet && now != Stage.IN_STEP;
+    // Before the stage: after a long copy, the direction must not look in sync for a moment.
+    if (attempt.message instanceof Message.End && now == Stage.IN_STEP) {
+      status.known(host.nanos(), attempt.roundNanos);
+    }
     status.stands(now, waits ? "it forwards nothing yet" : "");
-    if (attempt.message instanceof Message.End) {
-      status.known(now == Stage.IN_STEP ? host.nanos() : null);
+    if (attempt.message instanceof Message.End && now != Stage.IN_STEP) {
+      status.known(null, null);
     }
     if (now == Stage.IN_STEP && now != attempt.before) {
       Duration took = Duration.ofNanos(host.nanos() - attempt.catchUpNanos);
-      host.onEvent(new SyncEvent.InStep(address, attempt.received, took, receiver.snapshot()));
+      host.onEvent(
+          room.count() == 0
+              ? new SyncEvent.InStep(address, attempt.received, took, receiver.snapshot())
+              : new SyncEvent.Warning(
+                  "connections of %s are not in sync: %d found no room here; raise 'connections' in lvs_settings to the peer's value, and reload"
+                      .formatted(Addresses.text(address), room.count())));
     } else if (now != attempt.before) {
       attempt.catchUpNanos = host.nanos();
       attempt.received = 0;

@@ -63,7 +63,10 @@ public final class SendingLink {
     if (refusal != null) {
       throw new IOException(refusal);
     }
-    status.known(sender.knownAt());
+    if (message instanceof Message.Have have) {
+      status.withoutRoom(have.withoutRoom());
+    }
+    status.known(sender.knownAt(), sender.knownAt());
     status.stands(sender.stage(), "");
   }
 
@@ -85,6 +88,11 @@ public final class SendingLink {
   /** The next round needs a scan with a higher number than this. */
   public long lastScan() {
     return lastScan;
+  }
+
+  /** The nanoseconds until the receiver needs a round, even if nothing changes. */
+  public long untilDue() {
+    return sender.untilDue(host.nanos());
   }
 
   /** A command waits for shared changes, so they do not wait for the next scan. */
@@ -141,7 +149,7 @@ public final class SendingLink {
       writeInRound(new Message.End());
       transport.flush();
     }
-    status.known(sender.knownAt());
+    status.known(sender.knownAt(), sender.knownAt());
   }
 
   private void write(List<SharedConnection> connections) throws IOException {

@@ -93,6 +93,17 @@ public final class StoreReader {
     return store != null && store.table() == table;
   }
 
+  /** Whether a scan would find nothing that cannot wait for the next sign of life. */
+  public boolean isQuiet() {
+    reading.lock();
+    try {
+      ConnectionStore store = stores.get();
+      return store != null && store.isQuiet();
+    } finally {
+      reading.unlock();
+    }
+  }
+
   /** Finds what has changed; null: there is no table, or it was replaced meanwhile. */
   public @Nullable Scan scan() {
     reading.lock();

@@ -129,6 +129,15 @@ public final class SyncSender {
     return true;
   }
 
+  /**
+   * The nanoseconds until a round is due, as a sign of life or for a receiver that is catching up.
+   */
+  long untilDue(long nowNanos) {
+    return saidAt == null || knownAt == null
+        ? 0
+        : Math.max(0, saidAt + Timing.SIGN_OF_LIFE - nowNanos);
+  }
+
   /** The tables were replaced while the round was read: it begins again. */
   public void lost() {
     state = State.ASKED;

@@ -16,6 +16,12 @@ public final class Timing {
   /** Longest time that a receiver may take to process what it got. */
   public static final long PATIENCE = 10_000 * MILLI;
 
+  /** After so long without a change, scans are made only for signs of life. */
+  public static final long BEFORE_IDLING = 5_000 * MILLI;
+
+  /** How often an idle scanner asks the plane whether anything has changed. */
+  public static final long IDLE_POLL = 250 * MILLI;
+
   private static final long LOOK = 100 * MILLI;
   private static final long MOST_BETWEEN_LOOKS = 250 * MILLI;
 

@@ -26,6 +26,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -427,5 +428,26 @@ class SyncDriverTest {
     until("in step", () -> two.inStep());
     assertThat(two.store.size()).isEqualTo(100);
     assertThat(events.stream().filter(SyncEvent.Warning.class::isInstance)).hasSize(1);
+  }
+
+  @Test
+  void aScannerIdlesAndWakesAndOutlivesAnError() {
+    Node one = node(ONE, 1).with(key, port, TWO);
+    Node two = node(TWO, 1).with(key, port, ONE);
+    until("in step", two::inStep);
+    var firstSeen = new HashMap<Long, Long>();
+    until(
+        "a long pause between two looks",
+        () -> {
+          long now = System.nanoTime();
+          return now - firstSeen.computeIfAbsent(one.store.looks(), _ -> now) > 800_000_000L;
+        });
+    long looks = one.store.looks();
+    until("a sign of life", () -> one.store.looks() > looks);
+
+    one.store.failOnce();
+    one.store.packet(1, 1);
+
+    until("the change", () -> two.store.size() == 1);
   }
 }

@@ -48,6 +48,7 @@ public final class MemoryStore implements ConnectionStore {
   private long table;
   private long look;
   private volatile boolean forwards = true;
+  private boolean failsOnce;
 
   /** An empty store. */
   public MemoryStore(long table) {
@@ -133,6 +134,11 @@ public final class MemoryStore implements ConnectionStore {
     }
 
     @Override
+    public boolean isQuiet() {
+      return of.isQuiet();
+    }
+
+    @Override
     public Page changed(long after, long from) {
       return of.changed(after, from);
     }
@@ -165,6 +171,10 @@ public final class MemoryStore implements ConnectionStore {
 
   @Override
   public synchronized long look() {
+    if (failsOnce) {
+      failsOnce = false;
+      throw new StackOverflowError("on purpose");
+    }
     look++;
     fresh.forEach(row -> row.changed = look);
     fresh.clear();
@@ -188,5 +198,20 @@ public final class MemoryStore implements ConnectionStore {
   public synchronized Entered enter(List<SharedConnection> connections) {
     connections.forEach(this::put);
     return new Entered(connections.size(), 0, 0);
+  }
+
+  @Override
+  public synchronized boolean isQuiet() {
+    return fresh.isEmpty();
+  }
+
+  /** The next look ends its thread. */
+  public synchronized void failOnce() {
+    failsOnce = true;
+  }
+
+  /** How many looks there were. */
+  public synchronized long looks() {
+    return look;
   }
 }

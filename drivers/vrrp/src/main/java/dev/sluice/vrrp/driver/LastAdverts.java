@@ -4,6 +4,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Clock;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.LostState;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.vrrp.lifecycle.InstanceIdentity;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -103,7 +104,7 @@ final class LastAdverts implements AutoCloseable {
     read();
     // It takes its room now: a disk may be full later.
     changed = !save();
-    writer = Thread.ofPlatform().name("sluice-adverts").daemon().start(this::write);
+    writer = Supervisor.start("sluice-adverts", () -> closed, this::write);
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.vrrp.VrrpDesired;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpHolds;
@@ -113,8 +114,10 @@ public final class VrrpDriver implements AutoCloseable {
 
   private void run() {
     try {
-      engine.enterThread();
-      loop.run();
+      Supervisor.vital(() -> {
+        engine.enterThread();
+        loop.run();
+      });
     } finally {
       try {
         engine.close();

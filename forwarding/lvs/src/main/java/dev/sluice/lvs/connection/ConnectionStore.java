@@ -43,6 +43,19 @@ public interface ConnectionStore {
   }
 
   /**
+   * The same, but connections of the services in {@code elsewhere} may be ignored. They are found
+   * by the first look that no longer names their service.
+   */
+  default long look(Set<VirtualServer.Key> byTable, Set<VirtualServer.Key> elsewhere) {
+    return look(byTable);
+  }
+
+  /** Whether a look would find nothing that cannot wait for a second. Cheaper than a look. */
+  default boolean isQuiet() {
+    return false;
+  }
+
+  /**
    * Connections that changed after a look, each as it is now; a page at a time.
    *
    * @param after 0: all connections
@@ -90,7 +103,7 @@ public interface ConnectionStore {
    *
    * @param taken in the table now, or already there
    * @param unknown those of services that are not here
-   * @param homeless found no room
+   * @param homeless live ones that found no room, or displaced another live one
    * @param clashed those of full NAT that are lost, because another connection has their local
    *     address and port here; one that was counted before may be left out
    */

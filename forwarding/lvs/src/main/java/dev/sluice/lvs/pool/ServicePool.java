@@ -74,6 +74,9 @@ public final class ServicePool {
   /** The answer of {@link #desired}, once it was asked for. */
   private ServiceTable.@Nullable Service desired;
 
+  /** The same for {@link #state}, which is read of all pools every few seconds. */
+  private @Nullable ServiceState state;
+
   private ServicePool(
       VirtualServer config,
       List<Member> members,
@@ -332,6 +335,15 @@ public final class ServicePool {
 
   /** The service in one word. */
   public ServiceState state() {
+    ServiceState known = state;
+    if (known == null) {
+      known = computeState();
+      state = known;
+    }
+    return known;
+  }
+
+  private ServiceState computeState() {
     if (!quorum.up()) {
       return Quorum.aliveWeight(members) > 0 ? ServiceState.BELOW_QUORUM : ServiceState.DOWN;
     }

@@ -30,7 +30,7 @@ final class ConnectionPages implements AutoCloseable {
   }
 
   /** See {@link Plane#connections(long, boolean)}. */
-  Plane.Page page(long from, boolean templates) {
+  synchronized Plane.Page page(long from, boolean templates) {
     Walk walk = walks.remove(from);
     if (walk == null) {
       Stream<KernelConnection> file = source.get().skip(from);
@@ -67,7 +67,7 @@ final class ConnectionPages implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     walks.values().forEach(walk -> walk.file().close());
     walks.clear();
   }

@@ -48,7 +48,9 @@ final class IpvsPlane implements Plane {
   private final OwnEntries own;
   private final KernelTable table;
   private final KernelSettings settings;
-  private final EndedServers ended = new EndedServers();
+  private final EndedServers ended =
+      new EndedServers(
+          KernelIpvs::connections, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start);
   private final ConnectionPages pages = new ConnectionPages(KernelIpvs::connections);
   private final KernelVersion version = KernelVersion.current();
   private final long tableSize;
@@ -75,6 +77,7 @@ final class IpvsPlane implements Plane {
   private Consumer<PlaneEvent> listener = _ -> {};
   private volatile List<PlaneWarning> warnings = List.of();
   private Labels labels = Labels.PLAIN;
+  private ServiceTable lastTable = ServiceTable.empty();
   private boolean closed;
 
   /** Takes over what is ours; changes nothing. The plane closes the client. */
@@ -122,8 +125,8 @@ final class IpvsPlane implements Plane {
       Unsupported u = beyond.getFirst();
       throw new PlaneException(u.service() + ": " + u.reason() + "; " + u.remedy());
     }
-    run(() -> ended.before(desired));
-    KernelTable.Outcome outcome = ask(() -> table.apply(desired));
+    lastTable = desired;
+    KernelTable.Outcome outcome = ask(() -> table.apply(ended.forKernel(desired)));
     touched.addAll(outcome.done().keySet());
     settings.follow(desired, !outcome.done().isEmpty());
     warn();
@@ -233,7 +236,7 @@ final class IpvsPlane implements Plane {
   }
 
   @Override
-  public synchronized Page connections(long from, boolean templates) {
+  public Page connections(long from, boolean templates) {
     return ask(() -> pages.page(from, templates));
   }
 
@@ -260,7 +263,10 @@ final class IpvsPlane implements Plane {
   /** Compares the kernel's table with ours; says what had to be repaired. */
   private synchronized Optional<String> look() {
     own.write();
-    ended.tick();
+    ended.tick(); // a tick after their server has gone, when the kernel has expired the entries
+    if (ended.hasListed()) {
+      var _ = apply(lastTable);
+    }
     Map<VirtualServer.Key, KernelService.Listed> listed = new HashMap<>();
     ask(kernel::services).forEach(s -> listed.put(s.service().key(), s));
     Set<VirtualServer.Key> doubted = survey(listed.values());
@@ -360,6 +366,7 @@ final class IpvsPlane implements Plane {
   /** Our services go, with all servers in them; those of others stay. */
   @Override
   public synchronized void remove() {
+    lastTable = ServiceTable.empty();
     KernelTable.Outcome outcome = ask(() -> table.apply(ServiceTable.empty()));
     run(settings::giveBack);
     own.delete();

@@ -274,6 +274,13 @@ class IpvsPlaneTest {
       var _ =
           plane.apply(new ServiceTable(List.of(new ServiceTable.Service(web.key(), "rr", reals))));
       // The director's own stack gets it, and resets the client.
+      Await.until(
+          "the server has left the kernel",
+          Duration.ofSeconds(30),
+          () -> {
+            plane.tick();
+            return plane.counters().getFirst().reals().size() == 1;
+          });
       assertThat(wire.tcp(20000, Wire.ACK)).isEqualTo(PlaneContract.PASSED);
     }
   }

@@ -25,11 +25,8 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.plane.xdp.attach.HookPolicy;
 import dev.sluice.plane.xdp.attach.PinDirectory;
 import dev.sluice.plane.xdp.attach.PlaneDevices;
-import dev.sluice.plane.xdp.connection.ConnectionFilter;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
-import dev.sluice.plane.xdp.connection.EndedServers;
 import dev.sluice.plane.xdp.connection.EvictionWatch;
-import dev.sluice.plane.xdp.connection.KeyCollisions;
 import dev.sluice.plane.xdp.flood.FloodMonitor;
 import dev.sluice.plane.xdp.flood.SynProxies;
 import dev.sluice.plane.xdp.flood.SynProxySwitch;
@@ -46,7 +43,6 @@ import dev.sluice.plane.xdp.maps.PlaneSettings;
 import dev.sluice.plane.xdp.maps.Programs;
 import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.maps.StartRefusal;
-import dev.sluice.plane.xdp.maps.TableResizer;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
@@ -55,9 +51,10 @@ import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.ServiceTables;
 import dev.sluice.plane.xdp.service.TrafficCounters;
 import dev.sluice.plane.xdp.service.UnsupportedServices;
+import dev.sluice.plane.xdp.sweep.Sweep;
+import dev.sluice.plane.xdp.sweep.Sweeper;
 import dev.sluice.plane.xdp.transfer.Migration;
 import dev.sluice.plane.xdp.transfer.SharedConnections;
-import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,14 +91,14 @@ public final class XdpPlane implements Plane {
   private final TrafficCounters counting;
   private final ServiceTables tables;
   private final ConnectionTable main;
-  private final ConnectionTable embryonic;
+
   private final TableReader readings;
-  private final ConnectionFilter filter;
-  private final EndedServers ended;
+  private final Sweep sweep;
+  private final Sweeper sweeper = new Sweeper();
   private final UnsupportedServices unsupported = new UnsupportedServices();
-  private final TableResizer resizer;
+
   private final EvictionWatch full;
-  private final KeyCollisions keyCollisions;
+
   private final FloodMonitor floods;
   private final Migration migration;
   private final SynProxies synProxies;
@@ -115,8 +112,8 @@ public final class XdpPlane implements Plane {
   /** Null: a test's plane, which is on none. */
   private final @Nullable PlaneDevices devices;
 
-  /** Entries in the connection tables at the last tick, by the real server's number. */
-  private final int[] entriesOfReal;
+  /** Another plane is copying the entries, so the numbers in them must keep their meaning. */
+  private boolean copied;
 
   private Translation firewall = Translation.NONE;
   private boolean closed;
@@ -142,16 +139,14 @@ public final class XdpPlane implements Plane {
     this.maps = maps;
     clock = new PlaneClock(maps, setting.testClock);
     settings = new PlaneSettings(maps.config, clock.perSecond(), options.compatibility().knobs());
-    entriesOfReal = new int[maps.realLimit()];
+
     counting = new TrafficCounters(maps);
     main = new ConnectionTable(maps.connections, maps.clients6, maps);
-    embryonic = new ConnectionTable(maps.embryos, maps.embryos6, maps);
+    var embryonic = new ConnectionTable(maps.embryos, maps.embryos6, maps);
     readings = new TableReader(maps, counting, main, embryonic);
-    filter = new ConnectionFilter(maps);
-    ended = new EndedServers(main, counting);
-    resizer = new TableResizer(maps);
+    sweep = new Sweep(maps, main, embryonic, readings, counting, clock);
     full = new EvictionWatch(maps);
-    keyCollisions = new KeyCollisions(maps.config, main);
+
     floods = new FloodMonitor(maps.services);
     migration = new Migration(maps, pins.fs(), pins.path(), clock::now);
     hops = new NextHops(RouteNetlink.open(), RouteMonitor.open(), this::hopChanged);
@@ -296,6 +291,7 @@ public final class XdpPlane implements Plane {
   /** Takes over all that {@link #configure} has set in the plane that this one replaces. */
   public void configureLike(XdpPlane before) {
     hops.virtualAddresses(before.hops.virtualAddresses());
+    main.countLike(before.main);
     set(before.knobs());
     timeouts(before.timeouts());
     if (devices != null && before.devices != null) {
@@ -324,13 +320,40 @@ public final class XdpPlane implements Plane {
     tables.timesChanged();
   }
 
-  /** Runs the defences, once a second. */
-  private void defend(int now) {
-    if (settings.defend()) {
-      int minute = 60 * clock.perSecond();
-      int dropped = main.thin(now, minute) + embryonic.thin(now, minute);
-      LOG.log(System.Logger.Level.DEBUG, "drop_entry: {0} entries dropped", dropped);
-    }
+  /** From now on {@link #tick} leaves the tables to another thread, and takes its last results. */
+  public void sweepInBackground() {
+    sweeper.background();
+  }
+
+  /** Tests: how much of the connection tables the last tick has read. */
+  long sweptBytes() {
+    return sweep.sweptBytes();
+  }
+
+  /**
+   * Prepares to replace a plane, so that the first {@link #apply} need not walk its tables.
+   *
+   * @return the work of copying the connections, for any thread; this plane must be left alone
+   *     meanwhile
+   */
+  public Runnable prepareToReplace(XdpPlane before, ServiceTable desired) {
+    configureLike(before);
+    var _ = write(desired);
+    before.copied = true;
+    migration.prepare(tables);
+    return () -> migration.copy(tables, before.sweeper::pause);
+  }
+
+  /** Stops sweeping, as another plane is about to take over. */
+  public void pauseSweeps() {
+    sweeper.pause();
+  }
+
+  /** Goes on after an attempt to replace this plane has failed. */
+  public void resumeSweeps() {
+    copied = false;
+    settings.endMigration();
+    sweeper.resume();
   }
 
   /** Tests: the time in seconds, for programs and sweep. */
@@ -349,37 +372,39 @@ public final class XdpPlane implements Plane {
   @Override
   public ApplyResult apply(ServiceTable desired) {
     try {
-      List<ServiceTable.Service> carried =
-          unsupported.of(desired).isEmpty()
-              ? desired.services()
-              : desired.services().stream()
-                  .filter(s -> UnsupportedServices.of(s).isEmpty())
-                  .toList();
-      carried = synProxies.possible(carried);
-      if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
-        maps.programs().needFullNat();
-      }
-      ServiceTable table =
-          carried.equals(desired.services()) ? desired : new ServiceTable(carried, desired.rules());
-      ApplyResult result = tables.apply(table, clock.now());
+      ApplyResult result = write(desired);
       migration.enter(tables);
       try {
         if (devices != null) {
           devices.attach(tables.servesHere());
         }
       } finally {
-        migration.complete(tables);
+        migration.complete(tables, sweeper::execute);
         shared.tablesChanged();
       }
       if (readings.publish(tables.services()) || serversChanged) {
         serversChanged = false;
         shared.servicesChanged();
       }
-      ended.follow(tables.services());
+
       return result;
     } catch (BpfException e) {
       throw new PlaneException("the kernel refused a change of the plane: " + e.getMessage(), e);
     }
+  }
+
+  private ApplyResult write(ServiceTable desired) {
+    List<ServiceTable.Service> carried =
+        unsupported.of(desired).isEmpty()
+            ? desired.services()
+            : desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
+    carried = synProxies.possible(carried);
+    if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
+      maps.programs().needFullNat();
+    }
+    ServiceTable table =
+        carried.equals(desired.services()) ? desired : new ServiceTable(carried, desired.rules());
+    return tables.apply(table, clock.now());
   }
 
   @Override
@@ -405,17 +430,17 @@ public final class XdpPlane implements Plane {
 
   @Override
   public Set<VirtualServer.Key> changedServices() {
-    return readings.changedServices();
+    return sweep.activity().changedServices();
   }
 
   @Override
   public Map<VirtualServer.Key, List<Handshakes>> handshakes(Set<VirtualServer.Key> services) {
-    return readings.handshakes(services);
+    return sweep.activity().handshakes(services);
   }
 
   @Override
   public java.net.@Nullable InetAddress waitingClient(VirtualServer.Key service) {
-    return readings.waitingClient(service);
+    return sweep.activity().waitingClient(service);
   }
 
   @Override
@@ -455,8 +480,7 @@ public final class XdpPlane implements Plane {
   @Override
   public List<LocalPorts> localPorts() {
     return maps.hasFullNat()
-        ? tables.localPorts(
-            readings::counters, real -> main.halfClosed(real) + embryonic.halfClosed(real))
+        ? tables.localPorts(readings::counters, sweep.activity()::halfClosed)
         : List.of();
   }
 
@@ -507,43 +531,50 @@ public final class XdpPlane implements Plane {
 
   @Override
   public void tick() {
-    int now = clock.now();
-    counting.tick();
-    Arrays.fill(entriesOfReal, 0);
-    int minute = 60 * clock.perSecond();
-    int[] timeouts = settings.timeoutsByState();
-    filter.beginSweep(resizer.sets());
-    int expired = main.sweep(now, timeouts, minute, entriesOfReal, filter::mark);
-    readings.beginSweep();
-    expired += embryonic.sweep(now, timeouts, minute, entriesOfReal, filter::markHalfOpen);
-    filter.endSweep();
-    readings.endSweep();
-    resizer.tick(main.entries());
+    var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend());
+    sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
-    keyCollisions.tick();
-    if (expired > 0) {
-      LOG.log(System.Logger.Level.TRACE, "{0} connections expired", expired);
-    }
-    defend(now);
-    // While resets are held back, the answer to a probe would be dropped.
-    List<TcpProbe> probes = settings.awaitsConnections() ? List.of() : ended.end();
-    if (devices != null) {
-      TcpProbe.send(probes);
-    }
     tracer.tick();
-    int handshake = timeouts[ConnectionState.SYN_RECV.number()];
-    floods.tick(tables.services(), now, CALM_SECONDS * clock.perSecond(), handshake);
-    synProxies.tick(now, clock.perSecond());
-    synProxySwitch.tick(tables.services(), now, clock.perSecond());
-    tables.tick(entriesOfReal, now, clock.perSecond());
+    if (synProxies.isUsed()) {
+      synProxySwitch.tick(tables.services(), clock.now(), clock.perSecond());
+    }
+    tables.tick();
     hops.tick();
-    tables.refreshPorts();
+    if (maps.hasFullNat()) {
+      tables.refreshPorts();
+    }
     boolean _ = followPolicies();
     if (devices != null) {
       devices.tick();
     }
     followLinks();
-    serversChanged |= readings.publish(tables.services());
+  }
+
+  /** On the sweeper's thread. */
+  private void sweep(Sweep.Settings with) {
+    if (!sweep.run(with)) {
+      return;
+    }
+    // While resets are held back, the answer to a probe would be dropped.
+    List<TcpProbe> probes = settings.awaitsConnections() ? List.of() : sweep.endConnections();
+    if (devices != null) {
+      TcpProbe.send(probes);
+    }
+    synProxies.tick(clock.now(), clock.perSecond());
+  }
+
+  private void swept() {
+    sweep.publish();
+    int now = clock.now();
+    int handshake = settings.timeoutsByState()[ConnectionState.SYN_RECV.number()];
+    floods.tick(
+        sweep.flooded() ? tables.services() : List.of(),
+        now,
+        CALM_SECONDS * clock.perSecond(),
+        handshake);
+    if (!copied && tables.forgetIdle(sweep.activity()::entries, now, clock.perSecond())) {
+      serversChanged |= readings.publish(tables.services());
+    }
   }
 
   @Override
@@ -684,6 +715,8 @@ public final class XdpPlane implements Plane {
       return;
     }
     closed = true;
+    sweeper.close();
+    migration.close();
     if (devices != null) {
       devices.close();
     }

@@ -114,15 +114,22 @@ class AttachmentsTest {
           all.reconcile(List.of(card));
           assertThat(all.status()).extracting(Attachment::hook).containsExactly("xdp-native");
           assertThat(all.xdpDevices()).containsExactly(card.index());
-          assertThat(BpfProgram.onXdpOf(card.index())).isNotNull();
+          assertThat(BpfProgram.onXdpOf(card.index()))
+              .extracting(BpfProgram.ProgramInfo::name)
+              .isEqualTo("sluice_xdp");
 
           all.reconcile(List.of(card, vlan));
           Attachment now = all.status().getFirst();
           assertThat(now.hook()).isEqualTo("tcx");
           assertThat(now.reason()).contains("carries VLANs").doesNotContain("XDP program");
           assertThat(all.xdpDevices()).isEmpty();
-          assertThat(BpfProgram.onXdpOf(card.index())).isNull();
+          assertThat(BpfProgram.onXdpOf(card.index()))
+              .as("detaching would reset the link")
+              .extracting(BpfProgram.ProgramInfo::name)
+              .isEqualTo("sluice_idle");
         }
+        all.detachAll();
+        assertThat(BpfProgram.onXdpOf(card.index())).isNull();
       } finally {
         all.detachAll();
         boolean _ = fs.removeDirectory(directory);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.linux.bpf.Jiffies;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -15,6 +16,7 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
@@ -24,6 +26,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -158,6 +161,32 @@ class LargerPlaneTest {
             .contains("0@a", "3@a");
         after.apply(table(3));
         assertThat(continued(after)).isEqualTo(servers);
+      }
+    }
+  }
+
+  @Test
+  void whatComesWhileAnotherThreadCopiesIsKept() {
+    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+      before.apply(table(2));
+      try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+        Runnable copy = after.plane().prepareToReplace(before.plane(), table(2));
+        before.apply(table(3)); // a server that the copy does not know
+        List<Integer> servers = connect(before);
+        CompletableFuture.runAsync(copy).join();
+        int late = segment(before, CLIENTS, Frame.SYN);
+        assertThat(segment(before, CLIENTS, Frame.ACK)).isEqualTo(late);
+        // Like the entries that a peer sends, none has a recent time.
+        MemorySegment entries = before.plane().maps().connections;
+        for (long at = Layout.CONN_SEEN; at < entries.byteSize(); at += Layout.CONN_BYTES) {
+          SharedMemory.addInt(entries, at, -10 * Jiffies.perSecond());
+        }
+
+        after.plane().sweepInBackground();
+        after.apply(table(3));
+        after.plane().pauseSweeps(); // waits for the last walk
+        assertThat(continued(after)).isEqualTo(servers);
+        assertThat(segment(after, CLIENTS, Frame.ACK)).isEqualTo(late);
       }
     }
   }

@@ -260,6 +260,9 @@ class SharedConnectionsTest {
         assertThat(server(one, marked(i, Frame.ACK))).isEqualTo(11);
       }
       long _ = one.plane.connectionStore().look();
+      // The first round reads all addresses, later ones look each up.
+      assertThat(changed(one.plane.connectionStore(), 0))
+          .isEqualTo(changed(one.plane.connectionStore(), 0));
       assertThat(copy(one, 0, other).taken()).isEqualTo(10);
       assertThat(askers(one)).hasSize(10);
       assertThat(askers(other)).isEqualTo(askers(one));
@@ -534,5 +537,26 @@ class SharedConnectionsTest {
     rig.close();
     assertThat(store.look()).isEqualTo(look);
     assertThat(changed(store, 0)).isEmpty();
+  }
+
+  @Test
+  void aLongRoundLeavesLaterChangesToTheNextOne() {
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 13, 1 << 13))) {
+      rig.apply(table(3));
+      ConnectionStore store = rig.plane.connectionStore();
+      long before = store.look();
+      for (int i = 0; i < 4200; i++) {
+        assertThat(server(rig, segment(6 * i, Frame.SYN)))
+            .isEqualTo(server(rig, segment(6 * i, Frame.ACK)));
+      }
+      long look = store.look();
+      ConnectionStore.Page first = store.changed(before, 0);
+      var _ = server(rig, segment(0, Frame.FIN | Frame.ACK));
+      long _ = store.look();
+
+      assertThat(store.changed(before, first.next()).connections())
+          .hasSize(4200 - first.connections().size());
+      assertThat(changed(store, look)).hasSize(1);
+    }
   }
 }

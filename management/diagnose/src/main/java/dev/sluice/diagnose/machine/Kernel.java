@@ -40,13 +40,13 @@ interface Kernel extends AutoCloseable {
     /** The tables default, main and local are 253 to 255. */
     private static final Set<Integer> STANDARD_TABLES = Set.of(253, 254, 255);
 
-    private final RouteNetlink netlink = RouteNetlink.open();
+    private @Nullable RouteNetlink socket;
     private @Nullable List<Link> links;
 
     @Override
     public List<Link> links() {
       if (links == null) {
-        links = netlink.links();
+        links = netlink().links();
       }
       return links;
     }
@@ -58,7 +58,7 @@ interface Kernel extends AutoCloseable {
 
     @Override
     public Optional<Route> routeTo(InetAddress address) {
-      return netlink.routeTo(address);
+      return netlink().routeTo(address);
     }
 
     @Override
@@ -69,7 +69,7 @@ interface Kernel extends AutoCloseable {
     private boolean routesIn(Link vrf, InetAddress address) {
       try {
         // A lookup that fails in the VRF's table goes on in the main one.
-        int out = netlink.routeTo(address, vrf.index()).map(Route::outInterface).orElse(0);
+        int out = netlink().routeTo(address, vrf.index()).map(Route::outInterface).orElse(0);
         return links().stream().anyMatch(l -> l.index() == out && l.masterIndex() == vrf.index());
       } catch (SyscallException _) {
         return false; // a blackhole or prohibit route
@@ -78,7 +78,7 @@ interface Kernel extends AutoCloseable {
 
     @Override
     public boolean hasPolicyRouting() {
-      return netlink.rules().stream()
+      return netlink().rules().stream()
           .anyMatch(rule ->
               rule.action() instanceof RuleRequest.Action.Table(int table)
                   && !STANDARD_TABLES.contains(table));
@@ -89,19 +89,29 @@ interface Kernel extends AutoCloseable {
       int state = state(ifindex, neighbour);
       // A backup sends nothing that would resolve it. A probe would make a static entry dynamic.
       if (state == 0 || state == Neighbour.STALE || state == Neighbour.FAILED) {
-        netlink.probeNeighbour(ifindex, neighbour);
+        netlink().probeNeighbour(ifindex, neighbour);
         state = state(ifindex, neighbour);
       }
       return state == Neighbour.INCOMPLETE || state == Neighbour.FAILED;
     }
 
+    /** Most checks ask nothing. */
+    private RouteNetlink netlink() {
+      if (socket == null) {
+        socket = RouteNetlink.open();
+      }
+      return socket;
+    }
+
     private int state(int ifindex, InetAddress neighbour) {
-      return netlink.neighbour(ifindex, neighbour).map(Neighbour::state).orElse(0);
+      return netlink().neighbour(ifindex, neighbour).map(Neighbour::state).orElse(0);
     }
 
     @Override
     public void close() {
-      netlink.close();
+      if (socket != null) {
+        socket.close();
+      }
     }
   }
 }

@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -41,13 +42,14 @@ final class ObstacleSearch {
 
   private final DirectorView view;
   private final DeadHops dead = new DeadHops();
-  private final StrandedClients stranded = new StrandedClients();
+  private final StrandedClients stranded;
   private Configuration configuration = Configuration.empty();
   private MasterRoutes routes = new MasterRoutes(configuration);
   private boolean started;
   private Pass last = new Pass(ServiceTable.empty(), false);
 
-  ObstacleSearch(DirectorView view) {
+  ObstacleSearch(DirectorView view, Executor sampler) {
+    this.stranded = new StrandedClients(sampler);
     this.view = view;
   }
 

@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -48,7 +50,14 @@ public final class Obstacles {
       Predicate<VirtualServer.Key> getsClients,
       Consumer<Input> director,
       Consumer<JournalEvent> journal) {
-    this(view, getsClients, director, journal, Kernel.Live::new);
+    this(
+        view,
+        getsClients,
+        director,
+        journal,
+        Kernel.Live::new,
+        Executors.newCachedThreadPool(
+            Thread.ofPlatform().name("sluice-sample").daemon().factory()));
   }
 
   Obstacles(
@@ -57,12 +66,22 @@ public final class Obstacles {
       Consumer<Input> director,
       Consumer<JournalEvent> journal,
       Supplier<Kernel> kernels) {
+    this(view, getsClients, director, journal, kernels, Runnable::run);
+  }
+
+  private Obstacles(
+      DirectorView view,
+      Predicate<VirtualServer.Key> getsClients,
+      Consumer<Input> director,
+      Consumer<JournalEvent> journal,
+      Supplier<Kernel> kernels,
+      Executor sampler) {
     this.view = view;
     this.getsClients = getsClients;
     this.director = director;
     this.journal = journal;
     this.kernels = kernels;
-    this.search = new ObstacleSearch(view);
+    this.search = new ObstacleSearch(view, sampler);
   }
 
   /** Checks the table that the plane has just been given. */

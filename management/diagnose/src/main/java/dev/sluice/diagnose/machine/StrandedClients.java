@@ -3,12 +3,16 @@ package dev.sluice.diagnose.machine;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the services whose clients depend on a dead default route. Only connections show that,
@@ -27,8 +31,15 @@ final class StrandedClients {
   /** Missing default routes that this machine does without, as it has specific ones for clients. */
   private final Set<NextHop> unneeded = new HashSet<>();
 
-  private long cursor;
+  private final Executor sampler;
+  private @Nullable CompletableFuture<List<Plane.Connection>> sampling;
+  private volatile long cursor;
   private long seenAt;
+
+  /** The executor reads the connection table, which may take long. */
+  StrandedClients(Executor sampler) {
+    this.sampler = sampler;
+  }
 
   /**
    * Samples the connection table, and returns whether the result has changed.
@@ -39,8 +50,10 @@ final class StrandedClients {
       Set<NextHop> deadDefaults, Plane plane, MasterRoutes routes, Kernel kernel, long now) {
     unneeded.retainAll(deadDefaults);
     Set<VirtualServer.Key> before = Set.copyOf(clients.keySet());
-    if (!unneeded.containsAll(deadDefaults)) {
-      for (Plane.Connection connection : sample(plane)) {
+    if (unneeded.containsAll(deadDefaults)) {
+      sampling = null;
+    } else {
+      for (Plane.Connection connection : poll(plane)) {
         NextHop hop = routes.lookUp(connection.client(), kernel);
         if (deadDefaults.contains(hop)) {
           clients.putIfAbsent(connection.service(), connection.client());
@@ -59,6 +72,25 @@ final class StrandedClients {
               || (hop instanceof NextHop.NoRoute && now - seenAt >= MEMORY_NANOS);
         });
     return !before.equals(clients.keySet());
+  }
+
+  /** The samples that are ready; has the next one taken. */
+  private List<Plane.Connection> poll(Plane plane) {
+    List<Plane.Connection> found = new ArrayList<>(takeSample());
+    if (sampling == null) {
+      sampling = CompletableFuture.supplyAsync(() -> sample(plane), sampler);
+      found.addAll(takeSample());
+    }
+    return found;
+  }
+
+  private List<Plane.Connection> takeSample() {
+    var ready = sampling;
+    if (ready == null || !ready.isDone()) {
+      return List.of();
+    }
+    sampling = null;
+    return ready.join();
   }
 
   /** A SYN may come from a forged address. */

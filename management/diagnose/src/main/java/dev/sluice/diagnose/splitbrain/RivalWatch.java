@@ -7,6 +7,8 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.netlink.Link;
+import dev.sluice.linux.netlink.LinkStack;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.symptom.Symptom;
@@ -135,8 +137,8 @@ public final class RivalWatch {
   /** Begins a check when one is due; called once a second. */
   public void tick() {
     if (!looking && System.nanoTime() - nextLook >= 0) {
-      looking = true;
       var _ = Thread.ofPlatform().name("sluice-rivals").daemon().start(this::look);
+      looking = true;
     }
     if (!conflicts.isEmpty()
         || !last.causes.isEmpty()
@@ -339,7 +341,9 @@ public final class RivalWatch {
       return false;
     }
     try (var netlink = RouteNetlink.open()) {
-      Route back = netlink.routeTo(advert.sender()).orElse(null);
+      var stack = new LinkStack(netlink.links());
+      int vrf = stack.link(advert.device()).flatMap(stack::vrf).map(Link::index).orElse(0);
+      Route back = netlink.routeTo(advert.sender(), vrf).orElse(null);
       return back == null
           || netlink.link(advert.device()).stream()
               .noneMatch(link -> link.index() == back.outInterface());

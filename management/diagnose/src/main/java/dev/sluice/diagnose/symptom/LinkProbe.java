@@ -7,6 +7,7 @@ import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -114,9 +115,10 @@ public final class LinkProbe {
       Map<Integer, List<InetAddress>> byDevice = new HashMap<>();
       List<InetAddress> vips = new ArrayList<>(question.vips);
       Collections.shuffle(vips);
+      var routes = new VrfRoutes(netlink);
       for (InetAddress vip : vips.subList(0, Math.min(MOST, vips.size()))) {
         InterfaceAddress here = held.get(vip);
-        Integer device = here == null ? onLink(netlink, vip) : (Integer) here.ifindex();
+        Integer device = here == null ? onLink(routes, vip) : (Integer) here.ifindex();
         taken.remove(vip);
         if (device != null) {
           byDevice.computeIfAbsent(device, _ -> new ArrayList<>()).add(vip);
@@ -146,9 +148,10 @@ public final class LinkProbe {
   /** The addresses that this machine has, or that are on one of its links. */
   public static Set<InetAddress> near(Set<InetAddress> addresses) {
     try (var netlink = RouteNetlink.open()) {
+      var routes = new VrfRoutes(netlink);
       return addresses.stream()
           .filter(a -> {
-            Route route = route(netlink, a);
+            Route route = route(routes, a);
             return route != null
                 && (route.local() || (route.forwards() && route.gateway() == null));
           })
@@ -159,8 +162,9 @@ public final class LinkProbe {
   private static Map<InetAddress, InetAddress> routers(
       RouteNetlink netlink, Set<InetAddress> servers) {
     Map<InetAddress, InetAddress> routers = new HashMap<>();
+    var routes = new VrfRoutes(netlink);
     for (InetAddress server : servers) {
-      Route route = route(netlink, server);
+      Route route = route(routes, server);
       InetAddress gateway = route == null || !route.forwards() ? null : route.gateway();
       if (gateway != null) {
         routers.put(server, gateway);
@@ -182,11 +186,12 @@ public final class LinkProbe {
     List<Neighbour> neighbours = netlink.neighbours();
     Set<InetAddress> vips = new HashSet<>(held);
     direct.forEach(d -> vips.add(d.vip));
+    var routes = new VrfRoutes(netlink);
     var sources = new ProbeSource(netlink.addresses(), vips);
     List<LoopProbe.Question> questions = new ArrayList<>();
     for (Direct d : some.subList(0, Math.min(MOST, some.size()))) {
       LoopProbe.Question question =
-          question(d, route(netlink, d.server), links, neighbours, sources);
+          question(d, route(routes, d.server), links, neighbours, sources);
       if (question != null) {
         questions.add(question);
       }
@@ -234,9 +239,9 @@ public final class LinkProbe {
         : new LoopProbe.Question(d, link.index(), source, from, to);
   }
 
-  static @Nullable Route route(RouteNetlink netlink, InetAddress to) {
+  static @Nullable Route route(VrfRoutes routes, InetAddress to) {
     try {
-      return netlink.routeTo(to).orElse(null);
+      return routes.to(to).orElse(null);
     } catch (SyscallException e) {
       return null; // a route that refuses
     }
@@ -254,8 +259,8 @@ public final class LinkProbe {
     return held;
   }
 
-  private static @Nullable Integer onLink(RouteNetlink netlink, InetAddress vip) {
-    Route route = route(netlink, vip);
+  private static @Nullable Integer onLink(VrfRoutes routes, InetAddress vip) {
+    Route route = route(routes, vip);
     return route != null && route.forwards() && route.gateway() == null
         ? route.outInterface()
         : null;

@@ -5,6 +5,7 @@ import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import dev.sluice.linux.netlink.XfrmPolicies;
 import dev.sluice.linux.netlink.XfrmPolicy;
 import java.math.BigInteger;
@@ -73,12 +74,13 @@ public record NetworkContext(
   public static NetworkContext of(InetAddress server, @Nullable InetAddress client) {
     String closed = closed(server);
     try (var netlink = RouteNetlink.open()) {
-      Route there = netlink.routeTo(server).orElse(null);
+      var routes = new VrfRoutes(netlink);
+      Route there = routes.to(server).orElse(null);
       if (there == null || !there.forwards()) {
         boolean here = there != null && there.local();
         return new NetworkContext(null, null, client, false, closed, here, null, null, null, false);
       }
-      Route back = client == null ? null : netlink.routeTo(client).orElse(null);
+      Route back = client == null ? null : routes.to(client).orElse(null);
       boolean neighbours =
           back != null
               && back.forwards()

@@ -8,6 +8,7 @@ import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
+import dev.sluice.linux.netlink.VrfRoutes;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -59,10 +60,11 @@ public final class ServerProbe {
       Map<Integer, Link> links = new HashMap<>();
       netlink.links().forEach(link -> links.put(link.index(), link));
       List<Neighbour> neighbours = netlink.neighbours();
+      var routes = new VrfRoutes(netlink);
       var sources = new ProbeSource(netlink.addresses(), vips);
       for (Asked a : servers) {
         replies.put(a, ProbeResult.Elsewhere.UNSEEN);
-        Route route = LinkProbe.route(netlink, a.server);
+        Route route = LinkProbe.route(routes, a.server);
         if (route != null && route.local()) {
           replies.put(a, here(a));
         } else if (a.direct) {

@@ -69,10 +69,10 @@ final class LinkWatch {
     if (!due && question.equals(last)) {
       return;
     }
-    looking = true;
     lookedAt = now;
     last = question;
     var _ = Thread.ofPlatform().name("sluice-links").daemon().start(() -> look(question));
+    looking = true;
   }
 
   private void look(LinkProbe.Question question) {

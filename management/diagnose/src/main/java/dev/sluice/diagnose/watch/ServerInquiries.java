@@ -68,9 +68,9 @@ final class ServerInquiries {
       });
     }
     if (!due.isEmpty()) {
-      looking = true;
       due.forEach(a -> states.computeIfPresent(a, (_, s) -> looked(s, null, now)));
       var _ = Thread.ofPlatform().name("sluice-servers").daemon().start(() -> look(due, now));
+      looking = true;
     }
   }
 

@@ -78,7 +78,7 @@ final class PipeReaderWatch implements AutoCloseable {
 
   private void run(EventLoop on) {
     try {
-      on.run();
+      on.runSupervised();
     } finally {
       watched.values().forEach(one -> one.readers.close());
       on.close();

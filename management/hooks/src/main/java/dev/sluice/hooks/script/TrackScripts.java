@@ -141,22 +141,23 @@ public final class TrackScripts {
       if (stopped) {
         return;
       }
-      if (busy) {
-        missedNanos = dueNanos;
-      } else {
-        run();
-      }
+      long wasDue = dueNanos;
       // The schedule stays; runs that a stalled machine missed are not made up for.
       long late = System.nanoTime() - dueNanos;
       dueNanos += intervalNanos * (1 + Math.max(0, late) / intervalNanos);
       schedule();
+      if (busy) {
+        missedNanos = wasDue;
+      } else {
+        run();
+      }
     }
 
     private void run() {
-      busy = true;
       missedNanos = 0;
-      since.put(script.name(), Instant.now());
       ScriptRunner.Run run = runner.start(script.script(), List.of(), script.timeout());
+      busy = true;
+      since.put(script.name(), Instant.now());
       var _ = run.outcome().thenAccept(this::ended);
       var _ = run.gone().whenComplete((_, _) -> free());
     }

@@ -88,7 +88,7 @@ public final class Trackings implements AutoCloseable {
 
   private static void run(EventLoop loop) {
     try {
-      loop.run();
+      loop.runSupervised();
     } finally {
       loop.close();
     }

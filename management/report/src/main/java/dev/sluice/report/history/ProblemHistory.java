@@ -93,6 +93,8 @@ public final class ProblemHistory {
       case BACKUP_UNFIT,
           PEER_SERVICES_DIFFER,
           PEER_TABLES_DIFFER,
+          SYNC_LAGGING,
+          SYNC_NO_ROOM,
           CHANGES_NOT_SHARED,
           PEER_NOT_IN_SYNC ->
           has.test(ProblemCode.PEER_DOWN) || has.test(ProblemCode.PEER_NOT_IN_SYNC);

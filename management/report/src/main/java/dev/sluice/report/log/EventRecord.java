@@ -19,10 +19,14 @@ import dev.sluice.vrrp.VrrpEvent;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The journal's events as programs read them. */
 public final class EventRecord {
+  private static final Map<Class<?>, String> WORDS = new ConcurrentHashMap<>();
+
   private static final String UP = "up";
   private static final String DOWN = "down";
 
@@ -104,7 +108,8 @@ public final class EventRecord {
 
   /** {@code StateChanged} as {@code state_changed}. */
   public static String word(Class<?> of) {
-    return of.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", "_").toLowerCase(Locale.ROOT);
+    return WORDS.computeIfAbsent(
+        of, _ -> of.getSimpleName().replaceAll("(?<=.)(?=[A-Z])", "_").toLowerCase(Locale.ROOT));
   }
 
   private static About about(JournalEvent event) {

@@ -245,6 +245,25 @@ public final class Metrics {
       inStep.add(p.taking().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "in");
       inStep.add(p.giving().state().equals("in_step") ? 1 : 0, "peer", p.address(), "way", "out");
     }
+    var lag = gauge("sync_lag_seconds", "Age of the receiver's copy; up to a second while idle.");
+    for (StatusReport.Peer p : peers) {
+      Double taking = p.taking().behindMs();
+      if (taking != null) {
+        lag.add(taking / 1e3, "peer", p.address(), "way", "in");
+      }
+      Double giving = p.giving().behindMs();
+      if (giving != null) {
+        lag.add(giving / 1e3, "peer", p.address(), "way", "out");
+      }
+    }
+    var withoutRoom =
+        gauge(
+            "sync_connections_without_room",
+            "Live connections that the receiver had no room for since its last full copy.");
+    for (StatusReport.Peer p : peers) {
+      withoutRoom.add(p.taking().withoutRoom(), "peer", p.address(), "way", "in");
+      withoutRoom.add(p.giving().withoutRoom(), "peer", p.address(), "way", "out");
+    }
     var told = counter("sync_connections", "Connections transferred, including repetitions.");
     for (StatusReport.Peer p : peers) {
       told.add(p.taking().connections(), "peer", p.address(), "way", "in");

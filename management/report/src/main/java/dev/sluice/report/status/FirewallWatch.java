@@ -1,9 +1,16 @@
 package dev.sluice.report.status;
 
+import dev.sluice.api.problem.Problem;
 import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.firewall.FirewallRules;
+import dev.sluice.director.DirectorView;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.Plane.Translation;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.report.source.CoreTurns;
+import dev.sluice.report.source.ServiceFacts;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the firewall's rules at hand for {@code status}: looked at once a minute, as others change
@@ -15,6 +22,11 @@ public final class FirewallWatch {
   private volatile List<FirewallRule> rules = List.of();
   private volatile Translation translation = Translation.NONE;
   private long lookedAt = System.nanoTime() - MINUTE_NANOS;
+
+  private @Nullable Found found;
+
+  private record Found(
+      List<FirewallRule> rules, ServicePlan plan, ServiceTable table, List<Problem> problems) {}
 
   /** Creates one in its initial state. */
   public FirewallWatch() {}
@@ -47,8 +59,27 @@ public final class FirewallWatch {
     return translation;
   }
 
-  /** As last seen; any thread. */
-  public List<FirewallRule> rules() {
-    return rules;
+  /** The rules that miss the services; asked on the core thread, and read on any other. */
+  @SuppressWarnings("ReferenceEquality") // what is unchanged is the same object
+  public List<Problem> problems(ServiceFacts services, CoreTurns core) {
+    List<FirewallRule> now = rules;
+    if (now.isEmpty() || services.behindFirewall()) {
+      found = null;
+      return List.of();
+    }
+    DirectorView view = services.view();
+    if (found == null
+        || found.rules != now
+        || found.plan != view.plan()
+        || found.table != view.inForce()) {
+      var readings = new ServiceSnapshots(services, core);
+      found =
+          new Found(
+              now,
+              view.plan(),
+              view.inForce(),
+              new LazyList<>(() -> FirewallProblems.of(now, readings.ports())));
+    }
+    return found.problems;
   }
 }

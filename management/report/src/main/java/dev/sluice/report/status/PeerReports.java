@@ -42,12 +42,14 @@ public final class PeerReports {
   }
 
   private static StatusReport.Way way(SyncSnapshot.Way w) {
-    Duration behind = w.behind();
+    Duration behind = w.lag();
+    String shortfall = w.shortfall();
     return new StatusReport.Way(
-        StatusReports.word(w.stage()),
-        w.reason(),
+        shortfall == null ? StatusReports.word(w.stage()) : "behind",
+        shortfall == null ? w.reason() : "the receiver " + shortfall,
         w.connections(),
-        behind == null ? null : behind.toNanos() / 1e6);
+        behind == null ? null : behind.toNanos() / 1e6,
+        w.withoutRoom());
   }
 
   /**
@@ -83,9 +85,32 @@ public final class PeerReports {
               || p.giving().stage() == SyncSnapshot.Stage.APART)) {
         all.add(apart(p, states, snapshot.port()));
       }
+      all.addAll(shortfalls(p));
     }
     NameLookup names = view.names();
     missing.forEach(server -> all.add(unknown(server, names)));
+    return all;
+  }
+
+  private static List<Problem> shortfalls(SyncSnapshot.Peer p) {
+    List<Problem> all = new ArrayList<>();
+    Subject subject = Subject.peer(p.address(), p.name());
+    if (p.giving().withoutRoom() > 0 || p.taking().withoutRoom() > 0) {
+      String text =
+          p.giving().withoutRoom() > 0
+              ? "%s has had no room for some connections, which would break if this director failed"
+              : "this director has had no room for some connections, which would break if %s failed";
+      all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
+    }
+    if (p.giving().lagging() || p.taking().lagging()) {
+      String text =
+          p.giving().lagging()
+              ? "%s is more than %d s behind: the newest connections would break if this director failed"
+              : "the connections of %s arrive more than %d s late: the newest would break if it failed";
+      all.add(
+          ProblemCode.SYNC_LAGGING.of(
+              subject, PREFIX + text.formatted(p.label(), SyncSnapshot.LAG_LIMIT.toSeconds())));
+    }
     return all;
   }
 

@@ -56,12 +56,19 @@ final class PeerStates {
     if (taking == Stage.APART || giving == Stage.APART) {
       return isDown(peer) ? "down" : "one_way";
     }
+    if (peer.taking().shortfall() != null || peer.giving().shortfall() != null) {
+      return "behind";
+    }
     return taking == Stage.IN_STEP && giving == Stage.IN_STEP ? "in_sync" : "syncing";
   }
 
   private String text(Peer peer, String sync) {
     return switch (sync) {
       case "in_sync" -> "in sync";
+      case "behind" ->
+          peer.giving().shortfall() != null
+              ? "not in sync: it " + peer.giving().shortfall()
+              : "not in sync: this director " + peer.taking().shortfall();
       case "down" -> down(peer);
       case "one_way" ->
           "not in sync: "

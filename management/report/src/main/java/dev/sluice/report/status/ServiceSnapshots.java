@@ -14,6 +14,7 @@ import dev.sluice.report.source.CoreTurns;
 import dev.sluice.report.source.ServiceFacts;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -69,12 +70,24 @@ public final class ServiceSnapshots {
 
   /** Names the services that there are now; to be made on the core thread. */
   public ServiceSnapshots(ServiceFacts services, CoreTurns core) {
+    this(services, core, services.view().all());
+  }
+
+  /** Enough for {@link #troubled}, and cheap while the services are well; on the core thread. */
+  static ServiceSnapshots ofTroubled(ServiceFacts services, CoreTurns core) {
+    return new ServiceSnapshots(
+        services,
+        core,
+        services.view().all().stream().filter(pool -> pool.state() != ServiceState.UP).toList());
+  }
+
+  private ServiceSnapshots(ServiceFacts services, CoreTurns core, Collection<ServicePool> pools) {
     this.services = services;
     this.core = core;
     this.rules = services.view().markRules();
     var page = new ArrayList<Subject>();
     int size = 0;
-    for (ServicePool pool : services.view().all()) {
+    for (ServicePool pool : pools) {
       for (VirtualServer.Key service : services.view().members(pool.key())) {
         page.add(new Configured(pool, service));
         size += 1 + pool.config().realServers().size();
@@ -112,7 +125,13 @@ public final class ServiceSnapshots {
   }
 
   private static boolean calm(Subject subject) {
-    return subject instanceof Configured of && of.listed().state() == ServiceState.UP;
+    return switch (subject) {
+      case Configured of -> of.listed().state() == ServiceState.UP;
+      // An unusable server has weight 0 here.
+      case ByHand(var written) ->
+          !written.reals().isEmpty()
+              && written.reals().stream().allMatch(real -> real.weight() > 0);
+    };
   }
 
   /** These alone; the same holds. */

@@ -9,7 +9,6 @@ import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SourceReport;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.bfd.BfdSnapshot;
-import dev.sluice.diagnose.firewall.FirewallRule;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
@@ -39,7 +38,7 @@ public final class StatusReports {
   private final RivalWatch rivals;
   private final BfdSource bfd;
   private final SyncSource sync;
-  private final List<FirewallRule> firewall;
+  private final List<Problem> firewall;
   private final CoreTurns core;
   private final ProblemHistory history;
 
@@ -50,7 +49,7 @@ public final class StatusReports {
       RivalWatch rivals,
       BfdSource bfd,
       SyncSource sync,
-      List<FirewallRule> firewall,
+      List<Problem> firewall,
       CoreTurns core,
       ProblemHistory history) {
     this.services = services;
@@ -58,7 +57,7 @@ public final class StatusReports {
     this.rivals = rivals;
     this.bfd = bfd;
     this.sync = sync;
-    this.firewall = List.copyOf(firewall);
+    this.firewall = firewall;
     this.core = core;
     this.history = history;
   }
@@ -106,22 +105,7 @@ public final class StatusReports {
     List<ActiveSymptom> signs = services.watch().signs();
     List<Trouble> troubles = rivals.troubles(snapshot);
     NameLookup names = services.view().names();
-    List<Problem> found =
-        Stream.of(
-                services.view().problems(),
-                services.watch().problems(services.plane()),
-                SymptomReports.problems(troubles, services.watch().droppedAdverts()),
-                VrrpProblems.of(snapshot, this::isAbandoned),
-                ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SCRIPT, vrrp.scriptsNotRun()),
-                ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, vrrp.memoryFault()),
-                BfdReports.problems(sessions),
-                PeerReports.problems(sync.snapshot(), sync.missing(), services.view()),
-                kubernetes == null ? List.<Problem>of() : kubernetes.problems(),
-                refusal,
-                fileFaults,
-                others)
-            .flatMap(List::stream)
-            .toList();
+
     var report =
         new StatusReport(
             version,
@@ -156,19 +140,53 @@ public final class StatusReports {
             kubernetes == null ? null : kubernetes.report(),
             List.of(),
             List.of());
-    return report.with(new LazyList<>(() -> withServices(found, readings, words)));
+    return report.with(
+        problems(
+            snapshot,
+            sessions,
+            troubles,
+            Stream.of(refusal, fileFaults, others).flatMap(List::stream).toList(),
+            kubernetes));
+  }
+
+  /** The problems of {@link #report}, without the cost of the rest; the same threads apply. */
+  public List<Problem> problems(List<Problem> ofDaemon, @Nullable KubernetesReports kubernetes) {
+    VrrpSnapshot snapshot = vrrp.snapshot();
+    return problems(snapshot, bfd.snapshot(), rivals.troubles(snapshot), ofDaemon, kubernetes);
+  }
+
+  private List<Problem> problems(
+      VrrpSnapshot snapshot,
+      BfdSnapshot sessions,
+      List<Trouble> troubles,
+      List<Problem> ofDaemon,
+      @Nullable KubernetesReports kubernetes) {
+    List<Problem> found =
+        Stream.of(
+                services.view().problems(),
+                services.watch().problems(services.plane()),
+                SymptomReports.problems(troubles, services.watch().droppedAdverts()),
+                VrrpProblems.of(snapshot, this::isAbandoned),
+                ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SCRIPT, vrrp.scriptsNotRun()),
+                ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, vrrp.memoryFault()),
+                BfdReports.problems(sessions),
+                PeerReports.problems(sync.snapshot(), sync.missing(), services.view()),
+                kubernetes == null ? List.<Problem>of() : kubernetes.problems(),
+                ofDaemon)
+            .flatMap(List::stream)
+            .toList();
+    var troubled = ServiceSnapshots.ofTroubled(services, core);
+    return new LazyList<>(() -> withServices(found, troubled));
   }
 
   /** Reads the services a page at a time, and keeps only their problems. Not on the core thread. */
-  private List<Problem> withServices(
-      List<Problem> found, ServiceSnapshots readings, ServiceReports words) {
+  private List<Problem> withServices(List<Problem> found, ServiceSnapshots readings) {
+    var words = new ServiceReports(CalendarTime.now());
     List<Problem> all = new ArrayList<>(found);
     readings
         .troubled(s -> ServerTrouble.of(s.key().toString(), words.service(s)))
         .forEach(all::addAll);
-    if (!firewall.isEmpty()) {
-      all.addAll(FirewallProblems.of(firewall, readings.ports()));
-    }
+    all.addAll(firewall);
     return history.collect(all, Instant.now());
   }
 

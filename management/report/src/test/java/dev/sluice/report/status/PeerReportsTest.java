@@ -202,4 +202,26 @@ class PeerReportsTest {
                 "hot",
                 "cool it"));
   }
+
+  private void assertBehind(boolean lagging, long withoutRoom, ProblemCode code) {
+    SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
+    var giving =
+        new SyncSnapshot.Way(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, lagging, withoutRoom);
+    pair.a.hear(
+        new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
+
+    var life = raised(code, this::problems);
+    assertThat(life.problem().summary()).contains("lb2", "would break if this director failed");
+    assertThat(state().text()).startsWith("not in sync: it ");
+    assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())
+        .isEqualTo("behind");
+    hear();
+    life.assertEnded();
+  }
+
+  @Test
+  void aBackupThatLagsOrHasNoRoomIsNotInSync() {
+    assertBehind(true, 0, ProblemCode.SYNC_LAGGING);
+    assertBehind(false, 7, ProblemCode.SYNC_NO_ROOM);
+  }
 }

@@ -1,8 +1,10 @@
 package dev.sluice.snmp.agentx;
 
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.snmp.agentx.PduCodec.MalformedException;
 import dev.sluice.snmp.agentx.Session.EndedException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -71,18 +73,26 @@ public final class AgentLink implements AutoCloseable {
       before.await();
     }
     try (selector) {
-      while (!ended) {
-        try (SocketChannel channel = address.connect()) {
-          talk(channel);
-        } catch (IOException | EndedException | MalformedException | RuntimeException e) {
-          lost(e);
-        }
+      Supervisor.run(() -> ended, this::stayConnected);
+    } catch (IOException e) {
+      LOG.log(System.Logger.Level.ERROR, "SNMP has ended: " + e.getMessage());
+    }
+  }
+
+  private void stayConnected() {
+    while (!ended) {
+      try (SocketChannel channel = address.connect()) {
+        talk(channel);
+      } catch (IOException | EndedException | MalformedException | RuntimeException e) {
+        lost(e);
+      }
+      try {
         if (!ended) {
           selector.select(TURN_MILLIS);
         }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
       }
-    } catch (IOException e) {
-      LOG.log(System.Logger.Level.ERROR, "SNMP has ended: " + e.getMessage());
     }
   }
 

@@ -17,7 +17,12 @@ import java.util.List;
 public final class WarmRead {
   /** The flags with which {@code ./sluice run} starts the JVM. */
   private static final List<String> DAEMON_FLAGS =
-      List.of("-XX:+UseSerialGC", "-Xms16m", "-Xmx1g", "-XX:SurvivorRatio=2", "-XX:-UsePerfData");
+      List.of(
+          "-XX:+UseSerialGC",
+          "-Xms16m",
+          "-XX:MaxNewSize=32m",
+          "-XX:SurvivorRatio=2",
+          "-XX:-UsePerfData");
 
   private static final int WARM_UPS = 3;
   private static final int ROUNDS = 9;

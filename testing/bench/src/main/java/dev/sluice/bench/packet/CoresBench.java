@@ -68,7 +68,8 @@ public final class CoresBench {
             "one core, ns",
             processors + " cores, ns on each",
             "all / one",
-            "control")) {
+            "control",
+            "all / control")) {
       rows.stream().filter(row -> run.includes(row.name)).forEach(row -> measure(table, row));
     }
     if (run.includes("servers")) {
@@ -139,7 +140,8 @@ public final class CoresBench {
           net.inner(ONE),
           net.inner(ALL),
           factor.asRatio(),
-          factor(net, CONTROL).asRatio());
+          factor(net, CONTROL).asRatio(),
+          Spread.inner(net.ratios(CONTROL, ALL)).asRatio());
     } finally {
       sharing.forEach(Core::close);
       apart.forEach(Core::close);

@@ -83,9 +83,11 @@ public final class FullNatBench {
         Figures net = Figures.inTurn(1, run.number(31, 5), blocks);
         for (String name : net.names()) {
           String base =
-              name.startsWith("FNAT") || name.equals("DR")
-                  ? "DR"
-                  : name.endsWith("reply") ? "FNAT reply" : "FNAT request";
+              switch (name) {
+                case "DR", "FNAT request" -> "DR";
+                case "FNAT reply" -> "FNAT request";
+                default -> name.endsWith("reply") ? "FNAT reply" : "FNAT request";
+              };
           table.row(clients, name, net.inner(name), net.ratio(name, base), base);
         }
       }

@@ -92,7 +92,7 @@ public record Usage(double seconds, double userSeconds) {
   }
 
   /** Nothing where the process has ended meanwhile. */
-  private static List<String> lines(Path file) {
+  static List<String> lines(Path file) {
     try {
       return Files.readAllLines(file);
     } catch (IOException _) {

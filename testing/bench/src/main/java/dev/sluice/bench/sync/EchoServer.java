@@ -24,7 +24,7 @@ public final class EchoServer {
   private EchoServer() {}
 
   /** Starts one. */
-  static LabProcess start(Host host, int port) {
+  public static LabProcess start(Host host, int port) {
     LabProcess process =
         host.start(
             "echo",

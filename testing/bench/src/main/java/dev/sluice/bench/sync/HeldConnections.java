@@ -10,13 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Many connections from a host to an {@link EchoServer}. */
-final class HeldConnections implements AutoCloseable {
+public final class HeldConnections implements AutoCloseable {
   private static final int PATIENCE_MILLIS = 10_000;
 
   private final List<SocketChannel> connections = new ArrayList<>();
 
+  /** Holds none yet. */
+  public HeldConnections() {}
+
   /** Opens so many, each with a word to and fro. */
-  void open(Host from, InetSocketAddress to, int count) throws Exception {
+  public void open(Host from, InetSocketAddress to, int count) throws Exception {
     boolean _ =
         NetworkNamespace.in(
             from.namespaceFile(),
@@ -43,10 +46,28 @@ final class HeldConnections implements AutoCloseable {
     return lost;
   }
 
+  /** Whether none is lost; it does not wait for more than one that is. */
+  public boolean allAnswer() {
+    return connections.stream().allMatch(HeldConnections::send)
+        && connections.stream().allMatch(HeldConnections::receive);
+  }
+
   private static boolean answers(SocketChannel channel) {
+    return send(channel) && receive(channel);
+  }
+
+  private static boolean send(SocketChannel channel) {
+    try {
+      channel.socket().getOutputStream().write('?');
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static boolean receive(SocketChannel channel) {
     try {
       channel.socket().setSoTimeout(PATIENCE_MILLIS);
-      channel.socket().getOutputStream().write('?');
       return channel.socket().getInputStream().read() == '?';
     } catch (IOException e) {
       return false;

@@ -32,13 +32,19 @@ public final class TrafficBench {
 
   private TrafficBench() {}
 
-  /** Prints the figures. */
+  /** Prints the figures; the rows are {@code socket}, {@code driver} and {@code bulk}. */
   public static void run(Run run) {
     int rounds = run.number(5, 1);
-    SocketPacketRates.run(run, rounds);
-    DriverPacketRates.run(run, rounds);
+    if (run.includes("socket")) {
+      SocketPacketRates.run(run, rounds);
+    }
+    if (run.includes("driver")) {
+      DriverPacketRates.run(run, rounds);
+    }
     run.text("Goals for sluice: 0.95 of R1, 1.5 of ip_forward.");
-    bulk(run, rounds);
+    if (run.includes("bulk")) {
+      bulk(run, rounds);
+    }
   }
 
   /** Prints how many short connections a second go through each kind of director. */

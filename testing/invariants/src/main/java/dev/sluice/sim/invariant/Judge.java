@@ -38,6 +38,7 @@ public final class Judge {
     this.truth = new TruthInvariant(world, windows, findings);
     this.recovery = new RecoveryInvariant(world, orders);
     world.watch(orders);
+    world.watch(new ShortfallInvariant(world, orders));
     world.watch(recovery);
 
     var serverOrders = new ServerOrders(world, windows);

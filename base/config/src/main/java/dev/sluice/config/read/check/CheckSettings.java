@@ -5,6 +5,7 @@ import dev.sluice.config.read.check.CheckerBuilder.Kind;
 import dev.sluice.config.read.service.RealServerBuilder;
 import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Context;
 import dev.sluice.config.table.Types;
 import dev.sluice.config.table.ValueType;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class CheckSettings {
   private static final Duration DELAY_LOOP = Duration.ofMinutes(1);
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final int CLUSTER_SECONDS = 2;
 
   @Nullable Duration delayLoop;
   @Nullable Integer retry;
@@ -41,6 +43,16 @@ public final class CheckSettings {
       }
     }
     return all;
+  }
+
+  /** Fills in what a virtual server of a cluster leaves open. */
+  public void applyClusterDefaults(VirtualServerBuilder service, Context context) {
+    if (delayLoop == null && context.useDefault(service, "delay_loop", CLUSTER_SECONDS)) {
+      delayLoop = Duration.ofSeconds(CLUSTER_SECONDS);
+    }
+    if (connectTimeout == null && context.useDefault(service, "connect_timeout", CLUSTER_SECONDS)) {
+      connectTimeout = Duration.ofSeconds(CLUSTER_SECONDS);
+    }
   }
 
   private void inherit(CheckSettings outer) {

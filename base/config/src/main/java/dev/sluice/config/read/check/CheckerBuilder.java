@@ -87,7 +87,7 @@ public final class CheckerBuilder {
   @Nullable Boolean throughVip;
   private @Nullable Details details;
 
-  CheckerBuilder(Kind kind, TextSpan at) {
+  public CheckerBuilder(Kind kind, TextSpan at) {
     this.kind = kind;
     this.at = at;
   }

@@ -66,6 +66,9 @@ public final class GlobalBuilder {
 
   @Nullable String routerId;
   public int version = 2;
+  public boolean versionWritten;
+  public boolean group4Written;
+  public boolean group6Written;
   public InetAddress group4 = InetAddress.ofLiteral("224.0.0.18");
   public InetAddress group6 = InetAddress.ofLiteral("ff02::12");
   public boolean strict;

@@ -184,7 +184,13 @@ public final class GlobalTable {
 
   private static void vrrp() {
     TABLE
-        .row("vrrp_version", Types.integer(2, 3), (b, v) -> b.version = v.intValue())
+        .row(
+            "vrrp_version",
+            Types.integer(2, 3),
+            (b, v) -> {
+              b.version = v.intValue();
+              b.versionWritten = true;
+            })
         .standard("2")
         .meaning("VRRP version of IPv4 instances.");
     TABLE
@@ -282,8 +288,10 @@ public final class GlobalTable {
                     standard + " is the standard's");
               } else if (v4) {
                 b.group4 = v;
+                b.group4Written = true;
               } else {
                 b.group6 = v;
+                b.group6Written = true;
               }
             })
         .standard(standard)

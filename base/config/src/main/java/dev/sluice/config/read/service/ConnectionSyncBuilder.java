@@ -5,7 +5,9 @@ import dev.sluice.config.FileFacts;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.address.LinkLocalLint;
+import dev.sluice.config.read.cluster.Member;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Context;
@@ -30,13 +32,41 @@ public final class ConnectionSyncBuilder {
   private TextSpan peerAt;
   private final Set<InetAddress> peers = new LinkedHashSet<>();
   private int port = 8849;
-  private boolean shareChanges;
+  private @Nullable Boolean shareChanges;
   private Duration wait = Duration.ofSeconds(10);
 
   ConnectionSyncBuilder(TextSpan at) {
     this.at = at;
     this.keyAt = at;
     this.peerAt = at;
+  }
+
+  /** Adds or completes the block for a cluster, and returns the key that applies. */
+  public static Path applyDefaults(
+      ConfigurationBuilder config, Member member, Path key, TextSpan keyAt, Context context) {
+    if (config.connectionSync == null) {
+      if (member.peers().isEmpty()) {
+        return key;
+      }
+      config.connectionSync = new ConnectionSyncBuilder(member.at());
+      context.reader().expanded().addBlock(config.connectionSync, TABLE.name());
+    }
+    ConnectionSyncBuilder b = config.connectionSync;
+    if (b.key == null && context.useDefault(b, "key", "\"" + key + "\"")) {
+      b.key = key;
+      b.keyAt = keyAt;
+    }
+    if (b.peers.isEmpty()) {
+      for (InetAddress peer : member.peers()) {
+        if (context.useDefault(b, "peer", Addresses.text(peer))) {
+          b.peers.add(peer);
+        }
+      }
+    }
+    if (b.shareChanges == null && context.useDefault(b, "share_changes", "on")) {
+      b.shareChanges = true;
+    }
+    return b.key == null ? key : b.key;
   }
 
   /** What it says; null, with a warning, when it says too little to begin. */
@@ -83,7 +113,8 @@ public final class ConnectionSyncBuilder {
               "no connection is shared",
               "peer ADDRESS, for each of the other directors");
     }
-    return new ConnectionSync(key, List.copyOf(others), port, wait, shareChanges);
+    return new ConnectionSync(
+        key, List.copyOf(others), port, wait, Boolean.TRUE.equals(shareChanges));
   }
 
   private void judgeFile(Path file, Context context) {

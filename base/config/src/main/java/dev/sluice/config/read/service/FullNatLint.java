@@ -92,7 +92,7 @@ final class FullNatLint {
     }
     local.stream()
         .filter(a -> !virtual.contains(a) && !fixed.contains(a))
-        .filter(a -> !context.environment().isOwn(a))
+        .filter(a -> !context.environment().isRemote() && !context.environment().isOwn(a))
         .findFirst()
         .ifPresent(a -> absent(b, a));
   }

@@ -166,12 +166,14 @@ public final class IpvsLint {
           "net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
     }
     if (config.connectionSync != null
+        && !(config.cluster != null && built.hasSyncDaemon())
         && (built.kubernetes() != null
             || config.virtualServers.stream().anyMatch(b -> b.server != null))) {
       ignored(
           config.connectionSync.at,
           "the kernel's IPVS cannot share its connections by connection_sync",
-          "the block is ignored, and 'sluice switchover' needs --force",
+          (config.cluster == null ? "the block is ignored" : "a failover resets connections")
+              + ", and 'sluice switchover' needs --force",
           "lvs_sync_daemon in global_defs, on all directors" + OR_XDP);
     }
   }

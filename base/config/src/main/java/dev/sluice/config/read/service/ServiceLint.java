@@ -124,7 +124,7 @@ public final class ServiceLint {
               + " discard them",
           "lb_kind DR, or no ops");
     }
-    return !b.reals.isEmpty() && !checked;
+    return !b.reals.isEmpty() && !checked && !Boolean.FALSE.equals(b.autoCheck);
   }
 
   /** The hash leads a client to its server, whether that takes new ones or not. */

@@ -29,12 +29,14 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
 
   /** Settings elsewhere in the file that virtual servers inherit. */
   private record Defaults(
+      boolean cluster,
       boolean alerts,
       boolean logAllFailures,
       @Nullable ClientCertificate own,
       @Nullable Site site) {
     static Defaults of(ConfigurationBuilder config) {
       return new Defaults(
+          config.cluster != null,
           config.global.checkerAlerts(),
           config.global.logAllFailures,
           config.certificate,

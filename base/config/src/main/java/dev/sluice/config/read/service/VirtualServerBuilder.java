@@ -40,6 +40,7 @@ public final class VirtualServerBuilder {
   Duration persistenceTimeout = Duration.ZERO;
   boolean ops;
   boolean omega;
+  @Nullable Boolean autoCheck;
   boolean haSuspend;
   int quorum = 1;
   @Nullable TextSpan quorumAt;

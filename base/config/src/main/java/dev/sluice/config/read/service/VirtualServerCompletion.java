@@ -180,6 +180,7 @@ public final class VirtualServerCompletion {
 
   private @Nullable VirtualServer virtualServer(VirtualServerBuilder b) {
     ServiceAddresses front = ServiceAddresses.of(config, b);
+    ServiceDefaults.apply(b, front, config.cluster != null, context);
     if (b.protocol == null && front.addresses()) {
       diagnostics.error(
           b.at,

@@ -400,6 +400,11 @@ public final class VirtualServerTable {
 
   private static void own() {
     TABLE
+        .row("auto_check", Types.optionalBool(), (b, v) -> b.autoCheck = v)
+        .since("sluice")
+        .standard("on in a cluster")
+        .meaning("Real servers of a TCP service that have no check get a TCP_CHECK.");
+    TABLE
         .rowAt(
             "through_vip",
             Types.optionalBool(),

@@ -93,7 +93,7 @@ public final class InstanceBuilder {
   @Nullable Boolean fastRelease;
   boolean fastFailover;
   boolean nopreemptStrict;
-  boolean trackQuorum;
+  @Nullable Boolean trackQuorum;
   @Nullable Boolean ownerIgnoreAdverts;
   @Nullable TextSpan ownerIgnoreAdvertsAt;
   int timerExpired;

@@ -194,7 +194,7 @@ final class InstanceCompletion {
                 ? b.higherPrioSendAdvert
                 : global.higherPrioSendAdvert),
         strict,
-        b.trackQuorum);
+        Boolean.TRUE.equals(b.trackQuorum));
   }
 
   private VrrpInstance.Held held(

@@ -4,6 +4,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.CarrierProbe;
 import dev.sluice.linux.netlink.CarrierProbe.Way;
+import dev.sluice.linux.thread.Supervisor;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpListener;
 import java.util.HashMap;
@@ -41,7 +42,7 @@ final class Linkbeat implements AutoCloseable {
   void configure(Map<String, List<Way>> devices) {
     wanted = Map.copyOf(new LinkedHashMap<>(devices));
     if (thread == null && !devices.isEmpty()) {
-      thread = Thread.ofPlatform().name("sluice-linkbeat").daemon().start(this::run);
+      thread = Supervisor.start("sluice-linkbeat", () -> over, this::run);
     }
   }
 

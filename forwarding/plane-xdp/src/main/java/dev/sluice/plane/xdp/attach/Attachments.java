@@ -41,7 +41,8 @@ public final class Attachments implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
 
   /**
-   * The plane's place comes first; at XDP another one follows, which sends what XDP cannot.
+   * The plane's place comes first; at XDP another one follows, which sends what XDP cannot. After a
+   * fallback to tc, an idle XDP link may follow.
    *
    * @param wanted the first choice, which may have been refused
    * @param mtu that the device had then
@@ -55,6 +56,10 @@ public final class Attachments implements AutoCloseable {
       String reason) {
     Hook hook() {
       return hookLinks.getFirst().hook();
+    }
+
+    boolean has(Hook hook) {
+      return hookLinks.stream().anyMatch(link -> link.hook() == hook);
     }
 
     Attached with(List<HookLink> others) {
@@ -144,7 +149,7 @@ public final class Attachments implements AutoCloseable {
   /** Attaches filters again that went with their qdisc, as by {@code tc qdisc del}. */
   void restoreFilters(IntConsumer restored) {
     for (Attached a : List.copyOf(attached.values())) {
-      if (a.hookLinks.getLast().hook() == Hook.CLSACT && !HookLinks.hasFilter(a.ifindex)) {
+      if (a.has(Hook.CLSACT) && !HookLinks.hasFilter(a.ifindex)) {
         stack.link(a.ifindex).ifPresent(link -> exchange(a, link, policy.choices(link, stack)));
         restored.accept(a.ifindex);
         publish();
@@ -192,7 +197,7 @@ public final class Attachments implements AutoCloseable {
         }
       }
       Attached now = attached.get(link.index());
-      policy.onAttached(link, now == null ? null : now.hook());
+      policy.onAttached(link, now != null && now.has(Hook.XDP_NATIVE));
     }
     chosenBefore = policy.nativeXdp();
     failed
@@ -250,7 +255,7 @@ public final class Attachments implements AutoCloseable {
       return reason;
     }
     Attached now = attached.get(link.index());
-    if (now != null && now.hook() == Hook.XDP_NATIVE) {
+    if (now != null ? now.has(Hook.XDP_NATIVE) : keepsNativeXdp(link)) {
       return null; // detaching would reset the link
     }
     boolean used =
@@ -268,7 +273,7 @@ public final class Attachments implements AutoCloseable {
     Attached now = attached.get(link.index());
     for (HookLink hookLink : before.hookLinks) {
       BpfLink old = hookLink.link();
-      if (now == null || now.hookLinks.stream().noneMatch(p -> p.hook() == hookLink.hook())) {
+      if (now == null || !now.has(hookLink.hook())) {
         hookLinks.detach(hookLink);
       } else if (old != null) {
         old.close(); // The link's pin, or its successor, has the new program.
@@ -281,6 +286,8 @@ public final class Attachments implements AutoCloseable {
     for (HookChoice choice : choices) {
       try {
         BpfProgram program = program(link, choice.hook());
+        BpfProgram idle =
+            !choice.hook().isXdp() && keepsNativeXdp(link) ? maps.program("sluice_idle") : null;
         if (choice.hook().isXdp()) {
           writeDevice(link, choice.hook());
         }
@@ -288,6 +295,8 @@ public final class Attachments implements AutoCloseable {
         made.add(hookLinks.attach(link.index(), choice.hook(), program));
         if (choice.hook().isXdp()) {
           refusals.add(attachSender(link, made));
+        } else if (idle != null) {
+          refusals.add(keepIdle(link, idle, made));
         } else if (refusals.isEmpty()) {
           refusals.addAll(before(link));
         }
@@ -300,7 +309,8 @@ public final class Attachments implements AutoCloseable {
             new Attached(link.name(), link.index(), choices.getFirst(), link.mtu(), made, reason));
         writeDevice(link, choice.hook());
         boolean fellBack =
-            choice.hook() != Hook.XDP_NATIVE && policy.nativeXdp().contains(link.name());
+            idle != null
+                || (choice.hook() != Hook.XDP_NATIVE && policy.nativeXdp().contains(link.name()));
         LOG.log(
             fellBack ? System.Logger.Level.WARNING : System.Logger.Level.INFO,
             "forwarding on {0} by {1}: {2}",
@@ -317,6 +327,21 @@ public final class Attachments implements AutoCloseable {
       }
     }
     refuse(link, String.join("; ", refusals));
+  }
+
+  private boolean keepsNativeXdp(Link link) {
+    return policy.wantsNativeXdp(link)
+        && hookLinks.pinnedDevices(Hook.XDP_NATIVE).contains(link.index());
+  }
+
+  /** Replacing the XDP program resets no link, whereas detaching it does. */
+  private String keepIdle(Link link, BpfProgram idle, List<HookLink> made) {
+    try {
+      made.add(hookLinks.attach(link.index(), Hook.XDP_NATIVE, idle));
+      return "XDP stays attached but idle";
+    } catch (UnsupportedKernelException | SyscallException | BpfException e) {
+      return "XDP is detached: " + HookRefusal.words(e, Hook.XDP_NATIVE, link);
+    }
   }
 
   private void refuse(Link link, String why) {

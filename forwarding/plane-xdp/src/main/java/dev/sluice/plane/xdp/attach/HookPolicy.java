@@ -59,10 +59,15 @@ public final class HookPolicy {
   }
 
   /** Ends an inheritance once the hook is gone, or the configuration has taken charge of it. */
-  void onAttached(Link link, @Nullable Hook hook) {
-    if (hook != Hook.XDP_NATIVE || nativeXdp.contains(link.name())) {
+  void onAttached(Link link, boolean hasNativeXdp) {
+    if (!hasNativeXdp || nativeXdp.contains(link.name())) {
       inherited.remove(link.index());
     }
+  }
+
+  /** Whether native XDP is chosen or inherited, even if it cannot forward on this device. */
+  boolean wantsNativeXdp(Link link) {
+    return wanted(link).hook() == Hook.XDP_NATIVE;
   }
 
   /** The hooks to try, in order. */

@@ -24,6 +24,9 @@ public final class PlaneDevices implements AutoCloseable {
   /** A device on which the kernel took no hook is tried again after so many ticks. */
   private static final int RETRY_TICKS = 3;
 
+  /** Ticks between two looks for other programs in front of ours. */
+  private static final int ORDER_TICKS = 5;
+
   private final HookPolicy policy;
   private final PlaneMaps maps;
   private final NextHops hops;
@@ -133,7 +136,7 @@ public final class PlaneDevices implements AutoCloseable {
   /** Once a second: takes in what no event tells of. */
   public void tick() {
     localEnds.tick();
-    if (!arrangeDue) {
+    if (!arrangeDue && ticks % ORDER_TICKS == 0) {
       inFront.poll(status());
     }
     linksChanged |= attachments.driversChanged();

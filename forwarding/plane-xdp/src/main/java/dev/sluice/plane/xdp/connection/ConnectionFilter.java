@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.connection;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
@@ -12,8 +13,8 @@ import java.lang.foreign.MemorySegment;
 /**
  * Renews the two filters of {@code stages/conn_filter.h}: programs mark both and read one.
  * Connections that ended leave their bits behind, so the filter that is not read is cleared by one
- * sweep and filled by the next, a second later, when entries that were marked before are in the
- * table. A filter has four bytes for each set in use when it is cleared.
+ * sweep and filled by the next, at least a second later, when entries that were marked before are
+ * in the table. A filter has four bytes for each set in use when it is cleared.
  */
 public final class ConnectionFilter {
   /** As in {@code stages/conn_sets.h}. */
@@ -66,14 +67,30 @@ public final class ConnectionFilter {
     void mark(long key, long set);
   }
 
-  /** An entry of the main table that stays. */
-  public void mark(long key, long set) {
+  /**
+   * An entry of the main table that stays.
+   *
+   * @return whether it lies in one of the two sets where a packet looks first
+   */
+  public boolean mark(long key, long set) {
+    long hash = hash(key);
+    boolean near =
+        set == ((hash >>> SET_SHIFT) & lastSet) || set == ((mixed(hash) >>> SET_SHIFT) & lastSet);
     if (filling) {
-      long hash = hash(key);
-      boolean near =
-          set == ((hash >>> SET_SHIFT) & lastSet) || set == ((mixed(hash) >>> SET_SHIFT) & lastSet);
       mark(hash, near ? NEAR_BITS : OVERFLOW_BITS);
     }
+    return near;
+  }
+
+  /** Whether the main table is certainly empty: each of its entries has bits in the filter. */
+  public boolean isEmpty() {
+    int read = 1 - spare();
+    long bytes = SharedMemory.getInt(config, Layout.CONFIG_FILTER_BYTES + read * 4L) + 1L;
+    long from = read * (long) sets;
+    // All are zero if the first is, and each equals the next. The JDK compares in bulk.
+    return filters.get(JAVA_BYTE, from) == 0
+        && MemorySegment.mismatch(filters, from, from + bytes - 1, filters, from + 1, from + bytes)
+            < 0;
   }
 
   /**
@@ -90,7 +107,7 @@ public final class ConnectionFilter {
     }
   }
 
-  private static long mixed(long hash) {
+  static long mixed(long hash) {
     return (hash ^ (hash >>> 32)) * AddressBytes.OTHER_HASH;
   }
 

@@ -10,16 +10,16 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.SipCalls;
+import dev.sluice.plane.xdp.maps.ChangeFlags;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
-import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,31 +37,19 @@ public final class ConnectionTable {
   private final MemorySegment services;
   private final MemorySegment config;
   private final SipCalls calls;
+  private final ChangeFlags changes;
 
   /** Ways that were locked at the last sweep: what a killed process was about to delete. */
   private Map<Long, Long> lockedBefore = Map.of();
 
-  /**
-   * By real: entries that expired before the handshake was through, and those that were refused.
-   */
-  private final long[] lapsed;
+  private final ServerCounts counts;
+  private final HandshakeRetries retries = new HandshakeRetries();
+  private final boolean halfOpen;
 
-  private final long[] lapsedRefused;
+  /** The ways of the templates that the running sweep has found due. */
+  private final BitSet dueTemplates = new BitSet();
 
-  /** Connections that were still unanswered at the last sweep, by server. */
-  private final int[] unanswered;
-
-  private final int[] refused;
-
-  /** By real: all others but templates. */
-  private final int[] lasting;
-
-  /** By real: those of which one side has sent a FIN. */
-  private final int[] halfClosed;
-
-  private final HandshakeRetries retries;
-
-  private long entries;
+  private volatile long entries;
 
   /**
    * @param clients a second table: the addresses of IPv6 clients
@@ -72,14 +60,10 @@ public final class ConnectionTable {
     this.config = maps.config;
     this.calls = new SipCalls(maps.map("calls"));
     this.loads = maps.loads;
+    this.changes = maps.changes;
     this.services = maps.services;
-    this.lapsed = new long[maps.realLimit()];
-    this.lapsedRefused = new long[maps.realLimit()];
-    this.unanswered = new int[maps.realLimit()];
-    this.refused = new int[maps.realLimit()];
-    this.lasting = new int[maps.realLimit()];
-    this.halfClosed = new int[maps.realLimit()];
-    this.retries = new HandshakeRetries(maps.realLimit());
+    this.counts = new ServerCounts(maps.realLimit());
+    this.halfOpen = table.equals(maps.embryos);
   }
 
   /** How long an entry of this state lives without a packet, in jiffies. */
@@ -150,14 +134,29 @@ public final class ConnectionTable {
   }
 
   /** The client's part of the key that the entry's template has. */
-  private int templateClient(long at, long key) {
+  private int templateClient(long at, long key, AddressBytes.Secrets secrets) {
     if (ipv6(key)) {
       int bits = services.get(JAVA_BYTE, service(key) + Layout.SERVICE_CLIENT_PREFIX) & 0xff;
-      byte[] client = AddressBytes.read(clients, at, Layout.FAMILY_IPV6).getAddress();
       return AddressBytes.clientHash(
-          AddressBytes.prefix(client, bits), AddressBytes.Secrets.of(config));
+          clients.get(JAVA_LONG, at) & prefixMask(bits),
+          clients.get(JAVA_LONG, at + Long.BYTES) & prefixMask(bits - Long.SIZE),
+          secrets);
     }
     return (int) key & services.get(JAVA_INT, service(key) + Layout.SERVICE_CLIENT_MASK);
+  }
+
+  /** The first bits of eight bytes of an address, as they lie in memory. */
+  private static long prefixMask(int bits) {
+    return bits <= 0 ? 0 : Long.reverseBytes(-1L << Math.max(0, Long.SIZE - bits));
+  }
+
+  /** The length of the table's beginning that holds all entries ({@code stages/conn_sets.h}). */
+  public long bytesInUse() {
+    if (halfOpen || SharedMemory.getLong(config, Layout.CONFIG_SPILLED) != 0) {
+      return table.byteSize();
+    }
+    long lastSets = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
+    return (Math.max(lastSets >>> 32, lastSets & 0xffff_ffffL) + 1) * Layout.SET_BYTES;
   }
 
   /** Every entry, as it is when the walk comes by. */
@@ -228,92 +227,98 @@ public final class ConnectionTable {
   }
 
   /**
+   * The times of a sweep, in jiffies.
+   *
+   * @param timeouts by state
+   * @param ahead templates that expire within this time are prolonged now, as the next sweep may be
+   *     too late
+   */
+  @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+  public record Times(int now, int[] timeouts, int second, int ahead) {}
+
+  /**
    * Deletes expired entries, and counts the others.
    *
-   * @param now jiffies
-   * @param timeouts in jiffies, by state
-   * @param jiffiesPerMinute the clock's rate
-   * @param entriesOfReal counted up; index is the real's number
+   * @param bytes how much of the table to look at
    * @param stays called for each entry that stays
-   * @return how many were deleted
    */
-  public int sweep(
-      int now,
-      int[] timeouts,
-      int jiffiesPerMinute,
-      int[] entriesOfReal,
-      ConnectionFilter.Marker stays) {
-    int deleted = 0;
+  public void sweep(long bytes, Times times, ConnectionFilter.Marker stays) {
     long found = 0;
     Map<Long, Long> locked = new HashMap<>();
-    Map<Long, Long> overdue = new HashMap<>();
-    Arrays.fill(unanswered, 0);
-    Arrays.fill(refused, 0);
-    Arrays.fill(lasting, 0);
-    Arrays.fill(halfClosed, 0);
-    retries.beginSweep(jiffiesPerMinute / 60);
-    for (long at = 0; at < table.byteSize(); at += Layout.CONN_BYTES) {
+    counts.beginSweep();
+    retries.beginSweep(times.second);
+    dueTemplates.clear();
+    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
       long key = table.get(JAVA_LONG, at + Layout.CONN_KEY);
-      if (key == 0) {
+      SharedMemory.keepReadsInOrder(); // a new connection with an old one's time would be deleted
+      if (key == 0 || (key > 0 && expire(at, key, times))) {
         continue;
       }
       found++;
       stays.mark(key, at / Layout.SET_BYTES);
-      if (key < 0) {
-        if (!unlock(at, key)) {
-          locked.put(at, key);
-        }
-        continue;
-      }
-      SharedMemory.keepReadsInOrder(); // a new connection with an old one's time would be deleted
-      int meta = SharedMemory.getInt(table, at + Layout.CONN_META);
-      int age = now - table.get(JAVA_INT, at + Layout.CONN_SEEN);
-      // A packet of this very moment may be newer than our clock: its age is negative.
-      int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
-      if (age > timeout(key, state, timeouts)) {
-        if (ConnectionState.of(state).template()) {
-          overdue.put(key, at);
-          continue;
-        }
-        if (delete(at, key)) {
-          deleted++;
-          int of = meta & Layout.REAL_MASK;
-          if (ConnectionState.of(state).begins() && of < lapsed.length) {
-            lapsed[of]++;
-            lapsedRefused[of] += ConnectionState.of(state).refused() ? 1 : 0;
-          }
-          continue;
-        }
-      }
-      int real = meta & Layout.REAL_MASK;
-      if (real < entriesOfReal.length) {
-        entriesOfReal[real]++;
-        count(real, ConnectionState.of(state));
-        if (ConnectionState.of(state).begins() && !ConnectionState.of(state).refused()) {
-          retries.add(key, real, now - age);
-        }
+      if (key < 0 && !unlock(at, key)) {
+        locked.put(at, key);
       }
     }
     lockedBefore = locked;
-    entries = found - deleted;
-    return overdue.isEmpty() ? deleted : deleted + endTemplates(overdue, now, jiffiesPerMinute);
+    while (!dueTemplates.isEmpty()) {
+      found -= endTemplates(bytes, times);
+    }
+    entries = found;
   }
 
-  private void count(int real, ConnectionState state) {
-    if (state.begins()) {
-      unanswered[real]++;
-      refused[real] += state.refused() ? 1 : 0;
-    } else if (!state.template()) {
-      lasting[real]++;
+  /** The first place from {@code from} on that is not free, or {@code end}. */
+  private long nextEntry(long from, long end) {
+    long at = from;
+    while (at < end && table.get(JAVA_LONG, at + Layout.CONN_KEY) == 0) {
+      at += Layout.CONN_BYTES;
     }
-    if (state == ConnectionState.CLOSE_WAIT || state == ConnectionState.FIN_WAIT) {
-      halfClosed[real]++;
-    }
+    return at;
   }
 
-  /** At the last sweep: connections to a server of which one side has sent a FIN. */
-  public int halfClosed(int real) {
-    return halfClosed[real];
+  /** Deletes or counts an entry; returns whether it is gone. */
+  private boolean expire(long at, long key, Times times) {
+    int meta = SharedMemory.getInt(table, at + Layout.CONN_META);
+    int seen = table.get(JAVA_INT, at + Layout.CONN_SEEN);
+    ConnectionState state = stateOf(meta);
+    ServerCounts.Counter counter = counts.counter(meta & Layout.REAL_MASK);
+    // A packet of this very moment may be newer than our clock: its age is negative.
+    int age = times.now - seen;
+    int timeout = timeout(key, state.number(), times.timeouts);
+    if (state.template()) {
+      if (age > timeout - times.ahead) {
+        dueTemplates.set((int) (at / Layout.CONN_BYTES));
+      }
+    } else if (age > timeout && deleteUnlessRenewed(at, key, seen)) {
+      counter.expired(state);
+      return true;
+    }
+    counter.stays(state);
+    if (halfOpen && state.begins()) {
+      counter.retries += !state.refused() && retries.isRetried(key, seen) ? 1 : 0;
+      if (counter.waiting == null) {
+        counter.waiting = client(at, key, state);
+      }
+    }
+    return false;
+  }
+
+  private static ConnectionState stateOf(int meta) {
+    return ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
+  }
+
+  private boolean isTemplate(long at) {
+    return stateOf(SharedMemory.getInt(table, at + Layout.CONN_META)).template();
+  }
+
+  /** What sweeps have found of each server. */
+  public ServerCounts counts() {
+    return counts;
+  }
+
+  /** Until the first sweep, reports the entries of the table that this one replaces. */
+  public void countLike(ConnectionTable before) {
+    entries = before.entries;
   }
 
   /** How many the last sweep left, templates and locked ones included. */
@@ -323,78 +328,89 @@ public final class ConnectionTable {
 
   /**
    * Whether two entries may have the same key: those of IPv6 clients with the same hash. Yes also
-   * when there are more than at the last sweep.
+   * when there are far more than at the last sweep.
    */
   boolean hasCollisions() {
-    long[] keys = new long[(int) entries];
-    int count = 0;
-    for (long at = 0; at < table.byteSize(); at += Layout.CONN_BYTES) {
-      long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
-      if (key > 0 && ipv6(key)) {
-        if (count == keys.length) {
+    int passes = (int) (2 * entries / KeySet.BATCH) + 1;
+    return IntStream.range(0, passes).anyMatch(pass -> hasCollisions(pass, passes));
+  }
+
+  private boolean hasCollisions(int pass, int passes) {
+    int room = (int) Math.min(2 * entries, KeySet.BATCH);
+    long bytes = bytesInUse();
+    try (KeySet keys = new KeySet(room)) {
+      for (long at = 0; at < bytes; at += Layout.CONN_BYTES) {
+        long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+        if (key > 0
+            && ipv6(key)
+            && Math.floorMod(Long.hashCode(key), passes) == pass
+            && (room-- == 0 || !keys.add(key))) {
           return true;
         }
-        keys[count++] = key;
-      }
-    }
-    Arrays.sort(keys, 0, count);
-    for (int i = 1; i < count; i++) {
-      if (keys[i] == keys[i - 1]) {
-        return true;
       }
     }
     return false;
-  }
-
-  /** At the last sweep: connections to a server that were never established, from the start on. */
-  public long unanswered(int real) {
-    return lapsed[real] + unanswered[real];
-  }
-
-  /** The unanswered connections that the server refused. */
-  public long refused(int real) {
-    return lapsedRefused[real] + refused[real];
-  }
-
-  /** How often half-open connections to a server were tried again, from the start on. */
-  public long retries(int real) {
-    return retries.of(real);
-  }
-
-  /** Connections that were established and are not forgotten yet. */
-  public long lasting(int real) {
-    return lasting[real];
   }
 
   /**
    * A template whose time has come stays a minute longer while its client has connections, as
    * IPVS's does. Of a call: while its client has any, as entries do not say of which call they are.
    *
-   * @param overdue places by key
+   * @return how many of the next batch of due templates were deleted
    */
-  private int endTemplates(Map<Long, Long> overdue, int now, int jiffiesPerMinute) {
-    Set<Long> inUse = new HashSet<>();
-    for (long at = 0; at < table.byteSize(); at += Layout.CONN_BYTES) {
+  private int endTemplates(long bytes, Times times) {
+    int batch = Math.min(dueTemplates.cardinality(), KeySet.BATCH);
+    try (KeySet connected = new KeySet(batch)) {
+      dueTemplates.stream()
+          .limit(batch)
+          .forEach(way -> {
+            long key =
+                SharedMemory.getLong(table, (long) way * Layout.CONN_BYTES + Layout.CONN_KEY);
+            boolean _ = key > 0 && connected.add(isOfCalls(key) ? plainTemplate(key) : key);
+          });
+      markConnected(connected, bytes);
+      int deleted = 0;
+      int way = -1;
+      for (int i = 0; i < batch; i++) {
+        way = dueTemplates.nextSetBit(way + 1);
+        deleted += endTemplate((long) way * Layout.CONN_BYTES, connected, times) ? 1 : 0;
+      }
+      dueTemplates.clear(0, way + 1);
+      return deleted;
+    }
+  }
+
+  private void markConnected(KeySet templates, long bytes) {
+    AddressBytes.Secrets secrets = AddressBytes.Secrets.of(config);
+    for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
       long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
-      int meta = SharedMemory.getInt(table, at + Layout.CONN_META);
-      int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
-      if (key > 0 && !ConnectionState.of(state).template()) {
-        long client = Integer.toUnsignedLong(templateClient(at, key));
-        inUse.add(client | key >>> Layout.SERVICE_SHIFT << Layout.SERVICE_SHIFT);
+      if (key > 0 && !isTemplate(at)) {
+        long client = Integer.toUnsignedLong(templateClient(at, key, secrets));
+        templates.mark(client | key >>> Layout.SERVICE_SHIFT << Layout.SERVICE_SHIFT);
       }
     }
-    int deleted = 0;
-    for (Map.Entry<Long, Long> e : overdue.entrySet()) {
-      long key = e.getKey();
-      long at = e.getValue();
-      if (inUse.contains(isOfCalls(key) ? plainTemplate(key) : key)) {
-        int period = services.get(JAVA_INT, service(key) + Layout.SERVICE_PERSISTENCE);
-        SharedMemory.putInt(table, at + Layout.CONN_SEEN, now - period + jiffiesPerMinute);
-      } else if (delete(at, key)) {
-        deleted++;
-      }
+  }
+
+  /** Reads the entry again: its client may have come back since the sweep passed it. */
+  private boolean endTemplate(long at, KeySet connected, Times times) {
+    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+    int seen = SharedMemory.getInt(table, at + Layout.CONN_SEEN);
+    int age = times.now - seen;
+    int period = services.get(JAVA_INT, service(key) + Layout.SERVICE_PERSISTENCE);
+    if (key <= 0 || !isTemplate(at) || age <= period - times.ahead) {
+      return false;
     }
-    return deleted;
+    if (connected.isMarked(isOfCalls(key) ? plainTemplate(key) : key)) {
+      prolong(at, seen, times.now - Math.min(age, period) + 60 * times.second);
+      return false;
+    }
+    return age > period && deleteUnlessRenewed(at, key, seen);
+  }
+
+  private void prolong(long at, int seen, int next) {
+    if (SharedMemory.swapInt(table, at + Layout.CONN_SEEN, seen, next)) {
+      changes.note(at / Layout.CONN_BYTES);
+    }
   }
 
   /**
@@ -423,7 +439,7 @@ public final class ConnectionTable {
    */
   public int thin(int now, int minute) {
     int deleted = 0;
-    long sets = table.byteSize() / Layout.SET_BYTES;
+    long sets = bytesInUse() / Layout.SET_BYTES;
     ThreadLocalRandom random = ThreadLocalRandom.current();
     for (long i = 0; i < Math.max(1, sets / 32); i++) {
       long set = random.nextLong(sets) * Layout.SET_BYTES;
@@ -472,13 +488,26 @@ public final class ConnectionTable {
     return true;
   }
 
+  /** A packet or a peer may have renewed the entry while this thread was preempted. */
+  private boolean deleteUnlessRenewed(long at, long key, int seen) {
+    if (!SharedMemory.swapLong(table, at + Layout.CONN_KEY, key, key | Layout.KEY_LOCK)) {
+      return false;
+    }
+    if (SharedMemory.getInt(table, at + Layout.CONN_SEEN) != seen) {
+      SharedMemory.putLong(table, at + Layout.CONN_KEY, key);
+      return false;
+    }
+    release(at);
+    return true;
+  }
+
   private void release(long at) {
     int generation = SharedMemory.getInt(table, at + Layout.CONN_META) & GENERATION_MASK;
     int meta =
         SharedMemory.exchangeInt(
             table, at + Layout.CONN_META, generation + (1 << Layout.GENERATION_SHIFT));
     ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
-    if (state != ConnectionState.NONE && !state.template()) {
+    if ((meta & Layout.REAL_MASK) != 0 && !state.template()) {
       long load = (long) (meta & Layout.REAL_MASK) * Layout.LOAD_BYTES;
       SharedMemory.addLong(
           loads, load + (state.active() ? Layout.LOAD_ACTIVE : Layout.LOAD_INACTIVE), -1);

@@ -1,16 +1,18 @@
 package dev.sluice.plane.xdp.connection;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.socket.TcpProbe;
-import dev.sluice.lvs.ServiceTable;
-import dev.sluice.plane.xdp.service.Service;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.service.TrafficCounters;
+import java.lang.foreign.MemorySegment;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,51 +27,46 @@ public final class EndedServers {
   private final ConnectionTable table;
   private final TrafficCounters counting;
 
-  /** The services of such servers, by the server's number. */
-  private final Map<Integer, VirtualServer.Key> services = new HashMap<>();
+  private final MemorySegment reals;
 
-  /** The tables that have not been searched yet; null: there are none. */
-  private @Nullable List<Service> changed;
-
-  public EndedServers(ConnectionTable table, TrafficCounters counting) {
+  public EndedServers(ConnectionTable table, TrafficCounters counting, MemorySegment reals) {
     this.table = table;
     this.counting = counting;
+    this.reals = reals;
   }
 
-  /** After each change of the tables. They are searched later, when no command waits for that. */
-  public void follow(List<Service> all) {
-    changed = all;
+  private boolean isEnded(int real) {
+    int flags = reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_FLAGS);
+    return (flags & (Layout.REAL_ENDED | Layout.REAL_REMOVED)) == Layout.REAL_ENDED;
   }
 
-  private void search(List<Service> all) {
-    services.clear();
-    for (Service service : all.stream().filter(one -> one.hasEnded).toList()) {
-      for (Service.Real real : service.reals.values()) {
-        if (real.lost == ServiceTable.Lost.ENDED) {
-          services.put(real.number, service.key);
-        }
-      }
-    }
-  }
-
-  /** Deletes entries, and returns the probes for their clients. */
-  public List<TcpProbe> end() {
-    if (changed != null) {
-      search(changed);
-      changed = null;
-    }
+  /**
+   * Deletes entries, and returns the probes for their clients.
+   *
+   * @param loaded the servers that have connections
+   * @param services by their numbers
+   */
+  public List<TcpProbe> end(BitSet loaded, IntFunction<VirtualServer.@Nullable Key> services) {
     var probes = new ArrayList<TcpProbe>();
-    if (services.keySet().stream().anyMatch(real -> counting.active(real) > 0)) {
-      table.walk(entry -> {
-        VirtualServer.Key service = services.get(entry.real());
-        if (service != null && entry.state().active() && table.delete(entry) && isProbed(service)) {
-          probes.add(
-              new TcpProbe(
-                  new InetSocketAddress(service.address(), service.port()),
-                  new InetSocketAddress(entry.client(), entry.clientPort())));
-        }
-        return probes.size() < MOST_PER_TICK;
-      });
+    if (loaded.stream().anyMatch(real -> isEnded(real) && counting.active(real) > 0)) {
+      long _ =
+          table.walk(
+              0,
+              table.bytesInUse(),
+              entry -> {
+                VirtualServer.Key service =
+                    isEnded(entry.real()) ? services.apply(entry.service()) : null;
+                if (service != null
+                    && entry.state().active()
+                    && table.delete(entry)
+                    && isProbed(service)) {
+                  probes.add(
+                      new TcpProbe(
+                          new InetSocketAddress(service.address(), service.port()),
+                          new InetSocketAddress(entry.client(), entry.clientPort())));
+                }
+                return probes.size() < MOST_PER_TICK;
+              });
     }
     return probes;
   }

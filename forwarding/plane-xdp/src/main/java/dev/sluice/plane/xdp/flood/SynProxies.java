@@ -32,7 +32,7 @@ public final class SynProxies {
   /** Null: no service has had a SYN proxy. */
   private @Nullable SynRetransmitter retransmitter;
 
-  private boolean used;
+  private volatile boolean used;
   private boolean refused;
   private boolean lacksRoom;
 
@@ -61,7 +61,7 @@ public final class SynProxies {
   }
 
   /**
-   * Retransmits SYNs that servers have not answered; once a second.
+   * Retransmits SYNs that servers have not answered; once a second, with the sweep.
    *
    * @param now jiffies
    */
@@ -72,6 +72,11 @@ public final class SynProxies {
     if (retransmitter != null) {
       retransmitter.tick(now, jiffiesPerSecond);
     }
+  }
+
+  /** Whether a service has had a SYN proxy. */
+  public boolean isUsed() {
+    return used;
   }
 
   /** Whether a SYN proxy waits for a plane that has full NAT's tables. */

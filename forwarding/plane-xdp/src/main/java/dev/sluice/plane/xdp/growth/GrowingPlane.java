@@ -16,7 +16,9 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   loading -> idle      the larger plane forwards, or there is no memory for it
  * </pre>
  *
- * Owned by one thread, but for {@link #awaitConnections}. If there is time, programs are loaded on
- * another thread.
+ * Owned by one thread, but for {@link #awaitConnections} and pages of connections. If there is
+ * time, programs are loaded and connections are copied on other threads.
  */
 final class GrowingPlane implements Plane {
   private static final System.Logger LOG = System.getLogger(GrowingPlane.class.getName());
@@ -48,13 +50,20 @@ final class GrowingPlane implements Plane {
 
   private volatile boolean awaitsConnections;
   private Sizing sizing;
+
+  /** Whether the plane is as large as the configuration demands; finding out reads files. */
+  private boolean sized;
+
   private ServiceTable table = ServiceTable.empty();
   private Consumer<PlaneEvent> listener = _ -> {};
   private @Nullable NetworkWatch watch;
   private boolean loading;
   private boolean refused;
   private long refusedAtNanos;
-  private boolean closed;
+  private volatile boolean closed;
+
+  /** Held while a page is read, so that its plane stays open. */
+  private final ReentrantLock reading = new ReentrantLock(true);
 
   /** Makes larger planes. */
   @FunctionalInterface
@@ -72,6 +81,7 @@ final class GrowingPlane implements Plane {
     this.sizing = sizing;
     this.maker = maker;
     this.owner = owner;
+    first.sweepInBackground();
   }
 
   @Override
@@ -83,6 +93,7 @@ final class GrowingPlane implements Plane {
           "lvs_settings: ipvs_order and udp_is_inactive take effect when the daemon restarts");
     }
     sizing = next.within(sizing);
+    sized = false;
     plane.configure(spec);
   }
 
@@ -127,23 +138,67 @@ final class GrowingPlane implements Plane {
     PlaneSize now = plane.size();
     // The table of local ports has as many slots as the plane has connections, and grows with it.
     long entries = Math.max(plane.entries(), plane.pollPortsCrowded() ? now.connections() : 0);
-    PlaneSize next = Growth.forConnections(now, entries, sizing.least(), sizing.most());
+    PlaneSize next =
+        sized && !Growth.isCrowded(now.connections(), entries)
+            ? now
+            : Growth.forConnections(now, entries, sizing.least(), sizing.most());
+    sized = next.equals(now);
     if (loading || (next.equals(now) && !plane.lacksProcessors()) || isPatient()) {
       return;
     }
     loading = true;
     Sizing wanted = sizing;
-    Thread _ =
-        Thread.ofPlatform()
-            .name("sluice-plane")
-            .daemon()
-            .start(() -> {
-              XdpPlane larger = make(wanted, next);
-              owner.execute(() -> {
-                loading = false;
-                ApplyResult _ = exchange(larger);
-              });
-            });
+    XdpPlane before = plane;
+    inBackground(() -> {
+      XdpPlane made = null;
+      try {
+        made = make(wanted, next);
+      } finally {
+        XdpPlane larger = made;
+        owner.execute(() -> fill(before, larger));
+      }
+    });
+  }
+
+  private static void inBackground(Runnable work) {
+    Thread _ = Thread.ofPlatform().name("sluice-plane").daemon().start(work);
+  }
+
+  /** Has the connections copied to a larger plane, which then takes over. */
+  private void fill(XdpPlane before, @Nullable XdpPlane larger) {
+    if (larger == null) {
+      loading = false;
+      refuse();
+    } else if (closed || !before.equals(plane)) {
+      filled(before, larger, null);
+    } else {
+      try {
+        var _ =
+            CompletableFuture.runAsync(
+                    larger.prepareToReplace(before, table), GrowingPlane::inBackground)
+                .whenComplete((_, failure) -> owner.execute(() -> filled(before, larger, failure)));
+      } catch (RuntimeException e) {
+        filled(before, larger, e);
+      }
+    }
+  }
+
+  private void filled(XdpPlane before, XdpPlane larger, @Nullable Throwable failure) {
+    loading = false;
+    if (closed || !before.equals(plane)) {
+      larger.close(); // there has been another one meanwhile, or a stop
+    } else if (failure != null) {
+      abandon(larger, failure);
+    } else {
+      ApplyResult _ = exchange(larger);
+    }
+  }
+
+  private void abandon(XdpPlane larger, Throwable failure) {
+    tell(failure);
+    refuse();
+    larger.close();
+    plane.resumeSweeps();
   }
 
   private boolean isPatient() {
@@ -160,7 +215,7 @@ final class GrowingPlane implements Plane {
     }
   }
 
-  private static void tell(RuntimeException refusal) {
+  private static void tell(Throwable refusal) {
     LOG.log(
         System.Logger.Level.WARNING,
         "the plane should grow, but could not: {0}",
@@ -184,10 +239,12 @@ final class GrowingPlane implements Plane {
       return null;
     }
     XdpPlane before = plane;
-    if (closed || !larger.size().covers(before.size())) {
-      larger.close(); // there has been another one meanwhile, or a stop
+    if (!larger.size().covers(before.size())) {
+      abandon(larger, new PlaneException("the new one has less room"));
       return null;
     }
+    before.pauseSweeps();
+    larger.sweepInBackground();
     ApplyResult result;
     successor = larger;
     publishAwaiting();
@@ -195,19 +252,25 @@ final class GrowingPlane implements Plane {
       larger.configureLike(before);
       result = larger.apply(table);
     } catch (RuntimeException e) {
-      tell(e);
-      refuse();
       successor = null;
-      larger.close();
-      before.set(before.knobs());
+      abandon(larger, e);
       return null;
     }
     unwatch();
-    before.close();
     plane = larger;
     successor = null;
+    betweenPages(before::close);
     follow(larger);
     return result;
+  }
+
+  private void betweenPages(Runnable closing) {
+    reading.lock();
+    try {
+      closing.run();
+    } finally {
+      reading.unlock();
+    }
   }
 
   private void unwatch() {
@@ -320,7 +383,12 @@ final class GrowingPlane implements Plane {
 
   @Override
   public Page connections(long from, boolean templates) {
-    return plane.connections(from, templates);
+    reading.lock();
+    try {
+      return closed ? new Page(List.of(), -1) : plane.connections(from, templates);
+    } finally {
+      reading.unlock();
+    }
   }
 
   @Override
@@ -347,13 +415,13 @@ final class GrowingPlane implements Plane {
   public void remove() {
     closed = true;
     unwatch();
-    plane.remove();
+    betweenPages(plane::remove);
   }
 
   @Override
   public void close() {
     closed = true;
     unwatch();
-    plane.close();
+    betweenPages(plane::close);
   }
 }

@@ -12,6 +12,10 @@ final class Growth {
 
   private Growth() {}
 
+  static boolean isCrowded(long connections, long entries) {
+    return 2 * entries > connections;
+  }
+
   /**
    * The size that the connection table needs: room for three times as many as there are, also while
    * no daemon runs that could enlarge it.
@@ -20,7 +24,7 @@ final class Growth {
    */
   static PlaneSize forConnections(PlaneSize now, long entries, PlaneSize least, PlaneSize most) {
     long connections = Math.max(now.connections(), least.connections());
-    while (2 * entries > connections && connections < most.connections()) {
+    while (isCrowded(connections, entries) && connections < most.connections()) {
       connections = Math.min(FACTOR * connections, most.connections());
     }
     return new PlaneSize(

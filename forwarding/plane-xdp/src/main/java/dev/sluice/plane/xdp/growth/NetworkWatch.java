@@ -21,7 +21,8 @@ final class NetworkWatch implements AutoCloseable {
 
   private NetworkWatch(EventLoop loop) {
     this.loop = loop;
-    this.thread = Thread.ofPlatform().name("sluice-netlink").daemon().unstarted(loop::run);
+    this.thread =
+        Thread.ofPlatform().name("sluice-netlink").daemon().unstarted(loop::runSupervised);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.growth;
 
+import dev.sluice.linux.AvailableMemory;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
@@ -59,10 +60,10 @@ public final class XdpPlaneFactory implements PlaneFactory {
   private XdpPlane larger(Sizing sizing, PlaneSize size) {
     Options options = sizing.over(plain, size);
     long needed = XdpPlane.bytes(options);
-    long there = Sizing.memoryBytes("MemAvailable");
+    long there = AvailableMemory.bytes();
     if (needed > there / 2) {
       throw new PlaneException(
-          "its tables take %,d MB, and this machine has %,d MB of memory left"
+          "its tables take %,d MB, and this machine or container has %,d MB of memory left"
               .formatted(needed >> 20, there >> 20));
     }
     if (!XdpPlane.isReplaceable(options)) {

@@ -5,7 +5,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.Plane.Connection;
 import dev.sluice.lvs.Plane.Counters;
-import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.lvs.Plane.Page;
 import dev.sluice.lvs.Plane.RealCounters;
 import dev.sluice.lvs.Plane.ServiceCounters;
@@ -14,15 +13,12 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.service.ActiveServices;
 import dev.sluice.plane.xdp.service.Service;
 import dev.sluice.plane.xdp.service.ServiceSnapshot;
 import dev.sluice.plane.xdp.service.ServiceSnapshot.RealView;
 import dev.sluice.plane.xdp.service.TrafficCounters;
 import java.lang.foreign.MemorySegment;
-import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -53,19 +49,12 @@ public final class TableReader {
   private volatile List<ServiceSnapshot> views = List.of();
   private volatile Names known = new Names(List.of());
 
-  /** By number, as of the last sweep: connections that clients opened; -1: not there then. */
-  private final long[] opened;
-
-  private final ActiveServices activeServices = new ActiveServices();
-
   public TableReader(
       PlaneMaps maps, TrafficCounters counting, ConnectionTable main, ConnectionTable embryonic) {
     this.services = maps.services;
     this.counting = counting;
     this.main = main;
     this.embryonic = embryonic;
-    opened = new long[maps.realLimit()];
-    Arrays.fill(opened, -1);
   }
 
   /** After each change of the tables; says whether services or servers have come or gone. */
@@ -122,80 +111,9 @@ public final class TableReader {
     return all;
   }
 
-  /** Before the table of half open connections is swept. */
-  public void beginSweep() {
-    Arrays.fill(opened, -1);
-    // Before those that were not answered: what begins meanwhile must not look established.
-    for (ServiceSnapshot view : views) {
-      for (RealView r : view.current()) {
-        opened[r.number()] = counting.connections(r.number());
-      }
-    }
-  }
-
-  /** After both tables of connections were swept. */
-  public void endSweep() {
-    activeServices.look(views, counting::dropped, this::movement);
-  }
-
-  private long movement(int real) {
-    return ((counting.movement(real) * 31 + embryonic.unanswered(real)) * 31
-                + embryonic.refused(real))
-            * 31
-        + main.lasting(real);
-  }
-
-  /** Services of which something moved between the last two sweeps. */
-  public Set<VirtualServer.Key> changedServices() {
-    return activeServices.active();
-  }
-
-  public Map<VirtualServer.Key, List<Handshakes>> handshakes(Set<VirtualServer.Key> services) {
-    Map<VirtualServer.Key, List<Handshakes>> all = new HashMap<>();
-    for (ServiceSnapshot view : views) {
-      if (!services.contains(view.key())) {
-        continue;
-      }
-      List<Handshakes> reals = new ArrayList<>();
-      long noPort = counting.droppedWithoutPort(view.number());
-      for (RealView r : view.current()) {
-        long began = opened[r.number()];
-        if (began >= 0) {
-          reals.add(handshakes(r, began, noPort));
-        }
-      }
-      all.put(view.key(), reals);
-    }
-    return all;
-  }
-
-  private Handshakes handshakes(RealView r, long began, long noPort) {
-    int number = r.number();
-    Counters c = counting.ofReal(number);
-    return new Handshakes(
-        r.key(),
-        began,
-        began - embryonic.unanswered(number),
-        embryonic.refused(number),
-        c.inPackets(),
-        c.outPackets(),
-        // Connections of another director say nothing about our own way to the server.
-        Math.min(main.lasting(number), began),
-        embryonic.retries(number),
-        noPort);
-  }
-
-  /** A client of the service whose connection is half open; null: there is none. */
-  public @Nullable InetAddress waitingClient(VirtualServer.Key service) {
-    Names names = names();
-    InetAddress[] found = new InetAddress[1];
-    embryonic.walk(e -> {
-      if (e.state().begins() && service.equals(names.service(e.service()))) {
-        found[0] = e.client();
-      }
-      return found[0] == null;
-    });
-    return found[0] == null || found[0].isAnyLocalAddress() ? null : found[0];
+  /** The present services; the same list until services or servers come or go. */
+  public List<ServiceSnapshot> services() {
+    return views;
   }
 
   private static Counters plus(Counters a, Counters b) {
@@ -258,7 +176,8 @@ public final class TableReader {
           return found.size() < limit;
         };
     if (from < main.bytes()) {
-      return main.walk(from, Math.min(end, main.bytes()), visitor);
+      long inUse = main.bytesInUse();
+      return from < inUse ? main.walk(from, Math.min(end, inUse), visitor) : main.bytes();
     }
     long next = embryonic.walk(from - main.bytes(), end - main.bytes(), visitor);
     return next >= embryonic.bytes() ? -1 : main.bytes() + next;
@@ -307,6 +226,10 @@ public final class TableReader {
 
     public VirtualServer.@Nullable Key service(int number) {
       return number < services.length ? services[number] : null;
+    }
+
+    public @Nullable ServiceSnapshot snapshot(VirtualServer.Key service) {
+      return views.get(service);
     }
 
     public @Nullable RealKey real(int number) {

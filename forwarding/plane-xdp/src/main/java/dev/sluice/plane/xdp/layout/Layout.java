@@ -10,7 +10,7 @@ import java.util.List;
  */
 public final class Layout {
   public static final int MAGIC = 0x736c7563;
-  public static final int VERSION = 28;
+  public static final int VERSION = 29;
 
   /** Numbers of address families: AF_INET and AF_INET6. */
   public static final int FAMILY_IPV4 = 2;
@@ -300,7 +300,7 @@ public final class Layout {
   public static final int OWN_TURNS = 1280;
   public static final int OWN_SLOTS = 2048;
 
-  public static final int CONFIG_BYTES = 280;
+  public static final int CONFIG_BYTES = 288;
   public static final int CONFIG_MAGIC = 0;
   public static final int CONFIG_LAYOUT = 4;
   public static final int CONFIG_SEED = 8;
@@ -331,6 +331,13 @@ public final class Layout {
   public static final int CONFIG_SEVERAL = 266;
   public static final int CONFIG_PORTS_CROWDED = 268;
   public static final int CONFIG_AWAITING_FROM = 272;
+  public static final int CONFIG_QUIET = 280;
+
+  public static final int WAY_FLAGS_BYTES = 16;
+  public static final int WAY_FLAGS_CHANGED = 0;
+  public static final int WAY_FLAGS_COPIED = 8;
+  public static final int BLOCK_WAYS = 4096;
+  public static final int BLOCK_WORDS = 256;
   public static final long AWAITING_NO_HOLD = 1L << 62;
   public static final int FEATURE_RULES = 1;
   public static final int FEATURE_FTP = 2;
@@ -428,6 +435,8 @@ public final class Layout {
           table("conns", SET_BYTES),
           table("embryos", SET_BYTES),
           table("presence", 8),
+          table("way_flags", WAY_FLAGS_BYTES),
+          table("block_flags", 8),
           new MapShape("fragments", "fragments", MapType.LRU_HASH, DATAGRAM_BYTES, TRAIL_BYTES, 0),
           new MapShape(
               "askers", "askers", MapType.LRU_HASH, NAT_CLIENT_BYTES, VIRTUAL_ENDPOINT_BYTES, 0),
@@ -437,6 +446,7 @@ public final class Layout {
           table("owns", OWN_BYTES),
           table("busy_marks", BUSY_MARK_BYTES),
           table("hints", HINT_SET_BYTES),
+          table("hop_hints", Long.BYTES),
           table("devices", DEVICE_BYTES),
           table("sources", SOURCE_BYTES),
           table("given_ports", GIVEN_SET_BYTES),

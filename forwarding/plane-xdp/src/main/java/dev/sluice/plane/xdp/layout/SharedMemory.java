@@ -73,6 +73,10 @@ public final class SharedMemory {
     return (int) INT.getAndSet(at, offset, value);
   }
 
+  public static long exchangeLong(MemorySegment at, long offset, long value) {
+    return (long) LONG.getAndSet(at, offset, value);
+  }
+
   public static void addInt(MemorySegment at, long offset, int delta) {
     int _ = (int) INT.getAndAdd(at, offset, delta);
   }

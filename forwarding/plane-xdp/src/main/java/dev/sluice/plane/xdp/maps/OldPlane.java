@@ -18,6 +18,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.TableDescription;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,6 +64,11 @@ public final class OldPlane implements AutoCloseable {
 
   /** The maps that {@link MigratedLookups} reads, by name. */
   private final Map<String, BpfMap> notes;
+
+  private final Arena arena = Arena.ofShared();
+
+  /** For each of the two tables, a hash of each entry as it was last visited. */
+  private final Map<Boolean, MemorySegment> visited = new HashMap<>();
 
   /**
    * @param tables their memory by name
@@ -308,7 +314,7 @@ public final class OldPlane implements AutoCloseable {
   }
 
   /** The local ports of its connections as they are now; null: this plane has no full NAT. */
-  private @Nullable PortIndex ports() {
+  private @Nullable PortIndex ports(Arena index) {
     return description.has("local.port.bytes")
         ? new PortIndex(
             new PortTable(
@@ -317,7 +323,8 @@ public final class OldPlane implements AutoCloseable {
                 table("given_embryos"),
                 table("local_ports"),
                 tables.get("proxied_ports"),
-                table("local_addresses")))
+                table("local_addresses")),
+            index)
         : null;
   }
 
@@ -409,7 +416,8 @@ public final class OldPlane implements AutoCloseable {
 
   /** Receives connections. */
   public interface Visitor {
-    void visit(Connection connection);
+    /** False: the next walk shall offer it again. */
+    boolean visit(Connection connection);
   }
 
   /** Entries of its main table. */
@@ -423,23 +431,27 @@ public final class OldPlane implements AutoCloseable {
   }
 
   /**
-   * Every connection that has had a packet since then, and every template.
+   * Every connection that has had a packet since then, and every entry that has changed since the
+   * last walk. One that a peer has sent, or that was moved, has an old time.
    *
    * @param since jiffies; null: since ever
    */
   public void walk(@Nullable Integer since, Visitor visitor) {
-    Kinds kinds = new Kinds();
-    walk(table("conns"), table("clients6"), false, kinds, since, visitor);
-    walk(table("embryos"), table("embryos6"), true, kinds, since, visitor);
+    try (Arena index = Arena.ofConfined()) {
+      Kinds kinds = new Kinds(index);
+      walk(table("conns"), table("clients6"), false, kinds, since, visitor);
+      walk(table("embryos"), table("embryos6"), true, kinds, since, visitor);
+    }
   }
 
   /** The properties of services that the meaning of entries depends on, by the service's number. */
   private final class Kinds {
     private final boolean[] ipv6;
     private final boolean[] calls;
-    private final @Nullable PortIndex ports = ports();
+    private final @Nullable PortIndex ports;
 
-    Kinds() {
+    Kinds(Arena index) {
+      ports = ports(index);
       MemorySegment services = table("services");
       long bytes = description.number("service.bytes");
       int count = (int) Math.min(serviceMask + 1, services.byteSize() / bytes);
@@ -463,6 +475,8 @@ public final class OldPlane implements AutoCloseable {
       Visitor visitor) {
     long entries = table.byteSize() / connBytes;
     int from = since == null ? 0 : since;
+    MemorySegment hashes =
+        visited.computeIfAbsent(halfOpen, _ -> arena.allocate(JAVA_INT, entries));
     for (long n = 0; n < entries; n++) {
       long at = n * connBytes;
       long key = SharedMemory.getLong(table, at + keyAt);
@@ -471,12 +485,18 @@ public final class OldPlane implements AutoCloseable {
       }
       int seen = SharedMemory.getInt(table, at + seenAt);
       int service = (int) (key >>> serviceShift & serviceMask);
-      if ((since != null && seen - from < 0) || service >= kinds.ipv6.length) {
+      if (service >= kinds.ipv6.length) {
         continue;
       }
       int meta = SharedMemory.getInt(table, at + metaAt);
       ConnectionState state = states[meta >>> stateShift & stateMask];
-      if (state == null) {
+      int hash =
+          Long.hashCode(
+                  (key * AddressBytes.OTHER_HASH + ((long) meta << 32) + seen)
+                      * AddressBytes.OTHER_HASH)
+              | 1;
+      boolean known = since != null && hashes.getAtIndex(JAVA_INT, n) == hash;
+      if (state == null || (known && (state.template() || seen - from < 0))) {
         continue;
       }
       // The key of a call's template has a hash that only our secrets can make.
@@ -499,7 +519,8 @@ public final class OldPlane implements AutoCloseable {
         int real = meta & realMask;
         LocalPort local =
             kinds.ports == null ? null : kinds.ports.of(key, halfOpen, n, family(real));
-        visitor.visit(new Connection(client, rest, port, real, state, seen, halfOpen, call, local));
+        var found = new Connection(client, rest, port, real, state, seen, halfOpen, call, local);
+        hashes.setAtIndex(JAVA_INT, n, visitor.visit(found) ? hash : 0);
       }
     }
   }
@@ -510,6 +531,7 @@ public final class OldPlane implements AutoCloseable {
 
   @Override
   public void close() {
+    arena.close();
     maps.forEach(BpfMap::close);
   }
 }

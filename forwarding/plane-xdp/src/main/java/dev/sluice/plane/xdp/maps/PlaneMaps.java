@@ -69,6 +69,7 @@ public final class PlaneMaps implements AutoCloseable {
   public final MemorySegment localAddresses;
   public final MemorySegment rules;
   public final MemorySegment config;
+  public final ChangeFlags changes;
 
   private PlaneMaps(
       Map<String, BpfMap> maps, Programs programs, boolean adopted, boolean replaces) {
@@ -96,6 +97,7 @@ public final class PlaneMaps implements AutoCloseable {
     localAddresses = map("local_addresses").mmap();
     rules = map("rules").mmap();
     config = map(Layout.CONFIG_MAP).mmap();
+    changes = new ChangeFlags(map("way_flags").mmap(), map("block_flags").mmap(), config);
   }
 
   /**
@@ -298,6 +300,7 @@ public final class PlaneMaps implements AutoCloseable {
     constants.put("lock_mask", sizes.getOrDefault("locks", 16) - 1L);
     constants.put("conn_mask", sizes.getOrDefault("conns", 16) - 1L);
     constants.put("presence_mask", sizes.getOrDefault("presence", 16) - 1L);
+    constants.put("way_flags_mask", sizes.getOrDefault("way_flags", 16) - 1L);
     constants.put("embryo_mask", sizes.getOrDefault("embryos", 16) - 1L);
     constants.put("source_mask", sizes.getOrDefault("sources", 16) - 1L);
     constants.put("given_mask", sizes.getOrDefault("given_ports", 16) - 1L);
@@ -325,8 +328,11 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put("embryos", o.embryonic() / Layout.WAYS);
     // Two filters, a byte for each set, in words.
     sizes.put("presence", 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
+    sizes.put("way_flags", KernelTables.power(2 * o.connections() / Long.SIZE));
+    sizes.put("block_flags", Layout.BLOCK_WORDS);
     sizes.put("clients6", 2 * o.connections() / Layout.WAYS);
     sizes.put("hints", o.connections() / Layout.WAYS);
+    sizes.put("hop_hints", 2 * o.connections() / Layout.WAYS);
     sizes.put("embryos6", o.embryonic() / Layout.WAYS);
     sizes.put("devices", Layout.DEVICES);
     sizes.put("sources", o.fullNat() ? reals : NO_FULL_NAT);

@@ -30,6 +30,14 @@ public final class PlaneSettings {
     set(first);
     awaitConnections(false); // a daemon may have been killed while it waited
     virtualMacOverdueAt(0, false);
+    endMigration();
+  }
+
+  /**
+   * Ends the wait for the connections of a migration that has failed, or whose daemon was killed.
+   */
+  public void endMigration() {
+    SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, Layout.KNOB_MIGRATING, 0);
   }
 
   public IpvsSysctls knobs() {
@@ -107,7 +115,8 @@ public final class PlaneSettings {
   private void writeDefence() {
     int secure = defence.secureTcp() ? Layout.KNOB_SECURE_TCP : 0;
     int flags = knobs.flags() | secure;
-    SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, ~Layout.KNOB_AWAITING, flags);
+    int others = Layout.KNOB_AWAITING | Layout.KNOB_MIGRATING;
+    SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, ~others, flags);
     config.set(JAVA_INT, Layout.CONFIG_DROP_RATE, defence.dropRate());
   }
 

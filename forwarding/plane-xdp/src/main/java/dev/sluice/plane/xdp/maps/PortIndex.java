@@ -1,6 +1,10 @@
 package dev.sluice.plane.xdp.maps;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,25 +15,28 @@ final class PortIndex {
   private final PortTable table;
 
   /** Places, and one more; 0: free. */
-  private final int[] places;
+  private final MemorySegment places;
 
-  PortIndex(PortTable table) {
+  private final int slots;
+
+  PortIndex(PortTable table, Arena arena) {
     this.table = table;
     int used = 0;
     for (long place = 0; place < table.size(); place++) {
       used += table.key(place) > 0 ? 1 : 0;
     }
     // Some more may be given while they are read.
-    places = new int[Integer.highestOneBit(used + 512) * 4];
-    int left = places.length / 2;
+    slots = Integer.highestOneBit(used + 512) * 4;
+    places = arena.allocate(JAVA_INT, slots);
+    int left = slots / 2;
     for (int place = 0; place < table.size() && left > 0; place++) {
       long key = table.key(place);
       if (key > 0) {
         int slot = slot(key, table.port(place));
-        while (places[slot] != 0) {
-          slot = slot + 1 & places.length - 1;
+        while (places.getAtIndex(JAVA_INT, slot) != 0) {
+          slot = slot + 1 & slots - 1;
         }
-        places[slot] = place + 1;
+        places.setAtIndex(JAVA_INT, slot, place + 1);
         left--;
       }
     }
@@ -37,7 +44,7 @@ final class PortIndex {
 
   private int slot(long key, short port) {
     long mixed = (key ^ (long) port << 20) * 0x9e3779b97f4a7c15L;
-    return (int) (mixed >>> 33) & places.length - 1;
+    return (int) (mixed >>> 33) & slots - 1;
   }
 
   /**
@@ -52,10 +59,10 @@ final class PortIndex {
       return null;
     }
     for (int slot = slot(key, given.port());
-        places[slot] != 0;
-        slot = slot + 1 & places.length - 1) {
-      if (table.isOf(places[slot] - 1, key, given)) {
-        return table.read(places[slot] - 1, family);
+        places.getAtIndex(JAVA_INT, slot) != 0;
+        slot = slot + 1 & slots - 1) {
+      if (table.isOf(places.getAtIndex(JAVA_INT, slot) - 1, key, given)) {
+        return table.read(places.getAtIndex(JAVA_INT, slot) - 1, family);
       }
     }
     return null;

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +125,8 @@ public final class Programs implements AutoCloseable {
             "sluice_tc_answer6"),
         "sluice_resend4",
         "sluice_resend6"),
+    /** In place of {@link #XDP} on a device that has fallen back to tc. */
+    IDLE("sluice_xdp", "sluice_idle"),
     CLOCK("sluice_xdp", "sluice_clock"),
     MOVER("sluice_xdp", "sluice_move"),
     /** For a plane that replaces another one. */
@@ -184,7 +187,7 @@ public final class Programs implements AutoCloseable {
 
   private final ProgramSource source;
   private final Map<String, BpfMap> maps;
-  private final Map<String, BpfProgram> programs = new HashMap<>();
+  private final Map<String, BpfProgram> programs = new ConcurrentHashMap<>(); // sweeps read it
 
   /** With the maps that only their own programs use. */
   private final List<BpfObject> objects = new ArrayList<>();

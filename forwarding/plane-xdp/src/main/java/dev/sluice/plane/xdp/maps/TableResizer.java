@@ -8,6 +8,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
 
 /**
  * Resizes the part of the main connection table that is in use; {@code stages/conn_sets.h} says why
@@ -17,11 +18,11 @@ import java.lang.foreign.MemorySegment;
  * <pre>
  *   at rest     -> moving    more than half full, or less than an eighth
  *   at rest     -> moving    an entry found no room in it
- *   moving      -> at rest   a walk through the table found every entry in its place
+ *   moving      -> at rest   a sweep found every entry in its place
  * </pre>
  *
  * A packet that was being processed during the change may write an entry to its old place. So only
- * a walk that began a second after the last change counts.
+ * a sweep that began a second after the last change counts.
  */
 public final class TableResizer {
   /** 16,384 entries, which fit into a processor's second-level cache. */
@@ -37,9 +38,6 @@ public final class TableResizer {
   /** Entries moved by one sweep, so that it takes some 50 ms at most. */
   private static final int MOVES_AT_ONCE = 100_000;
 
-  /** Runs of the mover in one system call, at most. */
-  private static final int RUNS = 256;
-
   private static final int SETS_A_RUN = 64;
 
   private static final int MOVE_BYTES = 16;
@@ -54,17 +52,18 @@ public final class TableResizer {
   /** Not with full NAT, whose ports beside the entries would no longer fit into the caches. */
   private final boolean sparse;
 
-  /** The programs' setting at the last sweep. */
-  private long setsInUseBefore;
+  /** The programs' settings as the last {@link #poll} has read them. */
+  private long setsInUse;
 
-  private long spilledBefore;
-  private boolean counts;
+  private long spills;
 
-  /** This walk: the next set, and what was found outside. */
-  private int next;
+  /** Whether they were the same at the poll before. */
+  private boolean steady;
 
-  private int spilled;
-  private int former;
+  private boolean spillsSteady;
+
+  /** The runs of the mover that have something to do. */
+  private final BitSet misplaced = new BitSet();
 
   public TableResizer(PlaneMaps maps) {
     sparse = !maps.hasFullNat();
@@ -110,59 +109,64 @@ public final class TableResizer {
     return fitting;
   }
 
-  /** After a sweep that found so many entries. */
-  public void tick(long entries) {
-    long setsInUse = config.get(JAVA_LONG, Layout.CONFIG_SETS_IN_USE);
-    long spills = SharedMemory.getLong(config, Layout.CONFIG_SPILLED);
-    int fitting = fitting(setsOf(setsInUse), entries, most, sparse);
-    if (setsInUse >>> 32 == 0 && fitting != setsOf(setsInUse)) {
-      setsInUse = setsInUse << 32 | (fitting - 1);
-      SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse);
-      next = 0;
-    }
-    if (setsInUse >>> 32 != 0 || spills != 0) {
-      walk(setsInUse, spills);
-    }
-    setsInUseBefore = setsInUse;
-    spilledBefore = spills;
+  /** Once a second, before any sweep. */
+  public void poll() {
+    long sets = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
+    long spilled = SharedMemory.getLong(config, Layout.CONFIG_SPILLED);
+    steady = sets == setsInUse;
+    spillsSteady = steady && spilled == spills;
+    setsInUse = sets;
+    spills = spilled;
+    misplaced.clear();
   }
 
-  private void walk(long setsInUse, long spills) {
-    if (next == 0) {
-      counts = true;
-      spilled = 0;
-      former = 0;
-    }
-    counts &= setsInUse == setsInUseBefore && spills == spilledBefore;
-    move();
-    if (next < most) {
+  /** Whether a resize waits for sweeps. */
+  public boolean isMoving() {
+    return setsInUse >>> 32 != 0;
+  }
+
+  /** The sweep has found an entry in this set that belongs into another. */
+  public void misplaced(long set) {
+    misplaced.set((int) (set / SETS_A_RUN));
+  }
+
+  /** After a sweep that found so many entries. */
+  public void tick(long entries) {
+    int fitting = fitting(setsOf(setsInUse), entries, most, sparse);
+    if (!isMoving() && fitting != setsOf(setsInUse)) {
+      SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse << 32 | (fitting - 1));
+      misplaced.set(0, setsOf(setsInUse) / SETS_A_RUN);
+      var _ = move();
       return;
     }
-    next = 0;
-    if (counts && former == 0) {
+    Moved moved = move();
+    if (moved.all && steady && moved.former == 0 && isMoving()) {
       SharedMemory.putLong(config, Layout.CONFIG_SETS_IN_USE, setsInUse & 0xffff_ffffL);
     }
-    if (counts && spilled == 0) {
-      // Fails when there is one more: then there is another walk.
+    if (moved.all && spillsSteady && moved.spilled == 0 && spills != 0) {
+      // Fails when there is one more: then a later sweep does it.
       boolean _ = SharedMemory.swapLong(config, Layout.CONFIG_SPILLED, spills, 0);
     }
   }
 
-  private void move() {
+  /** Entries by where the mover found them, and whether it came to the end. */
+  private record Moved(int spilled, int former, boolean all) {}
+
+  private Moved move() {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment in = arena.allocate(MOVE_BYTES, 8);
       MemorySegment out = arena.allocate(MOVE_BYTES, 8);
-      int moved = 0;
-      while (next < most && moved < MOVES_AT_ONCE) {
-        in.set(JAVA_INT, MOVE_SET, next);
-        // Behind the last set it would start again, and take every entry for one at a wrong place.
-        int runs = Math.clamp((most - next) / SETS_A_RUN, 1, RUNS);
-        var _ = mover.testRun(in, out, MemorySegment.NULL, runs);
-        next = out.get(JAVA_INT, MOVE_SET);
+      int spilled = 0;
+      int former = 0;
+      int run = misplaced.nextSetBit(0);
+      for (; run >= 0 && former < MOVES_AT_ONCE; run = misplaced.nextSetBit(run + 1)) {
+        in.set(JAVA_INT, MOVE_SET, run * SETS_A_RUN);
+        // For a repeated test run the kernel would wait two RCU grace periods.
+        var _ = mover.testRun(in, out, MemorySegment.NULL, 1);
         spilled += out.get(JAVA_INT, MOVE_SPILLED);
         former += out.get(JAVA_INT, MOVE_FORMER);
-        moved += out.get(JAVA_INT, MOVE_SPILLED) + out.get(JAVA_INT, MOVE_FORMER);
       }
+      return new Moved(spilled, former, run < 0);
     }
   }
 }

@@ -16,7 +16,9 @@ import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.PlaneSpec.VirtualAddress;
 import dev.sluice.plane.xdp.layout.Layout;
 import java.net.InetAddress;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,10 +40,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NextHops implements AutoCloseable {
   /**
-   * Targets that are looked at in one tick, some 10 µs each: with more of them a look at all takes
-   * several ticks, and the plane's thread stays free.
+   * Targets that are looked at in one tick after news were lost, some 10 µs each: with more of them
+   * a look at all takes several ticks, and the plane's thread stays free.
    */
   private static final int LOOKS_PER_TICK = 2000;
+
+  /** Gateways that a tick confirms or asks for, at most. A server on the link is its own. */
+  private static final int GATEWAYS_PER_TICK = 500;
+
+  /** Targets whose routes a tick compares, in case the kernel has changed one without a word. */
+  private static final int AUDITS_PER_TICK = 50;
+
+  /** Neighbours that are asked for at once; the kernel's table holds 1,024 by default. */
+  private static final int ASKS_AT_ONCE = 1000;
 
   /** Ticks between two questions to a neighbour that the kernel has not confirmed. */
   private static final int CONFIRM_TICKS = 15;
@@ -169,6 +180,12 @@ public final class NextHops implements AutoCloseable {
 
   private int ticks;
   private int nextLook;
+
+  /** Targets that have not had their turn since news were lost. */
+  private int doubted;
+
+  /** Gateways whose turn is still to come in this round. */
+  private final Deque<InetAddress> round = new ArrayDeque<>();
 
   /**
    * @param changed called for every target that has another hop now
@@ -414,9 +431,11 @@ public final class NextHops implements AutoCloseable {
   }
 
   private void ask(int ifindex, InetAddress gateway, Target target, boolean isStranger) {
+    if (asked.size() >= ASKS_AT_ONCE) {
+      return; // a tick will
+    }
     target.asked = ticks;
-    NeighbourKey neighbour = new NeighbourKey(ifindex, gateway);
-    if (asked.contains(neighbour)) {
+    if (!asked.add(new NeighbourKey(ifindex, gateway))) {
       return;
     }
     try {
@@ -426,7 +445,7 @@ public final class NextHops implements AutoCloseable {
           || !Introduction.to(gateway)) {
         netlink.probeNeighbour(ifindex, gateway);
       }
-      asked.add(neighbour);
+
     } catch (SyscallException e) {
       // The device is down or has no ARP; the next tick looks again.
       LOG.log(System.Logger.Level.DEBUG, "cannot ask for {0}: {1}", gateway, e.getMessage());
@@ -473,18 +492,19 @@ public final class NextHops implements AutoCloseable {
     List<InetAddress> all = listed == null ? List.copyOf(targets.keySet()) : listed;
     listed = all;
     List<InetAddress> moved = new ArrayList<>();
-    int looks = 0;
-    for (int i = 0; i < all.size() && looks < LOOKS_PER_TICK; i++) {
+    int looks = Math.min(all.size(), doubted > 0 ? LOOKS_PER_TICK : AUDITS_PER_TICK);
+    doubted = Math.max(0, doubted - looks);
+    for (int i = 0; i < looks; i++) {
       nextLook = nextLook + 1 < all.size() ? nextLook + 1 : 0;
-      InetAddress address = all.get(nextLook);
-      Target target = targets.get(address);
-      if (target != null && target.isDue(ticks)) {
-        Hop before = target.hop;
-        refresh(address);
-        if (!before.equals(Hop.NONE) && !before.sameWay(target.hop)) {
-          moved.add(address);
-        }
-        looks++;
+      lookIfDue(all.get(nextLook), moved);
+    }
+    if (round.isEmpty()) {
+      round.addAll(behind.keySet());
+    }
+    for (int i = 0; i < GATEWAYS_PER_TICK && !round.isEmpty(); i++) {
+      Set<InetAddress> servers = behind.get(round.remove());
+      if (servers != null) {
+        lookIfDue(servers.iterator().next(), moved);
       }
     }
     if (!moved.isEmpty()) {
@@ -492,7 +512,19 @@ public final class NextHops implements AutoCloseable {
       if (mirror.drain() && !routesDirty) {
         tellMoved(moved);
       }
+      routesDirty |= all.size() > looks; // others may have moved with them
       refresh();
+    }
+  }
+
+  private void lookIfDue(InetAddress address, List<InetAddress> moved) {
+    Target target = targets.get(address);
+    if (target != null && target.isDue(ticks)) {
+      Hop before = target.hop;
+      refresh(address);
+      if (!before.equals(Hop.NONE) && !before.sameWay(target.hop)) {
+        moved.add(address);
+      }
     }
   }
 
@@ -606,6 +638,7 @@ public final class NextHops implements AutoCloseable {
     if (targets.size() <= LOOKS_PER_TICK || someWayMoved()) {
       routesDirty = true;
     } else {
+      doubted = targets.size();
       targets.values().forEach(target -> target.looked = ticks - CONFIRM_TICKS);
     }
   }

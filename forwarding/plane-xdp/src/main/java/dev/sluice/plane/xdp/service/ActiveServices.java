@@ -28,6 +28,21 @@ public final class ActiveServices {
    */
   public void look(
       List<ServiceSnapshot> services, IntToLongFunction dropped, IntToLongFunction movement) {
+    Set<VirtualServer.Key> now = compare(services, dropped, movement);
+    if (seen.size() > services.size()) {
+      seen.entrySet().removeIf(e -> e.getValue().look != looks && now.add(e.getKey()));
+    }
+    active = Set.copyOf(now);
+  }
+
+  /** The same when no service has come or gone, and only these may have been used. */
+  public void lookOnlyAt(
+      List<ServiceSnapshot> services, IntToLongFunction dropped, IntToLongFunction movement) {
+    active = Set.copyOf(compare(services, dropped, movement));
+  }
+
+  private Set<VirtualServer.Key> compare(
+      List<ServiceSnapshot> services, IntToLongFunction dropped, IntToLongFunction movement) {
     looks++;
     Set<VirtualServer.Key> now = new HashSet<>();
     for (ServiceSnapshot service : services) {
@@ -46,10 +61,7 @@ public final class ActiveServices {
       before.sum = sum;
       before.look = looks;
     }
-    if (seen.size() > services.size()) {
-      seen.entrySet().removeIf(e -> e.getValue().look != looks && now.add(e.getKey()));
-    }
-    active = Set.copyOf(now);
+    return now;
   }
 
   /** Services that were used between the last two looks, and those that were added or removed. */

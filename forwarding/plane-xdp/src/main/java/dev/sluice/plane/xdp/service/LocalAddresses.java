@@ -26,6 +26,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * Each different list lies in a row of its own in the table of addresses; a server's record says
  * where. A row stays as long as a server has it, and its place is used again when there is no other
  * left.
+ *
+ * <p>Rows are made under a lock, as a migration's last walk asks for numbers on another thread.
  */
 public final class LocalAddresses {
   /** By their numbers in the programs. */
@@ -60,7 +62,7 @@ public final class LocalAddresses {
   }
 
   /** The number of an address that another plane's connections have; 0: there is no room for it. */
-  int number(InetAddress address) {
+  synchronized int number(InetAddress address) {
     Integer known = numbers.get(address);
     if (known == null) {
       known =
@@ -85,7 +87,7 @@ public final class LocalAddresses {
   }
 
   /** Reads what a server of an adopted plane sees, so that nothing changes for it meanwhile. */
-  FullNat adopt(int real, int family) {
+  synchronized FullNat adopt(int real, int family) {
     long line = line(real);
     int range = sources.get(JAVA_INT, line + Layout.SOURCE_RANGE);
     int first = range & 0xffff;
@@ -112,7 +114,7 @@ public final class LocalAddresses {
    *
    * @throws PlaneException when there is no room for so many
    */
-  void write(int real, List<InetAddress> local) {
+  synchronized void write(int real, List<InetAddress> local) {
     List<InetAddress> before = ofReal.get(real);
     if (Objects.equals(before, local)) {
       return;

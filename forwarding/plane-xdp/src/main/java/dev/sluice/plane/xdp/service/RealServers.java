@@ -6,6 +6,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.Service.Real;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 
 /**
  * Manages the real servers of services: adds and changes them, keeps removed ones while connections
@@ -169,12 +170,13 @@ final class RealServers {
    * @param entriesOfReal entries in the connection tables by the server's number
    * @param now jiffies
    */
-  void forgetIdle(Service service, int[] entriesOfReal, int now, int jiffiesPerSecond) {
+  void forgetIdle(Service service, IntUnaryOperator entriesOfReal, int now, int jiffiesPerSecond) {
     if (service.trash.isEmpty()) {
       return;
     }
     for (Real real : List.copyOf(service.trash.values())) {
-      if (entriesOfReal[real.number] > 0) {
+      // The load is newer than the last sweep, but lacks templates.
+      if (entriesOfReal.applyAsInt(real.number) > 0 || counting.hasEntries(real.number)) {
         real.idleSince = now;
       } else if (now - real.idleSince > TRASH_SECONDS * jiffiesPerSecond) {
         service.trash.remove(real.key);

@@ -59,9 +59,6 @@ public final class Service {
   /** One of its servers gets packets by full NAT, or got them before. */
   public boolean fullNat;
 
-  /** One of its servers is {@link ServiceTable.Lost#ENDED}. */
-  public boolean hasEnded;
-
   /** The desired service that is in force; null: not known, or only in part. */
   ServiceTable.@Nullable Service fulfilled;
 

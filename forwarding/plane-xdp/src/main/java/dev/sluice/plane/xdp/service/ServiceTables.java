@@ -61,6 +61,9 @@ public final class ServiceTables {
   /** The values of {@link #services}; null: they have changed. */
   private @Nullable List<Service> listed;
 
+  /** False: no service or server waits to be forgotten. */
+  private boolean mayHaveRemoved = true;
+
   public ServiceTables(
       PlaneMaps maps,
       NextHops hops,
@@ -123,6 +126,7 @@ public final class ServiceTables {
     int added = 0;
     int changed = 0;
     int removed = 0;
+    mayHaveRemoved = true;
     ipsec.write(services.values(), table);
     Map<VirtualServer.Key, ServiceTable.Service> wanted = new LinkedHashMap<>();
     for (Service service : unsettled(table, wanted)) {
@@ -194,8 +198,7 @@ public final class ServiceTables {
       @Nullable Service service, ServiceTable.Service desired, ServiceTable.Service fits) {
     if (service != null) {
       service.fulfilled = service.whole && fits.equals(desired) ? desired : null;
-      service.hasEnded =
-          service.reals.values().stream().anyMatch(real -> real.lost == ServiceTable.Lost.ENDED);
+
       if (service.key.mark() == 0) {
         index.fullNat(Endpoint.of(service.key), hasFullNat(fits));
       }
@@ -358,6 +361,7 @@ public final class ServiceTables {
       services.put(key, service);
       listed = null;
     }
+    mayHaveRemoved = true;
     boolean hadFullNat = service.fullNat;
     reals.remember(service, server, method, now);
     if (service.fullNat && !hadFullNat && maps.hasFullNat()) {
@@ -444,19 +448,31 @@ public final class ServiceTables {
 
   // --- housekeeping ----------------------------------------------------------------------------
 
+  /** Once a second. */
+  public void tick() {
+    pool.tick();
+  }
+
   /**
    * Forgets removed servers and services that nothing refers to any more.
    *
    * @param entriesOfReal entries in the connection tables by the server's number
+   * @return false: nothing has come or gone since the last call
    */
-  public void tick(int[] entriesOfReal, int now, int jiffiesPerSecond) {
-    pool.tick();
+  public boolean forgetIdle(IntUnaryOperator entriesOfReal, int now, int jiffiesPerSecond) {
+    if (!mayHaveRemoved) {
+      return false;
+    }
+    boolean left = false;
     for (Service service : services()) {
       reals.forgetIdle(service, entriesOfReal, now, jiffiesPerSecond);
+      left |= !service.trash.isEmpty();
       if (service.removed && service.trash.isEmpty()) {
         forget(service);
       }
     }
+    mayHaveRemoved = left;
+    return true;
   }
 
   private void forget(Service service) {

@@ -13,7 +13,9 @@ import dev.sluice.plane.xdp.layout.Layout;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +29,20 @@ final class ClientDestinations {
   private static final int PROTOCOL = 24;
   private static final int ADDRESS = 0;
   private static final int PORT = 16;
+  private static final int MOST_TARGETS = 8;
 
   private final BpfMap map;
 
-  /** Read once for all pages of a round. */
+  private final MemorySegment soughtKey = Arena.ofAuto().allocate(Layout.NAT_CLIENT_BYTES, 8);
+  private final MemorySegment soughtValue =
+      Arena.ofAuto().allocate(Layout.VIRTUAL_ENDPOINT_BYTES, 8);
+
+  /** The part of a key that a connection's entry does not have. Most services use very few. */
+  private record Target(int protocol, short serverPort) {}
+
+  private final Set<Target> usual = new HashSet<>();
+
+  /** Read once for all pages of a round, if a client has none of the usual targets. */
   private @Nullable Map<Client, Destination> known;
 
   private record Client(long high, long low, int port, int real) {}
@@ -48,6 +60,10 @@ final class ClientDestinations {
   @Nullable Destination of(long high, long low, boolean ipv6, int port, int real) {
     Map<Client, Destination> all = known;
     if (all == null) {
+      Destination guessed = lookUp(high, low, ipv6, port, real);
+      if (guessed != null) {
+        return guessed;
+      }
       all = read();
       known = all;
     }
@@ -55,7 +71,27 @@ final class ClientDestinations {
     return found == null || ipv6 != found.address() instanceof java.net.Inet6Address ? null : found;
   }
 
+  private @Nullable Destination lookUp(long high, long low, boolean ipv6, int port, int real) {
+    soughtKey.set(
+        JAVA_LONG_UNALIGNED, CLIENT, Long.reverseBytes(ipv6 ? high : low << Integer.SIZE));
+    soughtKey.set(JAVA_LONG_UNALIGNED, CLIENT + Long.BYTES, ipv6 ? Long.reverseBytes(low) : 0);
+    soughtKey.set(JAVA_INT_UNALIGNED, Layout.NAT_CLIENT_REAL, real);
+    soughtKey.set(JAVA_SHORT_UNALIGNED, CLIENT_PORT, Short.reverseBytes((short) port));
+    for (Target target : usual) {
+      soughtKey.set(JAVA_SHORT_UNALIGNED, SERVER_PORT, target.serverPort());
+      soughtKey.set(JAVA_INT_UNALIGNED, PROTOCOL, target.protocol());
+      if (map.lookup(soughtKey, soughtValue)) {
+        return new Destination(
+            Protocol.of(target.protocol()),
+            AddressBytes.read(soughtValue, ADDRESS, ipv6 ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4),
+            port(soughtValue, PORT));
+      }
+    }
+    return null;
+  }
+
   private Map<Client, Destination> read() {
+    usual.clear();
     BpfMap.MapInfo info = map.info();
     Map<Client, Destination> all = new HashMap<>();
     try (Arena arena = Arena.ofConfined()) {
@@ -66,6 +102,12 @@ final class ClientDestinations {
       for (int i = 0; i < count; i++) {
         long key = (long) i * Layout.NAT_CLIENT_BYTES;
         long value = (long) i * Layout.VIRTUAL_ENDPOINT_BYTES;
+        if (usual.size() < MOST_TARGETS) {
+          usual.add(
+              new Target(
+                  keys.get(JAVA_INT_UNALIGNED, key + PROTOCOL),
+                  keys.get(JAVA_SHORT_UNALIGNED, key + SERVER_PORT)));
+        }
         // An IPv4 address fills the first four bytes, and a client is of its destination's family.
         boolean ipv4 =
             keys.get(JAVA_LONG_UNALIGNED, key + CLIENT + Long.BYTES) == 0

@@ -1,72 +1,121 @@
 package dev.sluice.plane.xdp.transfer;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
-import java.lang.foreign.Arena;
+import dev.sluice.plane.xdp.maps.ChangeFlags;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
+import java.util.BitSet;
 
 /**
- * Finds the entries of the main connection table that other directors have to know. Each way has a
- * mark in a second table: what was reported last, and at which look. So packets pay nothing for it.
+ * Finds the entries of the main connection table that other directors have to know, among the ways
+ * that the programs have flagged. Each way has a mark in a second table: what was reported last,
+ * and at which look.
  *
- * <p>An entry is reported when it is new, when its server or its state is another one, and when an
- * eighth of its timeout has gone by with packets, so that it does not expire elsewhere before it
- * does here. A new one may be withheld: its mark has no look then.
+ * <p>An entry is reported when it is new, when its server or its state is another one, and when it
+ * has had packets since a report that is an eighth of its timeout old, so that it does not expire
+ * elsewhere before it does here. The programs flag only the first packet after a silence, so an
+ * entry is revisited until it is silent again. A new one may be withheld: its mark has no look
+ * then.
  */
 final class ConnectionChanges {
   /** In a mark's look: the entry is another director's, who reports it. */
   private static final int TAKEN = 1 << 31;
 
   /**
-   * The state in a mark's lower half; the rest of that half is a hash of the connection and its
-   * server.
+   * In a mark's lower half: the state and the generation, which changes with the server. The rest
+   * of that half is a hash of the key.
    */
-  private static final int STATE_BITS = 0x1f;
+  private static final int VERSION_BITS = -1 >>> Layout.STATE_SHIFT;
+
+  private static final int QUIET_SECONDS = 8;
+
+  /** Well within the time for which {@link #times} remembers a look. */
+  private static final int LONGEST_REFRESH_SECONDS = 600;
+
+  /**
+   * The part of its timeout, or of a crowded table's turnover, after which an entry is reported
+   * again.
+   */
+  private static final int REFRESHES = 8;
 
   private static final int TIMES = 1 << 16;
-  private static final int RECENT = 1 << 17;
+  private static final int RECENT = 1 << 18;
   private static final int LOOKS = 1 << 8;
-  private static final int AT_ONCE = 1 << 12;
+  private static final int AT_ONCE = 1 << 10;
 
   private final MemorySegment table;
   private final MemorySegment config;
-  private final TakenEntries taken = new TakenEntries();
+  private final ChangeFlags flags;
+  private final Rules rules;
+  private final int second;
+  private final int capacity;
+  private final Revisits revisits;
+  private final BitSet withheld = new BitSet();
 
   /**
    * A mark for each way: the look in the upper half, the reported entry in the lower one. 0: none.
    */
-  private MemorySegment marks = MemorySegment.NULL;
+  private final SparseLongs marks;
 
+  private int marked;
   private int look;
+  private int now;
+
+  /** Whether each change is in a mark or in a flag: not at first, nor after a look that failed. */
+  private boolean complete;
+
+  /** How many new entries were reported; it wraps around. */
+  private int opened;
+
+  /**
+   * Whether the table may evict soon. The peers' do, too, and must not take a busy entry for an
+   * idle one.
+   */
+  private boolean crowded;
 
   /** The sets in use when {@link #mayHaveMoved} was asked last. */
   private long askedWith = -1;
 
-  /** When the last looks were, in jiffies. */
-  private final int[] times = new int[TIMES];
+  private boolean moving;
+
+  /** Of the last looks: {@link #opened} in the upper half, the jiffies in the lower one. */
+  private final SparseLongs times = new SparseLongs(TIMES);
 
   /** The ways that changed last, and where those of each look begin. */
-  private final int[] recent = new int[RECENT];
+  private final SparseLongs recent = new SparseLongs(RECENT);
 
   private final long[] begins = new long[LOOKS];
   private long changes;
 
-  /** Copies of the ways that are looked at: key, meta and time. */
-  private final long[] entries = new long[2 * AT_ONCE];
+  private final boolean[] reported = new boolean[Layout.STATE_MASK + 1];
+  private final boolean[] over = new boolean[Layout.STATE_MASK + 1];
 
-  private final long[] marked = new long[AT_ONCE];
+  /** What follows from the services. */
+  interface Rules {
+    /** How long an entry lives after its last packet, in jiffies. */
+    int timeout(long key, int state);
 
-  private final boolean[] reported = new boolean[STATE_BITS + 1];
-  private final boolean[] over = new boolean[STATE_BITS + 1];
+    /** Whether other directors can do without an entry. */
+    boolean isNeedless(long way, long key, int meta);
 
-  ConnectionChanges(MemorySegment table, MemorySegment config) {
-    this.table = table;
-    this.config = config;
+    /** Whether another director serves the entry's service. */
+    boolean isElsewhere(long key);
+  }
+
+  ConnectionChanges(PlaneMaps maps, int jiffiesPerSecond, Rules rules) {
+    this.table = maps.connections;
+    this.config = maps.config;
+    this.flags = maps.changes;
+    this.rules = rules;
+    second = jiffiesPerSecond;
+    capacity = (int) (table.byteSize() / Layout.CONN_BYTES);
+    marks = new SparseLongs(capacity);
+    revisits = new Revisits(QUIET_SECONDS * second);
+    flags.stop();
     for (ConnectionState state : ConnectionState.values()) {
       reported[state.number()] = isReported(state);
       over[state.number()] = isOver(state);
@@ -90,20 +139,30 @@ final class ConnectionChanges {
   }
 
   /** The lower half of a mark for an entry with this key and meta. */
-  private int said(long key, int meta) {
-    long mixed = (key + (meta & Layout.REAL_MASK) * 0xd6e8feb86659fd93L) * 0x9e3779b97f4a7c15L;
-    int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
-    return ((int) (mixed >>> 32) & ~STATE_BITS) | state;
+  private static int said(long key, int meta) {
+    long mixed = (key ^ key >>> 29) * 0x9e3779b97f4a7c15L;
+    return ((int) (mixed >>> 32) & ~VERSION_BITS) | meta >>> Layout.STATE_SHIFT;
   }
 
-  /** An entry is on its way in from another director, who reports it. */
-  void take(long key, int real, ConnectionState state) {
-    taken.add(said(key, real | state.number() << Layout.STATE_SHIFT));
+  /** Whether peers get entries in this state. */
+  boolean reports(ConnectionState state) {
+    return reported[state.number()];
   }
 
   /** Has the next look report the entry as a new one. */
   void again(long way) {
-    marks.set(JAVA_LONG, way * Long.BYTES, 0);
+    marks.set((int) way, 0);
+    flags.note(way);
+  }
+
+  /** Has the next look scan the table, as entries that were ignored matter now. */
+  void rescan() {
+    complete = false;
+  }
+
+  /** Whether the next look can wait for a second. */
+  boolean isQuiet() {
+    return complete && flags.isEmpty() && !revisits.isDueWithin(second);
   }
 
   /**
@@ -113,7 +172,8 @@ final class ConnectionChanges {
   boolean mayHaveMoved() {
     long before = askedWith;
     askedWith = SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE);
-    return askedWith != before || askedWith >>> Integer.SIZE != 0;
+    moving = !complete || askedWith != before || askedWith >>> Integer.SIZE != 0;
+    return moving;
   }
 
   /** The number of ways in which entries may lie. */
@@ -125,108 +185,133 @@ final class ConnectionChanges {
         : table.byteSize() / Layout.CONN_BYTES;
   }
 
-  private void makeRoom(long ways) {
-    if (marks.byteSize() < ways * Long.BYTES) {
-      MemorySegment larger = Arena.ofAuto().allocate(ways * Long.BYTES, Long.BYTES);
-      larger.copyFrom(marks);
-      marks = larger;
-    }
-  }
-
   /**
-   * Looks through the table.
+   * Finds what has changed.
    *
-   * @param now jiffies
-   * @param timeouts how long entries live
-   * @param anew whether {@code needless} may have another answer for an entry than before
+   * @param anew whether {@link Rules#isNeedless} may have another answer for an entry than before
    * @return the number of this look
    */
-  int look(int now, Timeouts timeouts, Needless needless, boolean anew) {
+  int look(int jiffies, boolean anew) {
+    int elapsed = jiffies - now;
+    int openedBefore = opened;
+    boolean scans = !complete;
+    complete = false;
+    now = jiffies;
     look++;
-    times[look & TIMES - 1] = now;
+    times.set(look & TIMES - 1, pair(opened, now));
     begins[look & LOOKS - 1] = changes;
-    taken.turn();
-    long ways = ways();
-    makeRoom(ways);
-    for (long way = 0; way < ways; way += AT_ONCE) {
-      look(way, (int) Math.min(AT_ONCE, ways - way), timeouts, needless, anew);
+    crowded =
+        SharedMemory.getLong(config, Layout.CONFIG_SPILLED) != 0
+            && (int) SharedMemory.getLong(config, Layout.CONFIG_SETS_IN_USE) + 1
+                == capacity / Layout.WAYS;
+    if (scans) {
+      flags.start(QUIET_SECONDS * second);
+      scan();
+    } else {
+      flags.drain(this::visit);
     }
+    for (int way = anew ? withheld.nextSetBit(0) : -1;
+        way >= 0;
+        way = withheld.nextSetBit(way + 1)) {
+      withheld.clear(way);
+      visit(way, false, false);
+    }
+    double turnover = crowded ? (double) (opened - openedBefore) / capacity : 0;
+    times.set(look & TIMES - 1, pair(opened, now));
+    revisits.advance(elapsed, turnover * REFRESHES, way -> visit(way, false, false));
+    complete = true;
     return look;
   }
 
   /** Copies, then compares: shared memory costs a check for each word that is read. */
-  private void look(long from, int count, Timeouts timeouts, Needless needless, boolean anew) {
-    MemorySegment.copy(table, JAVA_LONG, from * Layout.CONN_BYTES, entries, 0, 2 * count);
-    MemorySegment.copy(marks, JAVA_LONG, from * Long.BYTES, marked, 0, count);
-    for (int i = 0; i < count; i++) {
-      long key = entries[2 * i];
-      long mark = marked[i];
-      if (key <= 0) {
-        if (key == 0 && mark != 0) {
-          marks.set(JAVA_LONG, (from + i) * Long.BYTES, 0);
+  private void scan() {
+    long[] entries = new long[2 * AT_ONCE];
+    for (int from = 0, ways = (int) ways(); from < ways; from += AT_ONCE) {
+      int count = Math.min(AT_ONCE, ways - from);
+      MemorySegment.copy(table, JAVA_LONG, (long) from * Layout.CONN_BYTES, entries, 0, 2 * count);
+      for (int i = 0; i < count; i++) {
+        if (entries[2 * i] > 0) {
+          visit(from + i, true, false);
         }
-        continue;
-      }
-      int meta = (int) entries[2 * i + 1];
-      int says = said(key, meta);
-      int last = (int) (mark >>> Integer.SIZE) & ~TAKEN;
-      if ((int) mark != says || mark == 0 || (last == 0 && anew)) {
-        change(from + i, mark, key, meta, needless);
-        continue;
-      }
-      if (last == 0) {
-        continue;
-      }
-      int since = (int) (entries[2 * i + 1] >>> Integer.SIZE) - time(last);
-      // The time of an old report is not known, so a packet since then is enough.
-      if (since > 0 && (look - last >= TIMES || since > timeouts.of(key, meta) / 8)) {
-        report(from + i, says);
       }
     }
   }
 
-  /** How long an entry lives after its last packet, in jiffies. */
-  interface Timeouts {
-    int of(long key, int meta);
-  }
-
-  /** Whether other directors can do without an entry. */
-  interface Needless {
-    boolean is(long way, long key, int meta);
-  }
-
-  private void change(long way, long mark, long key, int meta, Needless needless) {
-    int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
-    if (!reported[state]) {
+  private void visit(int way, boolean changed, boolean copied) {
+    long at = (long) way * Layout.CONN_BYTES;
+    long mark = marks.get(way);
+    long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
+    if (key <= 0 || rules.isElsewhere(key)) {
       return;
     }
+    long metaAndSeen = SharedMemory.getLong(table, at + Layout.CONN_META);
+    int meta = (int) metaAndSeen;
+    int seen = (int) (metaAndSeen >>> Integer.SIZE);
+    int state = meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK;
     int says = said(key, meta);
-    boolean isTaken = taken.contains(says);
+    boolean same = (int) mark == says;
+    // An entry that a revisit finds changed has a flag, which says whose it is.
+    if (!reported[state] || !(same || changed || copied)) {
+      return;
+    }
+    int last = (int) (mark >>> Integer.SIZE) & ~TAKEN;
     // Others may have the entry that was here: the same client's, perhaps, with another server.
-    boolean told = mark >>> Integer.SIZE != 0;
-    boolean known = told && ((int) mark & ~STATE_BITS) == (says & ~STATE_BITS);
-    if (!told && !isTaken && needless.is(way, key, meta)) {
-      marks.set(JAVA_LONG, way * Long.BYTES, mark(0, says));
-    } else if (isTaken || (over[state] && !known)) {
-      marks.set(JAVA_LONG, way * Long.BYTES, mark(look | TAKEN, says));
+    boolean known = copied || (last != 0 && (((int) mark ^ says) & ~VERSION_BITS) == 0);
+    if (!known && rules.isNeedless(way, key, meta)) {
+      mark(way, 0, says);
+      withheld.set(way);
+      return;
+    }
+    int timeout = rules.timeout(key, state);
+    boolean unreported = false;
+    // A template that was prolonged may have a time before its last report.
+    boolean prolonged = changed && ConnectionState.of(state).template();
+    if ((copied && !changed) || (over[state] && !known && !moving)) {
+      mark(way, look | TAKEN, says);
+    } else if (same && last != 0 && !prolonged) {
+      unreported = !refresh(way, says, last, seen, timeout);
     } else {
+      opened += known ? 0 : 1;
       report(way, says);
+    }
+    if (!over[state] && (unreported || now - seen <= (QUIET_SECONDS + 1) * second)) {
+      revisits.add(way, timeout / 4);
     }
   }
 
-  private void report(long way, int says) {
-    marks.set(JAVA_LONG, way * Long.BYTES, mark(look, says));
-    recent[(int) changes & RECENT - 1] = (int) way;
+  /**
+   * Reports an entry again if that is due. Returns whether the peers know of its last packet,
+   * within a second.
+   */
+  private boolean refresh(int way, int says, int last, int seen, int timeout) {
+    // For a look of long ago, a later one has to do.
+    long then = times.get(Math.max(last, look - TIMES + 1) & TIMES - 1);
+    int patience = Math.min(timeout / REFRESHES, LONGEST_REFRESH_SECONDS * second);
+    int newer = seen - (int) then;
+    boolean turnedOver = crowded && opened - (int) (then >>> Integer.SIZE) > capacity / REFRESHES;
+    if (newer <= (turnedOver ? 0 : Math.min(second, patience))) {
+      return true;
+    }
+    boolean due = turnedOver || now - (int) then > patience;
+    if (due) {
+      report(way, says);
+    }
+    return due;
+  }
+
+  private void report(int way, int says) {
+    mark(way, look, says);
+    recent.set((int) changes & RECENT - 1, way);
     changes++;
   }
 
-  private static long mark(int look, int says) {
-    return (long) look << 32 | Integer.toUnsignedLong(says);
+  private void mark(int way, int at, int says) {
+    marks.set(way, pair(at, says));
+    marked = Math.max(marked, way + 1);
   }
 
-  /** The time of a look; for one long ago a later moment. */
-  private int time(int of) {
-    return times[Math.max(of, look - TIMES + 1) & TIMES - 1];
+  private static long pair(int upper, int lower) {
+    return (long) upper << Integer.SIZE | Integer.toUnsignedLong(lower);
   }
 
   /** The place in the list of the first change after this look; -1: it is no longer listed. */
@@ -248,75 +333,17 @@ final class ConnectionChanges {
 
   /** The way at a place of the list; -1: it is no longer there. */
   int way(long place) {
-    return changes - place > RECENT ? -1 : recent[(int) place & RECENT - 1];
+    return changes - place > RECENT ? -1 : (int) recent.get((int) place & RECENT - 1);
   }
 
   /** How many ways have marks. */
   long marked() {
-    return marks.byteSize() / Long.BYTES;
+    return marked;
   }
 
   /** Whether the entry was reported after this look; for look 0, whether it was ever reported. */
   boolean changedAfter(long way, int after) {
-    int at = marks.get(JAVA_INT, way * Long.BYTES + Integer.BYTES);
+    int at = (int) (marks.get((int) way) >>> Integer.SIZE);
     return after == 0 ? at != 0 : at > after;
-  }
-
-  /**
-   * The entries that other directors sent lately: a hash set of {@link #said}, for this look and
-   * the next one.
-   */
-  private static final class TakenEntries {
-    private static final int LEAST = 1 << 10;
-    private int[] newer = new int[LEAST];
-    private int[] older = new int[LEAST];
-    private int count;
-
-    synchronized void turn() {
-      older = newer;
-      newer = new int[Math.max(LEAST, Integer.highestOneBit(4 * count + 1))];
-      count = 0;
-    }
-
-    synchronized void add(int says) {
-      if (2 * ++count > newer.length) {
-        int[] before = newer;
-        newer = new int[2 * before.length];
-        Arrays.stream(before).filter(s -> s != 0).forEach(s -> put(newer, s));
-      }
-      put(newer, says);
-    }
-
-    private static void put(int[] set, int says) {
-      int at = place(set, says);
-      while (set[at] != 0 && set[at] != says) {
-        at = at + 1 & set.length - 1;
-      }
-      set[at] = says;
-    }
-
-    /**
-     * Clients in a row would fall into a few places by one multiplication, as it made their hash.
-     */
-    private static int place(int[] set, int says) {
-      int mixed = (says ^ says >>> 16) * 0x85ebca6b;
-      mixed = (mixed ^ mixed >>> 13) * 0xc2b2ae35;
-      return (mixed ^ mixed >>> 16) & set.length - 1;
-    }
-
-    synchronized boolean contains(int says) {
-      return contains(newer, says) || contains(older, says);
-    }
-
-    private static boolean contains(int[] set, int says) {
-      int at = place(set, says);
-      while (set[at] != 0) {
-        if (set[at] == says) {
-          return true;
-        }
-        at = at + 1 & set.length - 1;
-      }
-      return false;
-    }
   }
 }

@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.service.ServiceTables;
@@ -86,18 +87,31 @@ final class ConnectionWriter {
     }
 
     void flush() {
-      if (count > 0) {
-        MemorySegment full = packet.asSlice(0, (long) count * entryBytes);
-        if (this == withPorts) {
-          var _ = maps.program(program).testRun(full, full, MemorySegment.NULL, 1);
-          readOutcomes();
-        } else {
-          homeless +=
-              maps.program(program)
-                  .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
-                  .returned();
-        }
-        count = 0;
+      if (count == 0) {
+        return;
+      }
+      int homelessBefore = homeless;
+      int clashesBefore = clashes.size();
+      run();
+      // In a table that was never full, the cause may be a lock that another processor held.
+      if (homeless > homelessBefore && maps.config.get(JAVA_INT, Layout.CONFIG_FULL_AT) == 0) {
+        homeless = homelessBefore;
+        clashes.subList(clashesBefore, clashes.size()).clear();
+        run();
+      }
+      count = 0;
+    }
+
+    private void run() {
+      MemorySegment full = packet.asSlice(0, (long) count * entryBytes);
+      if (this == withPorts) {
+        var _ = maps.program(program).testRun(full, full, MemorySegment.NULL, 1);
+        readOutcomes();
+      } else {
+        homeless +=
+            maps.program(program)
+                .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
+                .returned();
       }
     }
 

@@ -26,6 +26,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * them ({@code stages/migrate.h}).
  *
  * <pre>
- *   expected -> entered   with the first table: all connections, while the old programs forward
+ *   expected -> copied    all connections, while the old programs forward; on any thread
+ *   copied   -> entered   with the first table: the new plane is pinned
  *   entered  -> done      the new programs are attached: connections that began meanwhile
  * </pre>
  *
@@ -73,6 +77,11 @@ public final class Migration {
   /** When the last walk began. */
   private int walked;
 
+  /** Whether {@link #complete} has something to do. */
+  private boolean entered;
+
+  private boolean prepared;
+
   /** A server's place in our tables. */
   private record Place(int service, int real) {}
 
@@ -88,6 +97,47 @@ public final class Migration {
     expected = maps.replaces();
   }
 
+  /** Opens the old plane, and finds its servers in the tables; on the thread that changes them. */
+  public void prepare(ServiceTables tables) {
+    BpfFs pins = fs;
+    if (!expected || pins == null) {
+      return;
+    }
+    prepared = true;
+    PlaneMaps.pins(pins, directory).stream()
+        .filter(pin -> !Programs.isPin(pin))
+        .forEach(pin -> pins.get(pin).ifPresent(fd -> held.add(BpfMap.adopt(fd))));
+    oldPlane = OldPlane.open(pins, directory).orElse(null);
+    withOldPlane(from -> settle(from, tables));
+  }
+
+  /**
+   * After {@link #prepare}: copies the connections.
+   *
+   * @param stopSweeps keeps the old plane from moving entries behind the last walks
+   */
+  public void copy(ServiceTables tables, Runnable stopSweeps) {
+    withOldPlane(from -> {
+      if (maps.hasFullNat()) {
+        // The last walk runs beside the plane's owner, and so must not load it.
+        maps.programs().need(Set.of(Programs.Part.MIGRATION_PORTS));
+      }
+      TableResizer.begin(maps, from.entries());
+      tell(walk(from, tables, null));
+      from.notes(maps).enter(reals(), services);
+      stopSweeps.run();
+      // Hardly anything is new now, so the next walk will be short, too.
+      var _ = walk(from, tables, walked);
+    });
+  }
+
+  private void withOldPlane(Consumer<OldPlane> work) {
+    OldPlane from = oldPlane;
+    if (from != null) {
+      safely(() -> work.accept(from));
+    }
+  }
+
   /**
    * Before the new programs are on the devices.
    *
@@ -99,46 +149,64 @@ public final class Migration {
     if (!expected || pins == null) {
       return;
     }
-    expected = false;
-    PlaneMaps.pins(pins, directory).stream()
-        .filter(pin -> !Programs.isPin(pin))
-        .forEach(pin -> pins.get(pin).ifPresent(fd -> held.add(BpfMap.adopt(fd))));
-    OldPlane found = OldPlane.open(pins, directory).orElse(null);
-    if (found != null) {
-      oldPlane = found;
-      safely(() -> {
-        settle(found, tables);
-        TableResizer.begin(maps, found.entries());
-        tell(walk(found, tables, null));
-        // Hardly anything is new now, so the next walk will be short, too.
-        var _ = walk(found, tables, walked);
-        continuePorts(found, tables);
-        totals = found.totals(maps).orElse(null);
-        enterOthers(found);
-      });
+    if (prepared) {
+      withOldPlane(from -> settle(from, tables)); // servers may have come since
+    } else {
+      prepare(tables);
+      copy(tables, () -> {});
     }
+    expected = false;
+    entered = true;
+    withOldPlane(from -> {
+      continuePorts(from, tables);
+      totals = from.totals(maps).orElse(null);
+      enterTotals(from);
+    });
     maps.pinInPlace(pins, directory);
-    if (found != null) {
+    withOldPlane(from -> {
       await();
-      found.await();
+      from.await();
+    });
+  }
+
+  /** When they are there: has the executor copy the last connections, and close the old plane. */
+  public void complete(ServiceTables tables, Executor executor) {
+    if (!entered) {
+      return;
+    }
+    entered = false;
+    try {
+      withOldPlane(this::enterTotals);
+    } finally {
+      executor.execute(() -> finish(tables));
     }
   }
 
-  /** When they are there: the old plane is no longer needed. */
-  public void complete(ServiceTables tables) {
-    OldPlane found = oldPlane;
-    if (found != null) {
-      oldPlane = null;
-      safely(() -> {
-        var _ = walk(found, tables, walked);
-        enterOthers(found);
+  private void finish(ServiceTables tables) {
+    try {
+      withOldPlane(from -> {
+        int lost = walk(from, tables, walked).entries.homeless();
+        from.notes(maps).enter(reals(), services);
+        if (lost > 0) {
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "{0} recent connections of the previous plane did not fit into the new one",
+              lost);
+        }
       });
+    } finally {
       SharedMemory.changeBits(maps.config, Layout.CONFIG_KNOBS, Layout.KNOB_MIGRATING, 0);
-      found.close();
-      places = Map.of();
-      services = Map.of();
-      totals = null;
+      close();
     }
+  }
+
+  /** Lets go of the old plane. */
+  public void close() {
+    withOldPlane(OldPlane::close);
+    oldPlane = null;
+    places = Map.of();
+    services = Map.of();
+    totals = null;
     held.forEach(BpfMap::close);
     held.clear();
   }
@@ -216,15 +284,18 @@ public final class Migration {
     }
   }
 
-  /** Copies totals and look-ups, apart from the connections. */
-  private void enterOthers(OldPlane from) {
+  /** New numbers of servers by old ones. */
+  private Map<Integer, Integer> reals() {
     Map<Integer, Integer> reals = new HashMap<>();
     places.forEach((number, place) -> reals.put(number, place.real));
-    from.notes(maps).enter(reals, services);
+    return reals;
+  }
+
+  private void enterTotals(OldPlane from) {
     MigratedTotals counted = totals;
     if (counted != null) {
       from.collectDrops();
-      counted.enter(reals, services);
+      counted.enter(reals(), services);
     }
   }
 
@@ -271,11 +342,11 @@ public final class Migration {
       call = arena.allocate(Layout.CALL_BYTES, 8);
     }
 
-    void add(Connection c) {
+    boolean add(Connection c) {
       Place place = places.get(c.real());
       if (place == null) {
         orphans++;
-        return;
+        return false;
       }
       if (c.call() != 0) {
         enterCall(c.call(), place.service);
@@ -291,6 +362,7 @@ public final class Migration {
           c.halfOpen() ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.ESTABLISHED,
           c.local());
       entered++;
+      return true;
     }
 
     /** For those who list templates: the same key, of the service's number here. */

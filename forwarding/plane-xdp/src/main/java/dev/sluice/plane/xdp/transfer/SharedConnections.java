@@ -25,10 +25,10 @@ import dev.sluice.plane.xdp.service.Service;
 import dev.sluice.plane.xdp.service.ServiceTables;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.BitSet;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -52,7 +52,10 @@ public final class SharedConnections implements ConnectionStore {
   /** A client repeats its SYN after a second, and then after two. */
   private static final int HALF_OPEN_SECONDS = 4;
 
-  /** In the place where a page begins: it is one of the list of changes. */
+  /**
+   * In the place where a page begins: it is one of the list of changes. The lower half has that
+   * place, modulo 2^32, and the upper one how many the round has left.
+   */
   private static final long LISTED = 1L << 62;
 
   private final PlaneMaps maps;
@@ -87,7 +90,13 @@ public final class SharedConnections implements ConnectionStore {
   private Set<VirtualServer.Key> withheld = Set.of();
 
   private long lastLook;
-  private boolean closed;
+  private volatile boolean closed;
+
+  /** The services that the last look has ignored, and their numbers by these names. */
+  private Set<VirtualServer.Key> elsewhere = Set.of();
+
+  private final BitSet elsewhereNumbers = new BitSet();
+  private TableReader.@Nullable Names elsewhereOf;
 
   /**
    * @param clock jiffies
@@ -110,7 +119,7 @@ public final class SharedConnections implements ConnectionStore {
     this.clock = clock;
     this.timeouts = timeouts;
     this.jiffiesPerSecond = jiffiesPerSecond;
-    marks = new ConnectionChanges(maps.connections, maps.config);
+    marks = new ConnectionChanges(maps, jiffiesPerSecond, new ServiceRules());
     calls = new SipCalls(maps.map("calls"));
     destinations = new ClientDestinations(maps.map("askers"));
     ports = new LocalPorts(maps);
@@ -157,20 +166,18 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   @Override
-  public synchronized long look(Set<VirtualServer.Key> wanted) {
+  public long look(Set<VirtualServer.Key> byTable) {
+    return look(byTable, Set.of());
+  }
+
+  @Override
+  public synchronized long look(Set<VirtualServer.Key> wanted, Set<VirtualServer.Key> ignored) {
     if (!closed) {
+      ignore(ignored);
       Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
       boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
       withheld = byTable;
-      TableReader.Names names = readings.names();
-      int[] byState = timeouts.get();
-      lastLook =
-          marks.look(
-              clock.getAsInt(),
-              (key, meta) ->
-                  table.timeout(key, meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK, byState),
-              (way, key, meta) -> !byTable.isEmpty() && isByTable(names, way, key, meta),
-              anew);
+      lastLook = marks.look(clock.getAsInt(), anew);
       removals.look(
           lastLook,
           maps.realLimit(),
@@ -183,11 +190,53 @@ public final class SharedConnections implements ConnectionStore {
     return lastLook;
   }
 
-  private boolean isByTable(TableReader.Names names, long way, long key, int meta) {
-    VirtualServer.Key service = names.service((int) (key >>> Layout.SERVICE_SHIFT));
-    return service != null
-        && withheld.contains(service)
-        && MaglevChoice.of(maps, way, key, service.ipv6()) == (meta & Layout.REAL_MASK);
+  private void ignore(Set<VirtualServer.Key> services) {
+    if (!services.equals(elsewhere)) {
+      if (!services.containsAll(elsewhere)) {
+        marks.rescan();
+      }
+      elsewhereOf = null;
+    }
+    elsewhere = services;
+  }
+
+  @Override
+  public synchronized boolean isQuiet() {
+    return !closed && !otherTables.get() && marks.isQuiet();
+  }
+
+  private final class ServiceRules implements ConnectionChanges.Rules {
+    @Override
+    public int timeout(long key, int state) {
+      return table.timeout(key, state, timeouts.get());
+    }
+
+    @Override
+    public boolean isNeedless(long way, long key, int meta) {
+      if (withheld.isEmpty()) {
+        return false;
+      }
+      VirtualServer.Key service = readings.names().service((int) (key >>> Layout.SERVICE_SHIFT));
+      return service != null
+          && withheld.contains(service)
+          && MaglevChoice.of(maps, way, key, service.ipv6()) == (meta & Layout.REAL_MASK);
+    }
+
+    @Override
+    public boolean isElsewhere(long key) {
+      if (elsewhere.isEmpty()) {
+        return false;
+      }
+      TableReader.Names names = readings.names();
+      if (elsewhereOf != names) {
+        elsewhereOf = names;
+        for (int i = 0; i < maps.serviceLimit(); i++) {
+          VirtualServer.Key service = names.service(i);
+          elsewhereNumbers.set(i, service != null && elsewhere.contains(service));
+        }
+      }
+      return elsewhereNumbers.get((int) (key >>> Layout.SERVICE_SHIFT));
+    }
   }
 
   /** The tables go. From now on nothing changes. */
@@ -211,20 +260,25 @@ public final class SharedConnections implements ConnectionStore {
 
   private long begin(int after) {
     long listed = marks.listed(after);
-    return listed < 0 ? 0 : listed | LISTED;
+    return listed < 0 ? 0 : cursor(listed, marks.changes());
   }
 
-  /** Goes through the list of changes. */
+  private static long cursor(long place, long end) {
+    return LISTED | (end - place) << Integer.SIZE | Integer.toUnsignedLong((int) place);
+  }
+
+  /** Goes through the list of changes, but not those of later looks: the next round has them. */
   private long listed(PageBuilder page, long from) {
-    long place = from;
-    for (; place < marks.changes() && page.found.size() < PAGE; place++) {
+    long place = marks.changes() - Integer.toUnsignedLong((int) (marks.changes() - from));
+    long end = place + (from >>> Integer.SIZE);
+    for (; place < end && page.found.size() < PAGE; place++) {
       int way = marks.way(place);
       if (way < 0) {
         return walk(page, 0); // it was overwritten meanwhile
       }
       page.add(way);
     }
-    return place < marks.changes() ? place | LISTED : -1;
+    return place < end ? cursor(place, end) : -1;
   }
 
   /** Goes through the table. */
@@ -332,7 +386,7 @@ public final class SharedConnections implements ConnectionStore {
       ConnectionState state = ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
       int real = meta & Layout.REAL_MASK;
       Server server = server(names, (int) (key >>> Layout.SERVICE_SHIFT), real);
-      if (server == null) {
+      if (server == null || !marks.reports(state)) {
         return;
       }
       SharedConnection made = connection(at, key, server, real, state, idle(now - seen));
@@ -391,15 +445,18 @@ public final class SharedConnections implements ConnectionStore {
 
   @Override
   public Entered enter(List<SharedConnection> connections) {
-    if (isClosed()) {
+    if (closed) {
       return new Entered(0, 0, connections.size());
     }
     int now = clock.getAsInt();
     int unknown = 0;
     int crowded = 0;
-    Map<Server, Place> places = new HashMap<>();
+    // A link names a server by the same object again and again.
+    IdentityHashMap<Server, Place> places = new IdentityHashMap<>();
     try (Arena arena = Arena.ofConfined()) {
       ConnectionWriter writer = new ConnectionWriter(maps, tables, arena);
+      // A flood leaves no room for handshakes, which clients repeat: they do not count as lost.
+      ConnectionWriter handshakes = new ConnectionWriter(maps, tables, arena);
       for (SharedConnection c : connections) {
         Place place = places.computeIfAbsent(c.server(), server -> place(server, now));
         if (place.equals(Place.NONE)) {
@@ -407,18 +464,21 @@ public final class SharedConnections implements ConnectionStore {
         } else if (place.equals(Place.FULL)) {
           crowded++;
         } else {
-          enter(c, place, writer, now);
+          enter(c, place, isHalfOpen(c) ? handshakes : writer, now);
         }
       }
       writer.flush();
+      handshakes.flush();
+      List<ConnectionWriter.Clash> clashed = new ArrayList<>(writer.clashes());
+      clashed.addAll(handshakes.clashes());
       int homeless = crowded + writer.homeless();
-      int taken = connections.size() - unknown - homeless - writer.clashes().size();
-      return new Entered(taken, unknown, homeless, clashes.countNew(writer.clashes()));
+      int taken = connections.size() - unknown - homeless - clashed.size();
+      return new Entered(taken, unknown, homeless, clashes.countNew(clashed));
     }
   }
 
-  private synchronized boolean isClosed() {
-    return closed;
+  private static boolean isHalfOpen(SharedConnection c) {
+    return c.state().begins() && !c.state().refused();
   }
 
   /** A server's place in the tables. */
@@ -475,10 +535,7 @@ public final class SharedConnections implements ConnectionStore {
     if (local != null && local.destination() != null) {
       destinations.put(c, place.real, place.persistent, local.destination());
     }
-    boolean halfOpen = c.state().begins() && !c.state().refused();
-    if (!halfOpen) {
-      marks.take(key(first, second, port, place.service, ipv6), place.real, c.state());
-    }
+
     int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
     writer.add(
         first,
@@ -488,7 +545,7 @@ public final class SharedConnections implements ConnectionStore {
         place.real,
         c.state(),
         seen,
-        halfOpen ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.FOREIGN,
+        isHalfOpen(c) ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.FOREIGN,
         local);
   }
 

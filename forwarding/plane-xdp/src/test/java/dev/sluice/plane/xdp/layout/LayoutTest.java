@@ -142,6 +142,14 @@ class LayoutTest {
     put(e, "offsetof(struct config, several)", Layout.CONFIG_SEVERAL);
     put(e, "offsetof(struct config, ports_crowded)", Layout.CONFIG_PORTS_CROWDED);
     put(e, "offsetof(struct config, awaiting_from)", Layout.CONFIG_AWAITING_FROM);
+    put(e, "offsetof(struct config, quiet)", Layout.CONFIG_QUIET);
+    put(e, "BLOCK_WAYS", Layout.BLOCK_WAYS);
+    put(e, "BLOCK_WORDS", Layout.BLOCK_WORDS);
+    struct(
+        e,
+        "way_flags",
+        Layout.WAY_FLAGS_BYTES,
+        Map.of("changed", Layout.WAY_FLAGS_CHANGED, "copied", Layout.WAY_FLAGS_COPIED));
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);
     put(e, "SERVICE_PROXIED", Layout.SERVICE_PROXIED);
     put(e, "TOLD_ALL", Layout.TOLD_ALL);

@@ -1,0 +1,173 @@
+package dev.sluice.cli.init;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.RunSettings;
+import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.doctor.DoctorVerb;
+import dev.sluice.cli.verbs.VerbLine;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.daemon.reload.ConfigurationPlace;
+import dev.sluice.linux.Addresses;
+import dev.sluice.linux.FileError;
+import dev.sluice.linux.state.AtomicFile;
+import dev.sluice.sync.key.KeyChange;
+import dev.sluice.sync.key.KeyFileException;
+import java.io.Console;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+import picocli.CommandLine.ParseResult;
+
+/** {@code sluice init}: writes the file and the key of a new cluster, and activates nothing. */
+public final class InitVerb implements Verb {
+  @Override
+  public void declare(CommandSpec spec) {
+    spec.usageMessage()
+        .description(
+            "Writes one configuration file for all directors, creates their key unless it exists,"
+                + " runs 'sluice doctor', and prints the remaining steps. It activates nothing.",
+            "On a terminal, it asks for what the options leave open.")
+        .footer(
+            "",
+            "Example:",
+            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
+            "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22");
+    spec.addPositional(
+        PositionalParamSpec.builder()
+            .index("0")
+            .arity("0..1")
+            .required(false)
+            .paramLabel("FILE")
+            .type(String.class)
+            .description("the file to write (default: sluice.conf in the current directory)")
+            .build());
+    option(spec, "--director", "NAME=ADDRESS", "a director; repeat it, the preferred master first");
+    option(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
+    option(spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
+    option(spec, "--server", "ADDRESS", "a real server; may be repeated");
+    option(spec, "--method", "METHOD", "forwarding by DR, NAT or FNAT (default: DR)");
+    option(spec, "--router-id", "ID", "the VRRP router ID, 1 to 255 (default: 51)");
+    spec.addOption(
+        OptionSpec.builder("--key")
+            .paramLabel("FILE")
+            .type(String.class)
+            .description("the key file on every director (default: /etc/sluice/sync.key)")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--force")
+            .type(boolean.class)
+            .description("replace FILE if it exists; a key is never replaced")
+            .build());
+  }
+
+  private static void option(CommandSpec spec, String name, String label, String description) {
+    spec.addOption(
+        OptionSpec.builder(name)
+            .paramLabel(label)
+            .type(List.class)
+            .auxiliaryTypes(String.class)
+            .description(description)
+            .build());
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null again
+  @Override
+  public int run(ParseResult line, Context context) {
+    Console console = System.console();
+    Interview.Dialog dialog =
+        console != null && console.isTerminal() ? prompt -> console.readLine("%s", prompt) : null;
+    Path file = RunSettings.path("init", line.matchedPositionalValue(0, "sluice.conf"));
+    boolean exists = Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+    if (exists && !line.hasMatchedOption("--force") && !agrees(dialog, file)) {
+      throw CommandException.failed(
+          file + " exists and was not changed: name another file, or replace it with --force");
+    }
+    NewCluster cluster = new Interview(line, dialog).run();
+    if (cluster.key().normalize().equals(file.normalize())) {
+      throw CommandException.usage("init: FILE and --key must be two files");
+    }
+    PrintStream out = context.terminal().out();
+    out.println(provideKey(cluster.key()));
+    out.println(write(file, cluster.configuration().getBytes(StandardCharsets.UTF_8), exists));
+    var machine = ConfigEnvironment.ofThisMachine();
+    if (cluster.directors().stream().anyMatch(director -> machine.isOwn(director.address()))) {
+      warnOfOtherNetworks(cluster, out);
+      out.println("\nsluice doctor -f " + file);
+      if (VerbLine.run("doctor", new DoctorVerb(), List.of("-f", file.toString()), context)
+          != ExitCode.OK) {
+        out.println("Fix what fails above, on every director, before the last step.");
+      }
+    } else {
+      out.println(
+          "\nThis machine has no director's address: run 'sluice doctor' on each director.");
+    }
+    out.print("\nRemaining steps:\n\n" + cluster.remainingSteps(file));
+    return ExitCode.OK;
+  }
+
+  /** Probably typing errors, and no health check would find them. */
+  private static void warnOfOtherNetworks(NewCluster cluster, PrintStream out) {
+    Map<InetAddress, String> needs = new LinkedHashMap<>();
+    needs.put(cluster.vip().address(), "clients need a route to it");
+    if (cluster.method() == NewCluster.Method.DR) {
+      cluster
+          .servers()
+          .forEach(server -> needs.put(server, "DR does not pass a router; see --method"));
+    }
+    needs.forEach((address, need) -> {
+      if (Interview.localPrefix(address, cluster.directors()).isEmpty()) {
+        out.println(
+            "warning: " + Addresses.text(address) + " is not in the directors' network: " + need);
+      }
+    });
+  }
+
+  private static boolean agrees(Interview.@Nullable Dialog dialog, Path file) {
+    return dialog != null
+        && String.valueOf(dialog.ask(file + " exists. Replace it? [y/N]: "))
+            .strip()
+            .matches("(?i)y(es)?");
+  }
+
+  private static String provideKey(Path key) {
+    if (Files.isRegularFile(key)) {
+      return "kept the existing key " + key;
+    }
+    try {
+      AtomicFile.createFolderOf(key);
+      KeyChange.make(key);
+      return "created the key " + key;
+    } catch (KeyFileException e) {
+      throw CommandException.failed(String.valueOf(e.getMessage()));
+    } catch (IOException e) {
+      throw CommandException.failed(
+          "cannot create " + key + ": " + FileError.reason(e) + "; run this as root");
+    }
+  }
+
+  private static String write(Path file, byte[] text, boolean replace) {
+    try {
+      if (replace) {
+        FileError.demandRegular(file);
+        ConfigurationPlace.of(file.toString()).put(text);
+      } else {
+        AtomicFile.createSynced(file, text, "rw-r--r--");
+      }
+      return "wrote " + file;
+    } catch (IOException e) {
+      throw CommandException.failed("cannot write " + file + ": " + FileError.reason(e));
+    }
+  }
+}

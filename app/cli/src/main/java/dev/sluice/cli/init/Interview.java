@@ -1,0 +1,208 @@
+package dev.sluice.cli.init;
+
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.RunSettings;
+import dev.sluice.config.model.global.Cluster;
+import dev.sluice.linux.Addresses;
+import java.math.BigInteger;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ParseResult;
+
+/** Takes the facts of a new cluster from options, and asks for those that are missing. */
+final class Interview {
+  private final ParseResult line;
+  private final @Nullable Dialog dialog;
+  private final List<InetAddress> used = new ArrayList<>();
+
+  /** A person at a terminal. */
+  interface Dialog {
+    /** The answer; null: the input has ended. */
+    @Nullable String ask(String prompt);
+  }
+
+  /** Without a dialog, a missing option is an error. */
+  Interview(ParseResult line, @Nullable Dialog dialog) {
+    this.line = line;
+    this.dialog = dialog;
+  }
+
+  NewCluster run() {
+    boolean complete =
+        Stream.of("--director", "--vip", "--server").allMatch(line::hasMatchedOption);
+    var directors =
+        value(
+            "--director",
+            "Directors, the preferred master first (lb1=192.0.2.11 lb2=192.0.2.12)",
+            "",
+            this::directors);
+    var vip =
+        value(
+            "--vip",
+            "Virtual address, unused so far (192.0.2.10)",
+            "",
+            words -> vip(one(words), directors));
+    var ports =
+        value(
+            "--port",
+            complete ? "" : "TCP ports",
+            "80",
+            words -> words.stream().map(word -> number(word, 65535)).distinct().toList());
+    var servers =
+        value(
+            "--server",
+            "Servers (192.0.2.21 192.0.2.22)",
+            "",
+            words -> words.stream().map(this::address).toList());
+    var method =
+        value(
+            "--method",
+            complete ? "" : "Forwarding: DR (servers in this network), NAT or FNAT",
+            "DR",
+            words -> method(one(words)));
+    int id = value("--router-id", "", "51", words -> number(one(words), 255));
+    Path key =
+        RunSettings.path(
+            "init --key", line.matchedOptionValue("--key", Cluster.DEFAULT_KEY.toString()));
+    if (!key.toString().matches("[\\w./+-]+")) {
+      throw CommandException.usage(
+          "init: --key '" + key + "': use a path of letters, digits and . _ - only");
+    }
+    return new NewCluster(directors, vip, ports, servers, method, id, key);
+  }
+
+  private <T> T value(
+      String option, String question, String usual, Function<List<String>, T> parser) {
+    Dialog person = line.hasMatchedOption(option) || question.isEmpty() ? null : dialog;
+    String complaint = "";
+    while (true) {
+      String text =
+          person == null
+              ? String.join(" ", line.matchedOptionValue(option, List.of(usual)))
+              : person.ask(
+                  complaint + question + (usual.isEmpty() ? "" : " [" + usual + "]") + ": ");
+      if (text == null) {
+        throw CommandException.failed("init: the input has ended, and nothing was written");
+      }
+      List<String> words =
+          Pattern.compile("[\\h,;]+")
+              .splitAsStream(text.isBlank() ? usual : text.strip())
+              .filter(word -> !word.isEmpty())
+              .toList();
+      int before = used.size();
+      try {
+        demand(!words.isEmpty(), "a value is required");
+        return parser.apply(words);
+      } catch (IllegalArgumentException e) {
+        if (person == null) {
+          throw CommandException.usage(
+              "init: " + option + ": " + e.getMessage() + " ('sluice help init' has an example)");
+        }
+        used.subList(before, used.size()).clear();
+        complaint = e.getMessage() + "\n";
+      }
+    }
+  }
+
+  private List<NewCluster.Director> directors(List<String> words) {
+    List<NewCluster.Director> all = new ArrayList<>();
+    for (String word : words) {
+      int at = word.indexOf('=');
+      String name = at < 0 ? "lb" + (all.size() + 1) : word.substring(0, at);
+      demand(
+          Cluster.Director.isValidName(name),
+          "'" + name + "' is not a name of letters, digits and . _ -");
+      demand(all.stream().noneMatch(d -> d.name().equals(name)), name + " is given twice");
+      all.add(new NewCluster.Director(name, address(word.substring(at + 1))));
+    }
+    demand(all.size() > 1, "name at least two directors");
+    return all;
+  }
+
+  private NewCluster.Vip vip(String word, List<NewCluster.Director> directors) {
+    String[] parts = word.split("/", 2);
+    InetAddress address = address(parts[0]);
+    int bits = address.getAddress().length * Byte.SIZE;
+    return new NewCluster.Vip(
+        address,
+        parts.length > 1 ? number(parts[1], bits) : localPrefix(address, directors).orElse(bits));
+  }
+
+  /** That of this director's network, if the address is in it. */
+  static Optional<Integer> localPrefix(InetAddress vip, List<NewCluster.Director> directors) {
+    var wanted = new BigInteger(1, vip.getAddress());
+    int bits = vip.getAddress().length * Byte.SIZE;
+    try {
+      return NetworkInterface.networkInterfaces()
+          .flatMap(device -> device.getInterfaceAddresses().stream())
+          .filter(own -> directors.stream().anyMatch(d -> d.address().equals(own.getAddress())))
+          .filter(own ->
+              wanted.xor(new BigInteger(1, own.getAddress().getAddress())).bitLength()
+                  <= bits - own.getNetworkPrefixLength())
+          .map(own -> (int) own.getNetworkPrefixLength())
+          .findFirst();
+    } catch (SocketException _) {
+      return Optional.empty();
+    }
+  }
+
+  private InetAddress address(String word) {
+    String expected = "'" + word + "' is not an IPv4 or IPv6 address";
+    InetAddress address;
+    try {
+      address = InetAddress.ofLiteral(word);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          expected + "; give it without a port or a prefix length", e);
+    }
+    // Java reads 192.0.2 as 192.0.0.2.
+    demand(address instanceof Inet6Address || Addresses.text(address).equals(word), expected);
+    demand(
+        !(address.isAnyLocalAddress()
+            || address.isMulticastAddress()
+            || address.isLoopbackAddress()
+            || address.isLinkLocalAddress()),
+        word + " is not an address that other machines can route to");
+    demand(!used.contains(address), word + " is given twice");
+    demand(
+        used.isEmpty() || Addresses.family(used.getFirst()) == Addresses.family(address),
+        word + ": use only IPv4 or only IPv6 addresses");
+    used.add(address);
+    return address;
+  }
+
+  private static NewCluster.Method method(String word) {
+    return Stream.of(NewCluster.Method.values())
+        .filter(m -> m.name().equalsIgnoreCase(word))
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("'" + word + "' is not DR, NAT or FNAT"));
+  }
+
+  private static int number(String word, int most) {
+    demand(
+        word.matches("[1-9][0-9]{0,5}") && Integer.parseInt(word) <= most,
+        "'" + word + "' is not a number from 1 to " + most);
+    return Integer.parseInt(word);
+  }
+
+  private static String one(List<String> words) {
+    demand(words.size() == 1, "give only one value");
+    return words.getFirst();
+  }
+
+  private static void demand(boolean condition, String complaint) {
+    if (!condition) {
+      throw new IllegalArgumentException(complaint);
+    }
+  }
+}

@@ -1,0 +1,114 @@
+package dev.sluice.cli.init;
+
+import dev.sluice.cli.realserver.ServerScript;
+import dev.sluice.linux.Addresses;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What {@code init} was told, and the texts that follow from it. */
+record NewCluster(
+    List<Director> directors,
+    Vip vip,
+    List<Integer> ports,
+    List<InetAddress> servers,
+    Method method,
+    int routerId,
+    Path key) {
+  record Director(String name, InetAddress address) {}
+
+  record Vip(InetAddress address, int prefix) {}
+
+  enum Method {
+    DR,
+    NAT,
+    FNAT
+  }
+
+  String configuration() {
+    String address = Addresses.text(vip.address);
+    var text = new StringBuilder("cluster {\n  key " + key + "\n");
+    directors.forEach(
+        d -> text.append("  director %s %s\n".formatted(d.name, Addresses.text(d.address))));
+    text.append(
+        """
+        }
+        vrrp_instance web {
+          virtual_router_id %s
+          virtual_ipaddress {
+            %s/%s
+          }
+        }
+        """
+            .formatted(routerId, address, vip.prefix));
+    for (int port : ports) {
+      text.append("virtual_server %s %s {\n  lb_kind %s\n".formatted(address, port, method));
+      servers.forEach(
+          s -> text.append("  real_server %s %s { }\n".formatted(Addresses.text(s), port)));
+      text.append("}\n");
+    }
+    return text.toString();
+  }
+
+  String remainingSteps(Path file) {
+    String name = file.toString();
+    return """
+    1. On each server (%s), start the service, and allow TCP port %s from
+       the clients and the directors. %s
+    2. If the directors run a firewall, allow VRRP, connection sync and ssh between them:
+
+    %s
+    3. With sluice installed on every director, and ssh to them as root (else see --ssh, --sudo):
+
+    sluice apply %s --all
+
+    Then connect to the virtual address from a client: health checks cannot test that path.
+    """
+        .formatted(
+            list(servers.stream().map(Addresses::text)),
+            list(ports.stream().map(String::valueOf)),
+            serverStep(),
+            firewall(),
+            name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'");
+  }
+
+  private String serverStep() {
+    return switch (method) {
+      case DR ->
+          "Then paste this into a root shell there; it survives a reboot:\n\n"
+              + ServerScript.of(vip.address);
+      case NAT ->
+          """
+          Their default route must lead through the master:
+             add a gateway for them to virtual_ipaddress, as in '10.0.0.1/24 dev eth1'.
+             Clients must be in another network than the servers.
+          """;
+      case FNAT -> "They need no other change.\n";
+    };
+  }
+
+  private String firewall() {
+    List<String> addresses = directors.stream().map(d -> Addresses.text(d.address)).toList();
+    return """
+       nftables, in the input chain of /etc/nftables.conf:
+         %1$s saddr { %2$s } meta l4proto 112 accept
+         %1$s saddr { %2$s } tcp dport { 22, 8849 } accept
+       firewalld:
+         firewall-cmd --permanent --add-protocol=vrrp
+         firewall-cmd --permanent --add-port=8849/tcp && firewall-cmd --reload
+       ufw:
+         for d in %3$s; do ufw allow proto vrrp from $d; ufw allow proto tcp from $d to any port 22,8849; done
+    """
+        .formatted(
+            vip.address instanceof Inet4Address ? "ip" : "ip6",
+            list(addresses.stream()),
+            String.join(" ", addresses));
+  }
+
+  private static String list(Stream<String> words) {
+    return words.collect(Collectors.joining(", "));
+  }
+}

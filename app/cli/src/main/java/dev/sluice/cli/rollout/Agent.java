@@ -1,0 +1,164 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Carries out the steps of one command on one director. */
+final class Agent {
+  /** The exit code of the failure that says: another command is at work. */
+  static final int BUSY = ExitCode.NO;
+
+  /** That of the failure that says: no daemon runs here. */
+  static final int STOPPED = 4;
+
+  private static final int LOCK_SECONDS = 5;
+  private static final int VERIFY_SECONDS = 5;
+
+  private final Machine machine;
+  private boolean locked;
+  private Step.@Nullable State state;
+  private @Nullable Change change;
+  private @Nullable HealthGate gate;
+  private String formerWarning = "";
+
+  private record Change(Step.Offer offer, ChangePreview preview, FileComparison files) {}
+
+  Agent(Machine machine) {
+    this.machine = machine;
+  }
+
+  /** The answer to a step. */
+  Object carryOut(Step step) {
+    return switch (step) {
+      case Step.Plain.OPEN -> open();
+      case Step.Offer offer -> offer(offer);
+      case Step.Plain.READ_KEY ->
+          machine
+              .read(keyFile())
+              .orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
+      case Step.WriteKey(FileText key) -> done(() -> writeKey(key));
+      case Step.Begin begin -> done(() -> machine.store(inOrder(change).files.record(begin)));
+      case Step.Try(int seconds) -> done(() -> beginTrial(seconds));
+      case Step.Plain.VERIFY -> verify();
+      case Step.Warn(String text) -> done(() -> machine.warn(text));
+      case Step.Plain.CONFIRM -> done(this::confirm);
+      case Step.Plain.ABORT -> abort();
+    };
+  }
+
+  /** Ends an unconfirmed trial: this command's, or that of a killed one. */
+  void endTrial() {
+    if (locked && isOnTrial()) {
+      machine.endTrial();
+    }
+  }
+
+  private Step.State open() {
+    // The agent of a killed command needs a moment to notice.
+    Instant end = machine.now().plusSeconds(LOCK_SECONDS);
+    while (!machine.lock()) {
+      if (machine.now().isAfter(end)) {
+        throw new CommandException(
+            BUSY,
+            "another 'apply --all' or 'rollback --all' is running; try again when it has ended");
+      }
+      machine.pause();
+    }
+    locked = true;
+    endTrial();
+    formerWarning = machine.warning();
+    Health health = machine.health();
+    state =
+        new Step.State(
+            machine.running(), health.serves(), health.livePeers(), machine.last().orElse(null));
+    return state;
+  }
+
+  private Step.Offered offer(Step.Offer offer) {
+    Step.State before = inOrder(state);
+    ChangePreview preview = machine.offer(offer);
+    var files = new FileComparison(machine, before, offer.files(), preview.strays());
+    change = new Change(offer, preview, files);
+    files.outdated().forEach(file -> machine.demandWritable(file.name()));
+    preview.strays().forEach(machine::demandWritable);
+    String key =
+        Optional.ofNullable(preview.keyFile())
+            .flatMap(machine::read)
+            .map(FileText::checksum)
+            .orElse(null);
+    return new Step.Offered(preview, files.replaced(), files.edited(), files.unrecorded(), key);
+  }
+
+  private String keyFile() {
+    return inOrder(inOrder(change).preview.keyFile());
+  }
+
+  private void writeKey(FileText key) {
+    if (machine.read(keyFile()).isEmpty()) {
+      machine.write(new FileText(keyFile(), key.base64(), true));
+    }
+  }
+
+  private void beginTrial(int seconds) {
+    Change offered = inOrder(change);
+    RunningFiles running = machine.running();
+    if (!running.checksums().equals(inOrder(state).running().checksums())) {
+      throw CommandException.failed("somebody has loaded another file there meanwhile");
+    }
+    Health before = machine.health();
+    machine.beginTrial(offered.offer, seconds);
+    gate = new HealthGate(offered.preview, before, machine.now());
+  }
+
+  private Step.Verdict verify() {
+    Instant end = machine.now().plusSeconds(VERIFY_SECONDS);
+    while (true) {
+      Step.Verdict verdict = inOrder(gate).verdict(machine.health(), machine.now());
+      if (!isOnTrial()) {
+        throw CommandException.failed("a reload, rollback or restart there has ended the trial");
+      }
+      if (verdict.result() != Step.Verdict.Result.WAITING || machine.now().isAfter(end)) {
+        return verdict;
+      }
+      machine.pause();
+    }
+  }
+
+  private void confirm() {
+    Change tried = inOrder(change);
+    tried.files.outdated().forEach(machine::write);
+    tried.preview.strays().forEach(machine::setAside);
+    machine.reload();
+  }
+
+  private Step.Aborted abort() {
+    machine.store(inOrder(state).last());
+    machine.warn(formerWarning);
+    endTrial();
+    return new Step.Aborted(inOrder(change).files.rejectEditsInPlace());
+  }
+
+  private boolean isOnTrial() {
+    return machine.running().trial() == RunningFiles.Trial.ROLLOUT;
+  }
+
+  private Step.Done done(Runnable action) {
+    var _ = inOrder(state);
+    action.run();
+    return Step.Done.DONE;
+  }
+
+  private static <T> T inOrder(@Nullable T ofEarlierStep) {
+    if (ofEarlierStep == null) {
+      throw CommandException.failed("a step came out of order");
+    }
+    return ofEarlierStep;
+  }
+}

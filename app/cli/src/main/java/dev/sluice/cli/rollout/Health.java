@@ -1,0 +1,50 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Problems;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.StatusReport;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The part of a director's status that decides on a trial.
+ *
+ * @param overridden whether an operator may have removed servers at runtime
+ */
+record Health(
+    boolean serves,
+    List<String> livePeers,
+    List<StatusReport.Service> services,
+    List<Problem> problems,
+    boolean overridden) {
+  static Health of(StatusReport status) {
+    return new Health(
+        status.vrrp().stream().anyMatch(instance -> instance.state().equals("MASTER"))
+            || status.services().stream().anyMatch(service -> !service.clientsStayAway()),
+        status.peers().stream()
+            .filter(peer -> !peer.taking().state().equals("apart"))
+            .map(StatusReport.Peer::address)
+            .toList(),
+        status.services(),
+        Problems.distinct(Stream.concat(status.problems().stream(), unreachable(status)).toList()),
+        !status.overrides().isEmpty());
+  }
+
+  /** Only a master reports these by itself, and then its clients have failed already. */
+  private static Stream<Problem> unreachable(StatusReport status) {
+    return status.services().stream()
+        .filter(s ->
+            !status.vrrp().isEmpty()
+                && ("absent".equals(s.serving()) || "unrouted".equals(s.serving())))
+        .map(s ->
+            ProblemCode.SERVICE_UNREACHABLE
+                .of(
+                    Subject.of(Subject.Kind.ADDRESS, s.vip()),
+                    "no client could reach "
+                        + s.label()
+                        + ": neither a vrrp_instance nor an interface has that address")
+                .criticalIf(false));
+  }
+}

@@ -1,0 +1,60 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.Step;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The daemon, disk and clock of one director, as its {@link Agent} uses them. Each change is
+ * atomic. Files go by {@link FileText#name}, and failures are {@code CommandException}s.
+ */
+interface Machine {
+  /** Takes the lock until this process ends; false: another one has it. */
+  boolean lock();
+
+  RunningFiles running();
+
+  Health health();
+
+  /** Shows files to the daemon, which keeps running its own. */
+  ChangePreview offer(Step.Offer offer);
+
+  void beginTrial(Step.Offer offered, int seconds);
+
+  void endTrial();
+
+  void reload();
+
+  Optional<FileText> read(String name);
+
+  /** The daemon's copy of the main file that it has loaded last. */
+  Optional<FileText> loadedCopy();
+
+  void demandWritable(String name);
+
+  void write(FileText file);
+
+  /** Renames an included file, so that no pattern matches it. */
+  void setAside(String name);
+
+  /** Copies a file to a name that no pattern matches, and returns its path. */
+  String keepRejected(String name);
+
+  Optional<LastRollout> last();
+
+  void store(@Nullable LastRollout last);
+
+  String warning();
+
+  void warn(String text);
+
+  Instant now();
+
+  /** Waits between two polls. */
+  void pause();
+}

@@ -1,0 +1,306 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One change of all directors: lock, check, try one after the other, confirm.
+ *
+ * <p>It may be killed anywhere. Until the first confirmation no file is replaced, and the trials
+ * end with the sessions. From then until the last one, every director has a stored warning.
+ */
+final class Rollout {
+  /** Added to a trial for each director, for slow reloads and connections. */
+  private static final int SPARE_SECONDS = 60;
+
+  private static final int REASONS_SHOWN = 10;
+
+  private final Goal goal;
+  private final List<Member> members;
+  private final Objections objections;
+  private final Consumer<String> difference;
+  private final Consumer<String> progress;
+  private final Directors directors;
+  private final List<Participant> all = new ArrayList<>();
+  private final List<String> left = new ArrayList<>();
+  private final List<String> active = new ArrayList<>();
+  private final Set<String> tried = new HashSet<>();
+
+  /** How a change ends. */
+  enum Result {
+    DONE,
+    REFUSED,
+    ROLLED_BACK,
+    INCOMPLETE,
+    NOTHING_TO_ROLL_BACK
+  }
+
+  /** See {@link RolloutAnswer}. */
+  record Outcome(Result result, List<String> active, List<String> left, List<String> reasons) {}
+
+  Rollout(
+      Goal goal,
+      List<Member> members,
+      Function<Member, Session> connect,
+      boolean force,
+      Consumer<String> difference,
+      Consumer<String> progress) {
+    this.goal = goal;
+    this.members = members;
+    this.directors = new Directors(connect);
+    this.objections = new Objections(force);
+    this.difference = difference;
+    this.progress = progress;
+  }
+
+  Outcome run() {
+    try (directors) {
+      Preflight.Result checked = new Preflight(goal, members, directors, objections).run();
+      all.addAll(checked.all());
+      left.addAll(checked.left());
+      var rules = new RolloutRules(all);
+      showDifference();
+      objections.refuseIfAny(rules.splitBrain(goal.command()));
+      objections.refuseIfAny(rules.foreignKeys());
+      objections.refuseUnlessForced(
+          rules.handEdits(goal instanceof Goal.Rollback),
+          "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
+              + "to drop them, restore the file there, or use "
+              + Preflight.FORCE);
+      List<Participant> order = rules.order();
+      FileText key = key(rules);
+      List<String> failures = tryAll(order, key, checked.number());
+      return failures.isEmpty() ? confirm(order) : abort(order, failures);
+    } catch (CommandException e) {
+      return outcome(Result.REFUSED, reason(e).lines().toList());
+    }
+  }
+
+  private void showDifference() {
+    Map<List<String>, List<String>> alike = new LinkedHashMap<>();
+    for (Participant director : all) {
+      List<String> lines = new ArrayList<>(director.preview().changes());
+      for (String file : director.offered().replaced()) {
+        if (director.preview().strays().contains(file)) {
+          lines.add(director.path(file) + " removed");
+        } else if (!file.equals(FileText.MAIN) || lines.isEmpty()) {
+          lines.add(director.path(file) + " differs");
+        }
+      }
+      lines.addAll(director.preview().remarks());
+      alike.computeIfAbsent(lines, _ -> new ArrayList<>()).add(director.name());
+    }
+    alike.forEach((lines, names) -> {
+      difference.accept(String.join(", ", names) + (lines.isEmpty() ? ": no difference" : ":"));
+      lines.forEach(line -> difference.accept("  " + line));
+    });
+  }
+
+  /** Null: nobody needs it. */
+  private @Nullable FileText key(RolloutRules rules) {
+    Optional<Participant> needy = all.stream().filter(Participant::lacksKey).findFirst();
+    if (needy.isEmpty()) {
+      return null;
+    }
+    return rules
+        .keyHolder()
+        .map(holder -> directors.ask(holder.member(), Step.Plain.READ_KEY, FileText.class))
+        .or(() -> Optional.ofNullable(goal instanceof Goal.Apply apply ? apply.key() : null))
+        .orElseThrow(() ->
+            CommandException.failed(
+                "no director has the key; create it on one of them: sluice sync-key "
+                    + needy.get().preview().keyFile()));
+  }
+
+  /** Returns why the change must not be confirmed. */
+  private List<String> tryAll(List<Participant> order, @Nullable FileText key, long number) {
+    int seconds =
+        order.stream()
+            .mapToInt(p -> p.preview().checkSeconds() + HealthGate.GRACE_SECONDS + SPARE_SECONDS)
+            .sum();
+    try {
+      if (goal instanceof Goal.Apply) {
+        all.forEach(director -> tell(director, new Step.Begin(number, members)));
+      }
+      List<Participant> passed = new ArrayList<>();
+      for (Participant director : order) {
+        if (key != null && director.lacksKey()) {
+          tell(director, new Step.WriteKey(key));
+          progress.accept(director.name() + ": received the key " + director.preview().keyFile());
+        }
+        tried.add(director.name());
+        tell(director, new Step.Try(seconds));
+        progress.accept(
+            director.name()
+                + ": on trial"
+                + (director.state().serves() ? ", serving clients" : ""));
+        if (verify(director, progress)) {
+          passed.add(director);
+        }
+      }
+      // The first ones have met the new configuration of the others only now.
+      passed.forEach(director -> verify(director, _ -> {}));
+      if (!order.isEmpty() || !left.isEmpty()) {
+        all.forEach(
+            director -> tell(director, new Step.Warn(warning(director, !director.changes()))));
+      }
+      return List.of();
+    } catch (CommandException e) {
+      return reason(e).lines().toList();
+    }
+  }
+
+  /** False: it has failed, and {@code --force} goes on. */
+  private boolean verify(Participant director, Consumer<String> report) {
+    String prefix = director.name() + ": ";
+    Set<String> shown = new HashSet<>();
+    while (true) {
+      Step.Verdict verdict =
+          directors.ask(director.member(), Step.Plain.VERIFY, Step.Verdict.class);
+      List<String> reasons = new ArrayList<>();
+      verdict.reasons().stream()
+          .limit(REASONS_SHOWN)
+          .forEach(reason -> reasons.add(prefix + reason));
+      if (verdict.reasons().size() > REASONS_SHOWN) {
+        reasons.add(prefix + "and " + (verdict.reasons().size() - REASONS_SHOWN) + " more");
+      }
+      switch (verdict.result()) {
+        case WAITING ->
+            reasons.stream()
+                .limit(1)
+                .filter(shown::add)
+                .forEach(reason -> report.accept(reason + " (waiting)"));
+        case PASSED -> {
+          reasons.forEach(report);
+          report.accept(prefix + "passed");
+          return true;
+        }
+        case FAILED -> {
+          objections.refuseUnlessForced(reasons, "fix that, or go on in spite of it with --force");
+          progress.accept(prefix + "FAILED, going on because of --force");
+          return false;
+        }
+      }
+    }
+  }
+
+  private Outcome abort(List<Participant> order, List<String> failures) {
+    List<String> reasons = new ArrayList<>(failures);
+    for (Participant director :
+        Stream.concat(order.reversed().stream(), all.stream().filter(p -> !p.changes())).toList()) {
+      try {
+        directors
+            .ask(director.member(), Step.Plain.ABORT, Step.Aborted.class)
+            .notes()
+            .forEach(note -> reasons.add(director.name() + ": " + note));
+      } catch (CommandException e) {
+        reasons.add(reason(e));
+        reasons.add(
+            director.name() + ": a trial ends by itself; verify with 'sluice status' there");
+      }
+    }
+    order.stream()
+        .filter(p -> p.state().serves() && !tried.contains(p.name()))
+        .forEach(p -> reasons.add(p.name() + " serves clients, and never ran the file"));
+    return outcome(Result.ROLLED_BACK, reasons.stream().distinct().toList());
+  }
+
+  /** The decision is made: a failure of one director does not hold up the others. */
+  private Outcome confirm(List<Participant> order) {
+    all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
+    List<String> failures = new ArrayList<>();
+    for (Participant director : order) {
+      try {
+        tell(director, Step.Plain.CONFIRM);
+        active.add(director.name());
+        tell(director, new Step.Warn(warning(director, true)));
+      } catch (CommandException e) {
+        failures.add(reason(e));
+        if (!active.contains(director.name())) {
+          left.add(director.name());
+        }
+      }
+    }
+    String warning =
+        left.isEmpty()
+            ? ""
+            : "'"
+                + goal.command()
+                + "' has changed this director, but not "
+                + String.join(", ", left)
+                + changes();
+    for (Participant director : all.stream().filter(p -> active.contains(p.name())).toList()) {
+      try {
+        tell(director, new Step.Warn(warning));
+      } catch (CommandException e) {
+        failures.add(reason(e));
+      }
+    }
+    if (!failures.isEmpty()) {
+      return outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+    }
+    return outcome(
+        order.isEmpty() && goal instanceof Goal.Rollback
+            ? Result.NOTHING_TO_ROLL_BACK
+            : Result.DONE,
+        objections.overridden());
+  }
+
+  private String warning(Participant director, boolean installed) {
+    String others =
+        members.stream()
+            .map(Member::name)
+            .filter(name -> !name.equals(director.name()))
+            .collect(Collectors.joining(", "));
+    return "'"
+        + goal.command()
+        + "' did not finish: "
+        + (installed
+            ? "this director has the change, and " + others + " may lack it"
+            : "the change is not confirmed on this director, and " + others + " may have it")
+        + changes();
+  }
+
+  private String changes() {
+    return all.stream()
+        .filter(Participant::changes)
+        .findFirst()
+        .map(p ->
+            p.preview().changes().isEmpty()
+                ? p.offered().replaced().stream().map(p::path).toList()
+                : p.preview().changes())
+        .map(changes -> ": " + ReloadAnswer.words(changes))
+        .orElse("");
+  }
+
+  private void tell(Participant director, Step step) {
+    var _ = directors.ask(director.member(), step, Step.Done.class);
+  }
+
+  private static String reason(CommandException e) {
+    return String.valueOf(e.getMessage());
+  }
+
+  private Outcome outcome(Result result, List<String> reasons) {
+    return new Outcome(
+        result,
+        members.stream().map(Member::name).filter(active::contains).toList(),
+        List.copyOf(left),
+        reasons);
+  }
+}

@@ -1,0 +1,191 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.Api;
+import dev.sluice.api.ExitCode;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Output;
+import dev.sluice.cli.command.OwnCommandLine;
+import dev.sluice.cli.command.Terminal;
+import dev.sluice.cli.command.Verb;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.linux.Accounts;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParseResult;
+
+/** The command line and the output of {@code apply --all} and {@code rollback --all}. */
+public record RolloutCall(ParseResult line, Verb.Context context) {
+  private static final String SSH = "ssh -T -o ConnectTimeout=10 -o ServerAliveInterval=5";
+
+  /** All that a remote shell gets to see; names and texts travel on standard input. */
+  private static final List<String> AGENT = List.of("apply", "--agent", "-");
+
+  /** Declares {@code --all} and its options. */
+  public static void declare(CommandSpec spec) {
+    spec.addOption(
+        OptionSpec.builder("--all")
+            .type(boolean.class)
+            .description("change every director of the cluster block, through ssh")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--ssh")
+            .paramLabel("COMMAND")
+            .type(String.class)
+            .description("with --all: use this instead of ssh, such as 'ssh -l admin -p 2222'")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--sudo")
+            .type(boolean.class)
+            .description("with --all: run sluice on the directors with 'sudo -n'")
+            .build());
+  }
+
+  /** Whether the line has {@code --all}. */
+  public boolean isWanted() {
+    boolean all = line.hasMatchedOption("--all");
+    if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
+      throw CommandException.usage("--ssh and --sudo need --all");
+    }
+    if (line.matchedOptionValue("--ssh", SSH).isBlank()) {
+      throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
+    }
+    return all;
+  }
+
+  /** Gives a file to every director that it names; returns the exit status. */
+  public int apply(Path file) {
+    var source = SourceFile.read(file);
+    return run(source.goal(), source.members());
+  }
+
+  /**
+   * Undoes the last {@link #apply}; returns the exit status.
+   *
+   * @param file names the directors; null: this director knows them
+   */
+  public int rollback(@Nullable Path file) {
+    return run(new Goal.Rollback(), file == null ? ownMembers() : SourceFile.read(file).members());
+  }
+
+  private List<Member> ownMembers() {
+    String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
+    Step.State state;
+    try (var session = new ProcessSession(localAgent())) {
+      state = session.ask(Step.Plain.OPEN, Step.State.class);
+    } catch (CommandException e) {
+      throw CommandException.failed(e.getMessage() + (e.exitCode() == Agent.BUSY ? "" : hint));
+    }
+    List<Member> members =
+        state.last() == null ? state.running().members() : state.last().members();
+    if (members.isEmpty()) {
+      throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
+    }
+    return members;
+  }
+
+  private int run(Goal goal, List<Member> members) {
+    Terminal terminal = context.terminal();
+    boolean json = Output.of(line) == Output.JSON;
+    PrintStream out = json ? terminal.err() : terminal.out();
+    Rollout.Outcome outcome =
+        new Rollout(
+                goal,
+                members,
+                member -> new ProcessSession(agent(member)),
+                line.hasMatchedOption("--force"),
+                out::println,
+                terminal.err()::println)
+            .run();
+    String summary = summary(goal, outcome);
+    if (json) {
+      terminal
+          .out()
+          .println(
+              Api.toJson(
+                  new RolloutAnswer(
+                      outcome.result().name().toLowerCase(Locale.ROOT),
+                      outcome.active(),
+                      outcome.left(),
+                      outcome.reasons())));
+    } else if (outcome.result() == Rollout.Result.DONE) {
+      out.println(summary);
+      outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
+    } else {
+      terminal.complain(summary);
+      outcome.reasons().forEach(reason -> terminal.err().println("  " + reason));
+    }
+    return switch (outcome.result()) {
+      case DONE -> ExitCode.OK;
+      case REFUSED, INCOMPLETE -> ExitCode.FAILED;
+      case ROLLED_BACK, NOTHING_TO_ROLL_BACK -> ExitCode.NO;
+    };
+  }
+
+  private static String summary(Goal goal, Rollout.Outcome outcome) {
+    String active =
+        goal.name()
+            + " is active on "
+            + (outcome.active().isEmpty() ? "no director" : String.join(", ", outcome.active()));
+    String left = String.join(", ", outcome.left());
+    return switch (outcome.result()) {
+      case DONE ->
+          active
+              + (left.isEmpty()
+                  ? ""
+                  : "\nleft to do: " + left + "; repeat '" + goal.command() + "' when possible");
+      case REFUSED -> "the change was refused, and no director was touched:";
+      case ROLLED_BACK -> "the trial failed and was rolled back:";
+      case INCOMPLETE ->
+          active + ", but the change did not finish; fix this and repeat the command:";
+      case NOTHING_TO_ROLL_BACK ->
+          "nothing to roll back: "
+              + (outcome.active().isEmpty()
+                  ? "no director has stored a configuration from before the last 'apply --all'"
+                  : active + " already");
+    };
+  }
+
+  private List<String> agent(Member member) {
+    if (ConfigEnvironment.ofThisMachine().isOwn(InetAddress.ofLiteral(member.address()))) {
+      return localAgent();
+    }
+    // The local shell splits the operator's command, as for GIT_SSH_COMMAND.
+    var command =
+        new ArrayList<>(
+            List.of(
+                "/bin/sh",
+                "-c",
+                line.matchedOptionValue("--ssh", SSH) + " \"$@\"",
+                "sh",
+                member.address()));
+    command.addAll(sudo());
+    command.add("sluice");
+    command.addAll(AGENT);
+    return command;
+  }
+
+  /** A process of its own, so that it ends the trial when this one is killed. */
+  private List<String> localAgent() {
+    List<String> command = new ArrayList<>(Accounts.effectiveUid() == 0 ? List.of() : sudo());
+    command.addAll(OwnCommandLine.withoutArguments());
+    command.addAll(AGENT);
+    if (context.runtime().asked()) {
+      command.addAll(List.of("--runtime-dir", context.runtime().directory().toString()));
+    }
+    return command;
+  }
+
+  private List<String> sudo() {
+    return line.hasMatchedOption("--sudo") ? List.of("sudo", "-n") : List.of();
+  }
+}

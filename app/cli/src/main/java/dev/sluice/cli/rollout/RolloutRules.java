@@ -1,0 +1,190 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.FileText;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What forbids a change of these directors, and the order in which it is safe. */
+record RolloutRules(List<Participant> all) {
+  /** The directors that change, with those that clients depend on as late as possible. */
+  List<Participant> order() {
+    return all.stream()
+        .filter(Participant::changes)
+        .sorted(Comparator.comparing(this::turn))
+        .toList();
+  }
+
+  private enum Turn {
+    LEAVES,
+    BACKUP,
+    SERVES,
+    AWAITS_ADVERTS
+  }
+
+  /** A router that gets no adverts becomes master, so it runs only while the others name it. */
+  private Turn turn(Participant director) {
+    if (director.state().serves()) {
+      return leaves(director) && all.stream().anyMatch(p -> p.preview().advertises())
+          ? Turn.LEAVES
+          : Turn.SERVES;
+    }
+    boolean unknown =
+        all.stream()
+            .map(p -> p.state().running().unicastPeers())
+            .anyMatch(peers -> !peers.isEmpty() && !peers.contains(director.member().address()));
+    if (unknown && !director.state().running().advertises()) {
+      return Turn.AWAITS_ADVERTS;
+    }
+    return leaves(director) ? Turn.LEAVES : Turn.BACKUP;
+  }
+
+  private static boolean leaves(Participant director) {
+    return director.state().running().advertises() && !director.preview().advertises();
+  }
+
+  /**
+   * The edits that would be lost.
+   *
+   * @param common whether an edit counts that every director runs, as Ansible makes them
+   */
+  List<String> handEdits(boolean common) {
+    List<Participant> managed =
+        all.stream().filter(p -> !p.state().running().members().isEmpty()).toList();
+    List<String> found = new ArrayList<>();
+    for (Participant director : all) {
+      String prefix = director.name() + ": ";
+      director
+          .offered()
+          .edited()
+          .forEach(file ->
+              found.add(prefix + director.path(file) + " was edited by hand and not reloaded"));
+      for (String file : director.offered().unrecorded()) {
+        if (!managed.contains(director) && !file.equals(FileText.MAIN) && versions(file) > 1) {
+          found.add(
+              prefix
+                  + director.path(file)
+                  + " differs between the directors; move its settings to @NAME lines");
+        }
+      }
+      // Before they move to the block, directors have different main files on purpose.
+      if (managed.contains(director) || director.state().last() != null) {
+        for (String file : director.offered().unrecorded()) {
+          String checksum = director.state().running().checksums().get(file);
+          if (wasRolledOut(file, checksum)) {
+            continue;
+          }
+          if (common
+              || managed.stream()
+                  .anyMatch(
+                      p -> !Objects.equals(checksum, p.state().running().checksums().get(file)))) {
+            found.add(
+                prefix
+                    + director.path(file)
+                    + (director.state().last() == null
+                        ? " differs between the directors, so one was edited by hand"
+                        : " was edited by hand since the last 'apply --all'"));
+          }
+        }
+      }
+    }
+    return found;
+  }
+
+  private long versions(String file) {
+    return all.stream()
+        .flatMap(p -> Stream.ofNullable(p.state().running().checksums().get(file)))
+        .distinct()
+        .count();
+  }
+
+  /** A director that {@code --force} has left out runs what only the others remember. */
+  private boolean wasRolledOut(String file, @Nullable String checksum) {
+    return all.stream()
+        .flatMap(p -> Stream.ofNullable(p.state().last()))
+        .flatMap(last -> Stream.concat(Stream.of(last.after()), Stream.ofNullable(last.before())))
+        .flatMap(set -> set.files().stream())
+        .anyMatch(text -> text.name().equals(file) && text.checksum().equals(checksum));
+  }
+
+  /** Why there would be two masters, and what to do instead; empty: there would not. */
+  List<String> splitBrain(String command) {
+    List<Participant> disagreeing =
+        all.stream().filter(p -> !p.preview().disagreements().isEmpty()).toList();
+    Set<String> outsiders = new TreeSet<>();
+    all.forEach(p -> outsiders.addAll(p.state().livePeers()));
+    all.forEach(p -> outsiders.remove(p.member().address()));
+    // A single director may change: it is alone, or comes to agree with the others.
+    if (!disagreeing.isEmpty() && (order().size() > 1 || !outsiders.isEmpty())) {
+      Participant master =
+          disagreeing.stream()
+              .filter(p -> p.state().serves())
+              .findFirst()
+              .orElse(disagreeing.getFirst());
+      String others =
+          Stream.concat(
+                  all.stream().map(Participant::name).filter(name -> !name.equals(master.name())),
+                  outsiders.stream())
+              .collect(Collectors.joining(", "));
+      return List.of(
+          "all directors must agree on "
+              + String.join(", ", master.preview().disagreements())
+              + ", so changing one after the other would make two masters. Instead, in a quiet hour:",
+          "1. on " + others + ": systemctl stop sluice",
+          "2. " + command + " " + Preflight.FORCE,
+          "3. copy "
+              + master.path(FileText.MAIN)
+              + " from "
+              + master.name()
+              + " to "
+              + others
+              + ", with its includes and the key, and start sluice there",
+          "4. " + command);
+    }
+    return all.stream()
+        .flatMap(p -> p.preview().droppedPeers().stream())
+        .filter(outsiders::contains)
+        .distinct()
+        .map(RolloutRules::stopFirst)
+        .toList();
+  }
+
+  static String stopFirst(String director) {
+    return director
+        + " would get no more adverts and become a second master: run"
+        + " 'systemctl disable --now sluice' there first";
+  }
+
+  /** Whose key the others get. */
+  Optional<Participant> keyHolder() {
+    return all.stream()
+        .filter(p -> p.offered().key() != null)
+        .min(Comparator.comparing(p -> !p.usesKey()));
+  }
+
+  /** Newcomers with a key of their own. Keys that are in use may differ: they are being rotated. */
+  List<String> foreignKeys() {
+    return keyHolder().stream()
+        .flatMap(holder ->
+            all.stream()
+                .filter(p ->
+                    p.offered().key() != null
+                        && !p.usesKey()
+                        && !Objects.equals(p.offered().key(), holder.offered().key()))
+                .map(p ->
+                    p.name()
+                        + ": "
+                        + p.preview().keyFile()
+                        + " differs from the key of "
+                        + holder.name()
+                        + ", so they could not share connections; remove it there, and it will be copied"))
+        .toList();
+  }
+}

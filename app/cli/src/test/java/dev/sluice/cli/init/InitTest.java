@@ -1,0 +1,100 @@
+package dev.sluice.cli.init;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.cli.Main;
+import dev.sluice.cli.command.Terminal;
+import dev.sluice.cli.verbs.VerbLine;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.LoadResult;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class InitTest {
+  private static final String PAIR = "--director lb1=192.0.2.11 --director lb2=192.0.2.12 ";
+
+  @TempDir Path folder;
+
+  private static NewCluster interview(String options, Interview.Dialog dialog) {
+    String[] words = options.isEmpty() ? new String[0] : options.split(" ", -1);
+    return new Interview(VerbLine.spec("init").commandLine().parseArgs(words), dialog).run();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        PAIR + "--vip 192.0.2.10/24 --server 192.0.2.21,192.0.2.22 --port 80 --port 443",
+        PAIR + "--vip 192.0.2.10 --server 10.0.0.1 --method fnat",
+        PAIR + "--vip 192.0.2.10 --server 10.0.0.1 --method NAT",
+        "--director 2001:db8::11,2001:db8::12 --vip 2001:db8::10/64 --server 2001:db8::21"
+      })
+  void theFileLoadsWithoutComplaint(String options) {
+    LoadResult loaded =
+        ConfigLoader.parse(
+            "sluice.conf",
+            interview(options, null).configuration(),
+            ConfigEnvironment.ofDirector("lb2"));
+    assertThat(loaded.diagnostics()).isEmpty();
+    assertThat(loaded.configuration().virtualServers()).isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--vip 192.0.2.10,--server: a value is required",
+    "--vip 192.0.2,not an IPv4",
+    "--vip 192.0.2.11,given twice",
+    "--vip 192.0.2.10/33,1 to 32",
+    "--vip 2001:db8::1,only IPv4",
+    "--director a}=192.0.2.13,not a name",
+    "--vip 192.0.2.10 --server 192.0.2.21:80,without a port"
+  })
+  void mistakesAreNamed(String options, String complaint) {
+    assertThatThrownBy(() -> interview(PAIR + options, null)).hasMessageContaining(complaint);
+  }
+
+  @Test
+  void aWrongAnswerIsAskedAgain() {
+    var answers =
+        List.of("192.0.2.11", "192.0.2.11, 192.0.2.12", "192.0.2.10", "", " 192.0.2.21 ", "")
+            .iterator();
+    assertThat(interview("", _ -> answers.next()))
+        .isEqualTo(interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null));
+  }
+
+  @Test
+  void nothingIsOverwrittenUnasked() throws IOException {
+    Path file = Files.writeString(folder.resolve("sluice.conf"), "mine");
+    Path key = Files.writeString(folder.resolve("sync.key"), "my key");
+    var out = new PrintStream(OutputStream.nullOutputStream(), true, StandardCharsets.UTF_8);
+    var terminal = new Terminal(out, out, Map.of());
+    var words =
+        new ArrayList<>(
+            List.of(
+                "init",
+                file.toString(),
+                "--key=" + key,
+                "--director=192.0.2.11,192.0.2.12",
+                "--vip=192.0.2.10",
+                "--server=192.0.2.21"));
+    assertThat(Main.run(words, terminal)).isOne();
+    assertThat(file).hasContent("mine");
+    words.add("--force");
+    assertThat(Main.run(words, terminal)).isZero();
+    assertThat(file).content().startsWith("cluster {");
+    assertThat(key).hasContent("my key");
+  }
+}

@@ -1,0 +1,213 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.FileSet;
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.Step;
+import dev.sluice.cli.command.CommandException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * A director in memory. Its main file includes every other file but the key. Words in the files
+ * stand for what the daemon finds: {@code broken}, {@code dead}, {@code vrid}, {@code plain}.
+ */
+final class FakeMachine implements Machine {
+  static final String KEY = "/key";
+
+  final Member member;
+  final Map<String, String> disk = new TreeMap<>();
+  Map<String, String> active;
+  List<Member> members = List.of();
+  List<String> peers = List.of();
+  List<String> livePeers = List.of();
+  List<String> dropped = List.of();
+  boolean master;
+  boolean reachable = true;
+  boolean locked;
+  boolean stopped;
+
+  private final Consumer<String> beforeChange;
+  private Map<String, String> beforeTrial;
+  private LastRollout last;
+  private String warning = "";
+  private Instant now = Instant.EPOCH;
+
+  FakeMachine(Member member, Map<String, String> files, Consumer<String> beforeChange) {
+    this.member = member;
+    this.beforeChange = what -> beforeChange.accept(member.name() + " " + what);
+    disk.putAll(files);
+    active = files();
+  }
+
+  static FileSet set(Map<String, String> files) {
+    return new FileSet(
+        new TreeMap<>(files).entrySet().stream().map(e -> text(e.getKey(), e.getValue())).toList());
+  }
+
+  static FileText text(String name, String text) {
+    return FileText.of(name, text.getBytes(StandardCharsets.UTF_8), false);
+  }
+
+  private static Map<String, String> map(List<FileText> files) {
+    return files.stream()
+        .collect(
+            Collectors.toMap(FileText::name, f -> new String(f.bytes(), StandardCharsets.UTF_8)));
+  }
+
+  private static boolean has(Map<String, String> files, String word) {
+    return files.values().stream().anyMatch(text -> text.contains(word));
+  }
+
+  Map<String, String> files() {
+    Map<String, String> files = new TreeMap<>(disk);
+    files.remove(KEY);
+    return files;
+  }
+
+  @Override
+  public boolean lock() {
+    if (stopped) {
+      throw new CommandException(Agent.STOPPED, "no daemon runs");
+    }
+    boolean free = !locked;
+    locked = true;
+    return free;
+  }
+
+  @Override
+  public RunningFiles running() {
+    boolean empty = active.get("").isEmpty();
+    return new RunningFiles(
+        "/etc/sluice.conf",
+        set(active).files().stream()
+            .map(f -> new RunningFiles.File(f.name(), f.checksum()))
+            .toList(),
+        files().keySet().stream().filter(name -> !active.containsKey(name)).toList(),
+        beforeTrial == null ? RunningFiles.Trial.NONE : RunningFiles.Trial.ROLLOUT,
+        empty || has(active, "plain") ? List.of() : members,
+        !empty,
+        peers,
+        empty ? null : KEY);
+  }
+
+  @Override
+  public Health health() {
+    Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "web is down").criticalIf(master);
+    return new Health(
+        master, livePeers, List.of(), has(active, "dead") ? List.of(down) : List.of(), false);
+  }
+
+  @Override
+  public ChangePreview offer(Step.Offer offer) {
+    Map<String, String> next = map(offer.files().files());
+    return new ChangePreview(
+        has(next, "broken") ? "a brace is missing" : null,
+        member.name(),
+        next.equals(active) ? List.of() : List.of("web changed", "mail removed"),
+        List.of(),
+        has(next, "vrid") == has(active, "vrid") ? List.of() : List.of("virtual_router_id"),
+        dropped,
+        !next.get("").isEmpty(),
+        KEY,
+        List.copyOf(next.keySet()),
+        files().keySet().stream().filter(name -> !next.containsKey(name)).toList(),
+        List.of(),
+        0);
+  }
+
+  @Override
+  public void beginTrial(Step.Offer offered, int seconds) {
+    beforeChange.accept("trial");
+    beforeTrial = active;
+    active = map(offered.files().files());
+  }
+
+  @Override
+  public void endTrial() {
+    beforeChange.accept("end");
+    active = beforeTrial == null ? active : beforeTrial;
+    beforeTrial = null;
+  }
+
+  @Override
+  public void reload() {
+    beforeChange.accept("reload");
+    active = files();
+    beforeTrial = null;
+  }
+
+  @Override
+  public Optional<FileText> read(String name) {
+    return Optional.ofNullable(disk.get(name)).map(text -> text(name, text));
+  }
+
+  @Override
+  public Optional<FileText> loadedCopy() {
+    return Optional.of(text("", active.get("")));
+  }
+
+  @Override
+  public String keepRejected(String name) {
+    return name + ".rejected";
+  }
+
+  @Override
+  public void demandWritable(String name) {}
+
+  @Override
+  public void write(FileText file) {
+    beforeChange.accept("write");
+    disk.putAll(map(List.of(file)));
+  }
+
+  @Override
+  public void setAside(String name) {
+    beforeChange.accept("remove");
+    disk.remove(name);
+  }
+
+  @Override
+  public Optional<LastRollout> last() {
+    return Optional.ofNullable(last);
+  }
+
+  @Override
+  public void store(LastRollout next) {
+    beforeChange.accept("store");
+    last = next;
+  }
+
+  @Override
+  public String warning() {
+    return warning;
+  }
+
+  @Override
+  public void warn(String text) {
+    beforeChange.accept("warn");
+    warning = text;
+  }
+
+  @Override
+  public Instant now() {
+    return now;
+  }
+
+  @Override
+  public void pause() {
+    now = now.plusSeconds(2);
+  }
+}

@@ -1,0 +1,147 @@
+package dev.sluice.cli.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.Api;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.Step.Verdict.Result;
+import dev.sluice.api.status.StatusReport;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class HealthGateTest {
+  private static final Problem FAULT =
+      ProblemCode.INSTANCE_FAULT.of(Subject.DIRECTOR, "web is FAULT");
+
+  private static Instant at(int second) {
+    return Instant.ofEpochSecond(100L + second);
+  }
+
+  private static HealthGate gate(boolean inherits, Problem... before) {
+    var server = new ChangePreview.Server("192.0.2.10:80/tcp", "192.0.2.21:80", 1, inherits, false);
+    var change =
+        new ChangePreview(
+            null,
+            "lb1",
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            true,
+            null,
+            List.of(),
+            List.of(),
+            List.of(server),
+            5);
+    return new HealthGate(change, health("up", -1, before), at(0));
+  }
+
+  private static Health health(String phase, int tried, Problem... problems) {
+    var detail =
+        new StatusReport.CheckDetail(
+            "TCP_CHECK",
+            "",
+            phase,
+            phase.equals("up"),
+            "evidence",
+            0,
+            phase.equals("unchecked") ? null : at(tried).toString(),
+            null,
+            1,
+            0,
+            1,
+            0,
+            List.of());
+    var check = new StatusReport.Check("TCP_CHECK", !phase.equals("down"), "evidence", 0, null);
+    var real =
+        new StatusReport.Real(
+            "192.0.2.21", 80, 1, 1, phase, 0, 0, 0, 0, 0, check, List.of(detail), false);
+    var service =
+        new StatusReport.Service(
+            "192.0.2.10",
+            80,
+            "tcp",
+            "wlc",
+            "DR",
+            "up",
+            1,
+            null,
+            false,
+            0,
+            0,
+            0,
+            List.of(real),
+            false,
+            "standby",
+            0,
+            0);
+    return new Health(false, List.of(), List.of(service), List.of(problems), false);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "up,false,1,1,WAITING",
+    "up,false,1,4,PASSED",
+    "down,false,1,1,FAILED",
+    "going_down,false,1,9,WAITING",
+    "unchecked,false,0,9,WAITING",
+    "unchecked,false,0,26,FAILED",
+    "up,true,-1,9,WAITING",
+    "down,true,-1,9,WAITING",
+    "up,true,1,9,PASSED",
+    "maintenance,false,1,4,PASSED"
+  })
+  void aServerHasToPassItsOwnCheck(
+      String phase, boolean inherits, int tried, int now, Result expected) {
+    assertThat(gate(inherits).verdict(health(phase, tried), at(now)).result()).isEqualTo(expected);
+  }
+
+  @Test
+  void aBackupsWarningCountsIfItsCodeIsCritical() {
+    HealthGate gate = gate(false);
+    Health faulty = health("up", 1, FAULT.criticalIf(false));
+    assertThat(gate.verdict(faulty, at(9)).result()).isEqualTo(Result.WAITING);
+    assertThat(gate.verdict(faulty, at(26)).result()).isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void theSecondVerificationHasTheSameTolerance() {
+    HealthGate gate = gate(false);
+    assertThat(gate.verdict(health("up", 1), at(4)).result()).isEqualTo(Result.PASSED);
+    assertThat(gate.verdict(health("going_down", 59, FAULT), at(60)).result())
+        .isEqualTo(Result.WAITING);
+  }
+
+  @Test
+  void aBackupNoticesAServiceWhoseAddressNoInstanceHas() {
+    String status =
+        """
+        {"vrrp":[{"state":"BACKUP"}],
+         "services":[{"vip":"192.0.2.100","port":80,"protocol":"tcp","serving":"absent"}]}
+        """;
+    assertThat(Health.of(Api.from(StatusReport.class, status)).problems())
+        .anyMatch(p -> p.is(ProblemCode.SERVICE_UNREACHABLE));
+    assertThat(
+            Health.of(Api.from(StatusReport.class, status.replace("absent", "standby"))).problems())
+        .isEmpty();
+  }
+
+  @Test
+  void failingClientsEndTheTrialSoon() {
+    assertThat(gate(false).verdict(health("up", 1, FAULT), at(4)).result())
+        .isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void oldProblemsAndMereWarningsDoNotCount() {
+    Health health = health("up", 1, FAULT, ProblemCode.PEER_DOWN.of(Subject.DIRECTOR, "down"));
+    assertThat(gate(false, FAULT.criticalIf(false)).verdict(health, at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+}

@@ -1,0 +1,44 @@
+package dev.sluice.cli.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SourceFileTest {
+  private static final String BLOCK =
+      "cluster {\ndirector lb1 192.0.2.11\ndirector lb2 192.0.2.12\n}\n";
+
+  @TempDir Path folder;
+
+  private Path write(String name, String text) throws IOException {
+    Files.createDirectories(folder.resolve(name).getParent());
+    return Files.writeString(folder.resolve(name), text);
+  }
+
+  @Test
+  void includesOfAllDirectorsStayRelativeOrAbsolute() throws IOException {
+    Path absolute = write("work/absolute", "#\n");
+    write("work/d/a b.conf", "include ../../above\n");
+    write("above", "#\n");
+    write("work/second", "#\n");
+    Path file =
+        write(
+            "work/new.conf",
+            BLOCK + "include d/*.conf\n@lb2 include ${_PWD}/second\ninclude " + absolute);
+    assertThat(SourceFile.read(file).goal().files().checksums())
+        .containsOnlyKeys("", "d/a b.conf", "../above", "second", absolute.toString());
+  }
+
+  @Test
+  void aFileWithoutTheBlockIsRefused() throws IOException {
+    Path file = write("new.conf", "include block\n");
+    assertThatThrownBy(() -> SourceFile.read(file)).hasMessageContaining("no cluster block");
+    write("block", BLOCK);
+    assertThat(SourceFile.read(file).members()).hasSize(2);
+  }
+}

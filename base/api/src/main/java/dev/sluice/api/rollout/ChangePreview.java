@@ -1,0 +1,45 @@
+package dev.sluice.api.rollout;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What other files would do to one director.
+ *
+ * @param refused why the daemon would refuse them; null: it would not
+ * @param self its name in their block {@code cluster}; null: they have none
+ * @param remarks errors that refuse nothing, and runtime overrides
+ * @param disagreements the changes after which it would not understand its present VRRP peers
+ * @param droppedPeers who would no longer get its adverts
+ * @param files the names of those that it reads
+ * @param strays files on its disk that their includes match, and that are not among them
+ * @param servers new or changed
+ * @param checkSeconds the longest time until each of these has a verdict
+ */
+@Json
+public record ChangePreview(
+    @Nullable String refused,
+    @Nullable String self,
+    List<String> changes,
+    List<String> remarks,
+    List<String> disagreements,
+    List<String> droppedPeers,
+    boolean advertises,
+    @Nullable String keyFile,
+    List<String> files,
+    List<String> strays,
+    List<Server> servers,
+    int checkSeconds) {
+  /**
+   * A server that has to pass its checks.
+   *
+   * @param service as {@code 192.0.2.10:80/tcp}
+   * @param endpoint null: all that discovery finds for the service
+   * @param inherits whether it begins with the verdicts of other checks, which prove nothing
+   * @param suspends whether only the director with the address checks it
+   */
+  @Json
+  public record Server(
+      String service, @Nullable String endpoint, int checks, boolean inherits, boolean suspends) {}
+}

@@ -1,0 +1,88 @@
+package dev.sluice.api.rollout;
+
+import io.avaje.jsonb.Json;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A step that {@code apply --all} asks of one director. */
+public sealed interface Step {
+  /** The steps without arguments. */
+  enum Plain implements Step {
+    /** Locks the director for this command. Answered by {@link State}. */
+    OPEN,
+    /** Answered by the {@link FileText} of the sync key. */
+    READ_KEY,
+    /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
+    VERIFY,
+    /** Installs the offered files, which ends the trial. */
+    CONFIRM,
+    /** Undoes {@link Begin}, {@link Try} and {@link Warn}. Answered by {@link Aborted}. */
+    ABORT,
+  }
+
+  /** Checks files that messages call {@code name}. Answered by {@link Offered}. */
+  @Json
+  record Offer(FileSet files, String name, boolean force) implements Step {}
+
+  /** Gives the key to a director that has none. */
+  @Json
+  record WriteKey(FileText key) implements Step {}
+
+  /** Stores the {@link LastRollout}. */
+  @Json
+  record Begin(long number, List<Member> members) implements Step {}
+
+  /** Activates the offered files on trial. */
+  @Json
+  record Try(int seconds) implements Step {}
+
+  /** Sets what {@code status} says about differing files; empty: nothing. */
+  @Json
+  record Warn(String text) implements Step {}
+
+  /** The answer to a step that has nothing to report. */
+  enum Done {
+    DONE
+  }
+
+  /**
+   * A director before the change.
+   *
+   * @param serves whether it is a master, or gets clients otherwise
+   * @param livePeers the addresses of the directors that it is connected to
+   */
+  @Json
+  record State(
+      RunningFiles running, boolean serves, List<String> livePeers, @Nullable LastRollout last) {}
+
+  /**
+   * How offered files relate to those of a director.
+   *
+   * @param replaced the names of the files that would be written, reloaded or removed
+   * @param edited of those that would lose edits which were never loaded
+   * @param unrecorded of those that are active, would be lost, and came by another way
+   * @param key the checksum of the key file that they name; null: there is none
+   */
+  @Json
+  record Offered(
+      ChangePreview preview,
+      List<String> replaced,
+      List<String> edited,
+      List<String> unrecorded,
+      @Nullable String key) {}
+
+  /** What became of files that were edited in place, a sentence each. */
+  @Json
+  record Aborted(List<String> notes) {}
+
+  /** How a trial goes, and why. */
+  @Json
+  record Verdict(Result result, List<String> reasons) {
+    /** {@code WAITING}: ask again. */
+    public enum Result {
+      WAITING,
+      PASSED,
+      FAILED
+    }
+  }
+}

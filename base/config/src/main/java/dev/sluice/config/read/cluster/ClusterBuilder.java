@@ -1,0 +1,262 @@
+package dev.sluice.config.read.cluster;
+
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.model.global.Cluster;
+import dev.sluice.config.model.global.Cluster.Director;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.read.service.ConnectionSyncBuilder;
+import dev.sluice.config.read.vrrp.InstanceDefaults;
+import dev.sluice.config.table.AddressLiterals;
+import dev.sluice.config.table.Args;
+import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Context;
+import dev.sluice.config.table.Types;
+import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.Word;
+import dev.sluice.linux.Addresses;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** {@code cluster} while it is read, and its table. */
+public final class ClusterBuilder {
+  private static final Block<ClusterBuilder> TABLE = Block.named("cluster");
+  private static final String NO_START = "the daemon does not start";
+  private static final String EXAMPLE = "director lb1 192.0.2.11";
+  private static final int FIRST_PRIORITY = 150;
+  private static final int PRIORITY_STEP = 10;
+
+  private final TextSpan at;
+  private final List<Director> directors = new ArrayList<>();
+  private Path key = Cluster.DEFAULT_KEY;
+  private TextSpan keyAt;
+  private boolean faulty;
+  private @Nullable Director self;
+  private @Nullable Member member;
+
+  private ClusterBuilder(TextSpan at) {
+    this.at = at;
+    this.keyAt = at;
+  }
+
+  public static void add(Block<ConfigurationBuilder> root) {
+    root.block("cluster", "", TABLE, ClusterBuilder::open, (_, b, context) -> b.close(context))
+        .since("sluice")
+        .meaning(
+            "Names the directors that share this file, and changes the defaults of instances and"
+                + " services. sluice check --expand shows the result.");
+  }
+
+  private static @Nullable ClusterBuilder open(ConfigurationBuilder config, Args args) {
+    if (config.cluster != null) {
+      args.diagnostics()
+          .refused(
+              args.at(),
+              "cluster",
+              "this is a second cluster block",
+              NO_START,
+              "list all directors in one block");
+      return null;
+    }
+    config.cluster = new ClusterBuilder(args.at());
+    return config.cluster;
+  }
+
+  private void director(String name, Args args) {
+    Word word = args.poll();
+    InetAddress address = word == null ? null : AddressLiterals.parse(word.text());
+    if (word == null || args.hasNext()) {
+      refuse(args, args.line(), "a director has one name and one address", EXAMPLE);
+    } else if (!Director.isValidName(name)) {
+      refuse(
+          args,
+          args.words().get(1).at(),
+          "a director cannot be called '" + name + "'",
+          "use up to 63 letters, digits, '.', '_' and '-'; 'sluice' is reserved");
+    } else if (address == null) {
+      refuse(args, word.at(), "'" + word.text() + "' is not an IP address", EXAMPLE);
+    } else if (address.isAnyLocalAddress()
+        || address.isMulticastAddress()
+        || address.isLoopbackAddress()
+        || (address instanceof Inet6Address && address.isLinkLocalAddress())) {
+      refuse(
+          args,
+          word.at(),
+          word.text() + " does not identify a machine",
+          "use its own address, which must not be a loopback or link-local one");
+    } else {
+      addDirector(new Director(name, address), args);
+    }
+  }
+
+  private void addDirector(Director next, Args args) {
+    for (Director other : directors) {
+      if (other.name().equals(next.name()) || other.address().equals(next.address())) {
+        refuse(
+            args,
+            args.line(),
+            next + " has the same name or address as " + other,
+            "give each director its own");
+        return;
+      }
+      if (Addresses.family(other.address()) != Addresses.family(next.address())) {
+        refuse(
+            args,
+            args.end(),
+            next + " cannot reach " + other,
+            "use IPv4 for all directors, or IPv6 for all");
+        return;
+      }
+    }
+    directors.add(next);
+  }
+
+  /** A director that was left out would get no adverts, and become a second master. */
+  private void refuse(Args args, TextSpan where, String message, String remedy) {
+    faulty = true;
+    args.rest();
+    args.diagnostics().refused(where, "cluster", message, NO_START, remedy);
+  }
+
+  private void close(Context context) {
+    if (!faulty && (directors.isEmpty() || context.hasFailed(this, "director"))) {
+      faulty = true;
+      context
+          .diagnostics()
+          .refused(
+              at,
+              "cluster",
+              "the list of directors is incomplete",
+              NO_START,
+              "write a line for each machine, such as: " + EXAMPLE);
+    }
+    ConfigEnvironment machine = context.environment();
+    Map<InetAddress, String> interfaces = new HashMap<>();
+    machine
+        .ownAddresses()
+        .forEach(own -> interfaces.putIfAbsent(own.address(), own.interfaceName()));
+    List<Director> matching =
+        directors.stream()
+            .filter(d ->
+                machine.isRemote()
+                    ? d.name().equals(machine.configId())
+                    : interfaces.containsKey(d.address()))
+            .toList();
+    if (matching.size() == 1) {
+      self = matching.getFirst();
+    } else if (!faulty) {
+      reportUnidentified(matching, context);
+    }
+    if (!directors.isEmpty()) {
+      // Without defaults, the rest of the file would show errors that it does not have.
+      Director reader = self == null ? directors.getFirst() : self;
+      context.reader().id().set(reader.name());
+      member = member(reader, interfaces.get(reader.address()));
+    }
+  }
+
+  private Member member(Director director, @Nullable String interfaceName) {
+    int step = directors.size() <= FIRST_PRIORITY / PRIORITY_STEP ? PRIORITY_STEP : 1;
+    return new Member(
+        director.address(),
+        interfaceName,
+        Math.max(1, FIRST_PRIORITY - step * directors.indexOf(director)),
+        directors.stream().filter(d -> !d.equals(director)).map(Director::address).toList(),
+        at);
+  }
+
+  private void reportUnidentified(List<Director> matching, Context context) {
+    Diagnostics diagnostics = context.diagnostics();
+    if (context.environment().isRemote()) {
+      diagnostics.refused(
+          at,
+          "unknown-director",
+          "there is no director '" + context.environment().configId() + "'",
+          "",
+          "name one of " + list(directors));
+    } else if (matching.isEmpty()) {
+      diagnostics.refused(
+          at,
+          LoadResult.NO_DIRECTOR,
+          "this machine has none of the directors' addresses: " + list(directors),
+          "a starting daemon waits for one, and a running daemon refuses the file",
+          "compare them with 'ip address'; on another machine, use 'sluice check --director "
+              + directors.getFirst().name()
+              + " FILE'");
+    } else {
+      diagnostics.refused(
+          at,
+          "several-directors",
+          "this machine has the addresses of several directors: " + list(matching),
+          NO_START,
+          "give each director a permanent address that no other machine has");
+    }
+  }
+
+  private static String list(List<Director> directors) {
+    return directors.stream().map(Director::toString).collect(Collectors.joining(", "));
+  }
+
+  /** Fills in what the instances and {@code connection_sync} leave open, after all is read. */
+  public Cluster expand(ConfigurationBuilder config, Context context) {
+    if (member == null) {
+      return new Cluster(key, directors, null);
+    }
+    var instances = new InstanceDefaults(member, config, context);
+    config.instances.values().forEach(instances::apply);
+    Path usedKey = ConnectionSyncBuilder.applyDefaults(config, member, key, keyAt, context);
+    var cluster = new Cluster(usedKey, directors, self);
+    context
+        .reader()
+        .id()
+        .mentioned()
+        .forEach((id, where) -> {
+          if (!faulty && !cluster.names().contains(id)) {
+            context
+                .diagnostics()
+                .error(
+                    where,
+                    "unknown-director",
+                    "there is no director '" + id + "'",
+                    "no machine matches it, whatever its host name",
+                    "use one of " + String.join(", ", cluster.names()));
+          }
+        });
+    return cluster;
+  }
+
+  static {
+    TABLE
+        .rowAt(
+            "director",
+            Types.samples(
+                Types.text("NAME ADDRESS"),
+                List.of("lb1 192.0.2.11", "lb1 2001:db8::11"),
+                List.of("lb1", "lb1 x", "-x 192.0.2.11", "lb1 224.0.0.18", "lb1 fe80::1")),
+            ClusterBuilder::director)
+        .absentIsError()
+        .since("sluice")
+        .meaning(
+            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there.");
+    TABLE
+        .rowAt(
+            "key",
+            Types.text("FILE"),
+            (b, v, a) -> {
+              b.key = Path.of(v);
+              b.keyAt = a.words().get(1).at();
+            })
+        .absentIsError()
+        .since("sluice")
+        .standard(Cluster.DEFAULT_KEY.toString())
+        .meaning("The key of connection sync, the same on every director.");
+  }
+}

@@ -1,0 +1,19 @@
+package dev.sluice.config.read.cluster;
+
+import dev.sluice.config.text.TextSpan;
+import java.net.InetAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The director that a file is read for.
+ *
+ * @param interfaceName where its address is; null: unknown, as the file is read elsewhere
+ * @param at the {@code cluster} block, where messages about its defaults point
+ */
+public record Member(
+    InetAddress address,
+    @Nullable String interfaceName,
+    int priority,
+    List<InetAddress> peers,
+    TextSpan at) {}

@@ -1,0 +1,209 @@
+package dev.sluice.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.diff.ConfigurationChanges;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The {@code cluster} block: who a machine is, and which defaults follow. */
+final class ClusterTest {
+  private static final String BLOCK =
+      """
+      cluster {
+        director lb1 192.0.2.11
+        director lb2 192.0.2.12
+      }
+      """;
+  private static final String REST =
+      """
+      vrrp_instance web {
+        virtual_router_id 51
+        #instance
+        virtual_ipaddress {
+          192.0.2.10/24
+        }
+      }
+      virtual_server 192.0.2.10 80 {
+        lb_kind DR
+        #service
+        real_server 192.0.2.21 80 { }
+      }
+      #end
+      """;
+  private static final String FILE = BLOCK + REST;
+
+  @TempDir Path folder;
+
+  private static FakeEnvironment machine(String... addresses) {
+    var machine = new FakeEnvironment().script("/etc/sluice/sync.key");
+    machine.addresses.put("eth1", Stream.of(addresses).map(InetAddress::ofLiteral).toList());
+    return machine;
+  }
+
+  private static LoadResult load(String text, String... addresses) {
+    return ConfigLoader.parse("x", text, machine(addresses));
+  }
+
+  /** The lines of the expansion, which must mean the same as the file, and be as clean. */
+  private static String expansion(String text, String address) {
+    LoadResult loaded = load(text, address);
+    assertThat(loaded.verdict()).as("%s", loaded.diagnostics()).isEqualTo(LoadVerdict.CLEAN);
+    String expanded = ConfigFile.ofText("x", text).expand(machine(address));
+    LoadResult again = load(expanded, address);
+    assertThat(again.verdict()).as(expanded).isEqualTo(LoadVerdict.CLEAN);
+    assertThat(ConfigurationChanges.allBetween(loaded.configuration(), again.configuration()))
+        .containsExactly("cluster removed");
+    return expanded.strip().replaceAll("\\s+", " ");
+  }
+
+  @Test
+  void theShortFileStandsForTheLongOne() {
+    assertThat(load(FILE, "192.0.2.12").diagnostics()).isEmpty();
+    assertThat(expansion(FILE, "192.0.2.12"))
+        .isEqualToIgnoringWhitespace(
+            """
+            vrrp_instance web {
+              interface eth1  unicast_src_ip 192.0.2.12  unicast_peer { 192.0.2.11 }
+              priority 140  version 3  advert_int 0.25  track_quorum on
+              virtual_router_id 51  virtual_ipaddress { 192.0.2.10/24 }
+            }
+            virtual_server 192.0.2.10 80 {
+              protocol TCP  lb_algo wlc  delay_loop 2  connect_timeout 2  lb_kind DR
+              real_server 192.0.2.21 80 { TCP_CHECK { } }
+            }
+            connection_sync { key "/etc/sluice/sync.key"  peer 192.0.2.11  share_changes on }
+            """);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          instance | priority 7                                     | priority 150
+          instance | priority 255                                   | track_quorum
+          instance | track_quorum off                               | track_quorum on
+          instance | advert_int 2                                   | 0.25
+          instance | advert_int 60                                  | version
+          instance | version 2                                      | advert_int
+          instance | authentication { auth_type PASS; auth_pass x } | version
+          instance | interface eth2                                 | unicast
+          instance | mcast_dst_ip 224.0.0.18                        | unicast
+          instance | use_vmac                                       | unicast
+          instance | strict_mode on                                 | unicast
+          instance | unicast_peer { 10.0.0.2 }                      | unicast_src_ip
+          service  | protocol UDP                                   | TCP
+          service  | ops                                            | TCP
+          service  | lvs_sched rr                                   | wlc
+          service  | delay_loop 9                                   | delay_loop 2
+          service  | auto_check off                                 | TCP_CHECK
+          end      | global_defs { vrrp_version 2 }                 | version 3
+          end      | global_defs { vrrp_mcast_group4 224.0.0.99 }   | unicast
+          end      | connection_sync { share_changes off }          | share_changes on
+          end      | connection_sync { peer 10.0.0.2 }              | peer 192.0.2.12
+          end      | connection_sync { key /other }                 | sync.key
+          """)
+  void anExplicitLineWins(String place, String line, String replacedDefault) {
+    assertThat(expansion(FILE, "192.0.2.11")).contains(replacedDefault);
+    assertThat(expansion(FILE.replace("#" + place, line.replace(';', '\n')), "192.0.2.11"))
+        .doesNotContain(replacedDefault);
+  }
+
+  @Test
+  void serversWithACheckOrWithoutAPortGetNoTcpCheck() {
+    for (String text :
+        List.of(
+            FILE.replace("{ }", "{ PING_CHECK { } }"),
+            FILE.replace("192.0.2.10 80", "fwmark 1").replace(" 80", ""),
+            FILE.replace(" 80", " 0").replace("#service", "persistence_timeout 9"))) {
+      assertThat(expansion(text, "192.0.2.11")).doesNotContain("TCP_CHECK");
+    }
+  }
+
+  @Test
+  void advertsAreUnicastOnlyInTheFamilyOfTheDirectors() {
+    assertThat(expansion(FILE.replace("192.0.2.", "2001:db8::"), "2001:db8::11"))
+        .contains("interface eth1", "unicast_peer { 2001:db8::12 }");
+    assertThat(expansion(BLOCK + REST.replace("192.0.2.", "2001:db8::"), "192.0.2.11"))
+        .contains("interface eth1")
+        .doesNotContain("unicast");
+  }
+
+  @Test
+  void aMachineMustBeExactlyOneDirector() {
+    assertRefused(load(FILE, "192.0.2.13"), LoadResult.NO_DIRECTOR);
+    assertRefused(load(FILE, "192.0.2.11", "192.0.2.12"), "several-directors");
+    assertRefused(
+        ConfigLoader.parse("x", FILE, ConfigEnvironment.ofDirector("lb3")), "unknown-director");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "lb1 192.0.2.12",
+    "lb2 192.0.2.11",
+    "lb2 192.0.2.10",
+    "lb2 2001:db8::12",
+    "lb2",
+    "lb2 192.0.2.12 x",
+    "sluice 192.0.2.12"
+  })
+  void aFaultyDirectorIsNotJustLeftOut(String line) {
+    assertRefused(load(FILE.replace("lb2 192.0.2.12", line), "192.0.2.11"), "cluster");
+  }
+
+  private static void assertRefused(LoadResult loaded, String code) {
+    assertThat(loaded.verdict().startable()).isFalse();
+    assertThat(loaded.losses()).extracting(Diagnostic::code).containsExactly(code);
+  }
+
+  @Test
+  void conditionalLinesFollowTheDirectorsNameWhereverTheBlockIs() {
+    String rest = REST.replace("#instance", "@lb2 priority 200\n@^lb2 priority 20");
+    for (String text : List.of(BLOCK + rest, rest + BLOCK)) {
+      assertThat(expansion(text, "192.0.2.12")).contains("priority 200 ");
+      assertThat(expansion(text, "192.0.2.11")).contains("priority 20 ");
+    }
+    assertThat(load(FILE.replace("#instance", "@lb3 priority 9"), "192.0.2.11").losses())
+        .extracting(Diagnostic::code)
+        .containsExactly("unknown-director");
+  }
+
+  @Test
+  void aVipOfAnotherNetworkNeedsItsDevice() {
+    FakeEnvironment machine = machine("192.0.2.11");
+    machine.addresses.put("eth2", List.of(InetAddress.ofLiteral("10.0.0.2")));
+    assertThat(
+            ConfigLoader.parse("x", FILE.replace("192.0.2.10", "10.0.0.1"), machine).diagnostics())
+        .extracting(Diagnostic::remedy)
+        .containsExactly("write 'dev eth2' after the address");
+  }
+
+  @Test
+  void anUnchangedServiceGainsAndLosesTheDefaultsAtAReload() throws IOException {
+    String rest =
+        REST.replace("#service", "protocol TCP\nlb_algo rr").replace("#instance", "interface eth1");
+    Path path = folder.resolve("sluice.conf");
+    var file = new ConfigFile(path);
+    for (String text : List.of(rest, BLOCK + rest, BLOCK + rest, rest)) {
+      Files.writeString(path, text);
+      assertThat(file.read(machine("192.0.2.11")).configuration())
+          .isEqualTo(load(text, "192.0.2.11").configuration());
+    }
+  }
+
+  @Test
+  void anyMachineCanReadTheFileAsADirector() {
+    LoadResult loaded = ConfigLoader.parse("x", FILE, ConfigEnvironment.ofDirector("lb2"));
+    assertThat(loaded.diagnostics()).isEmpty();
+    assertThat(loaded.configuration().directorName()).contains("lb2");
+  }
+}

@@ -1,0 +1,5 @@
+/** Supervision of the threads of this process. */
+@NullMarked
+package dev.sluice.linux.thread;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,113 @@
+package dev.sluice.plane.xdp.maps;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+
+/**
+ * The ways of the main connection table that the programs have flagged: {@code stages/changes.h}.
+ * Any thread may {@link #note}; there is one reader.
+ */
+public final class ChangeFlags {
+  private static final int BLOCK_BYTES = Layout.BLOCK_WAYS / Long.SIZE * Layout.WAY_FLAGS_BYTES;
+  private static final long[] NO_BLOCKS = new long[Layout.BLOCK_WORDS];
+
+  private final MemorySegment ways;
+  private final MemorySegment blocks;
+  private final MemorySegment config;
+
+  // Copies, as shared memory costs a check for each word that is read.
+  private final long[] blockWords = new long[Layout.BLOCK_WORDS];
+  private final long[] wayWords = new long[BLOCK_BYTES / Long.BYTES];
+
+  /** Receives flagged ways. */
+  public interface Visitor {
+    /**
+     * One way.
+     *
+     * @param changed the entry was changed here
+     * @param copied another director's entry was written there
+     */
+    void visit(int way, boolean changed, boolean copied);
+  }
+
+  ChangeFlags(MemorySegment ways, MemorySegment blocks, MemorySegment config) {
+    this.ways = ways;
+    this.blocks = blocks;
+    this.config = config;
+  }
+
+  /**
+   * Forgets all flags, and has the programs flag what changes from now on.
+   *
+   * @param quiet jiffies of silence after which a packet is a change
+   */
+  public void start(int quiet) {
+    SharedMemory.putInt(config, Layout.CONFIG_QUIET, quiet);
+    // A reader that was killed may have left flags in blocks that have none.
+    for (int block = 0; (long) block * BLOCK_BYTES < ways.byteSize(); block++) {
+      drain(block, (_, _, _) -> {});
+    }
+    SharedMemory.letProgramsPass();
+  }
+
+  /** The programs flag nothing until {@link #start}. */
+  public void stop() {
+    SharedMemory.putInt(config, Layout.CONFIG_QUIET, 0);
+  }
+
+  /** Flags an entry that Java has written. */
+  public void note(long way) {
+    long block = way / Layout.BLOCK_WAYS;
+    SharedMemory.orLong(
+        ways, way / Long.SIZE * Layout.WAY_FLAGS_BYTES + Layout.WAY_FLAGS_CHANGED, 1L << way);
+    SharedMemory.orLong(blocks, block / Long.SIZE * Long.BYTES, 1L << block);
+  }
+
+  /** Whether no way is flagged. */
+  public boolean isEmpty() {
+    MemorySegment.copy(blocks, JAVA_LONG, 0, blockWords, 0, blockWords.length);
+    return Arrays.equals(blockWords, NO_BLOCKS);
+  }
+
+  /** Clears each flag and then visits its way, so that no later change is lost. */
+  public void drain(Visitor visitor) {
+    if (isEmpty()) {
+      return;
+    }
+    for (int word = 0; word < blockWords.length; word++) {
+      for (long bits = take(blocks, (long) word * Long.BYTES, blockWords[word]);
+          bits != 0;
+          bits &= bits - 1) {
+        drain(word * Long.SIZE + Long.numberOfTrailingZeros(bits), visitor);
+      }
+    }
+  }
+
+  private void drain(int block, Visitor visitor) {
+    long from = (long) block * BLOCK_BYTES;
+    int words = (int) Math.min(wayWords.length, (ways.byteSize() - from) / Long.BYTES);
+    MemorySegment.copy(ways, JAVA_LONG, from, wayWords, 0, words);
+    for (int i = 0; i < words; i += 2) {
+      if ((wayWords[i] | wayWords[i + 1]) == 0) {
+        continue;
+      }
+      long at = from + (long) i * Long.BYTES;
+      long changed = take(ways, at + Layout.WAY_FLAGS_CHANGED, wayWords[i]);
+      long copied = take(ways, at + Layout.WAY_FLAGS_COPIED, wayWords[i + 1]);
+      int first = block * Layout.BLOCK_WAYS + i / 2 * Long.SIZE;
+      for (long bits = changed | copied; bits != 0; bits &= bits - 1) {
+        long bit = Long.lowestOneBit(bits);
+        visitor.visit(
+            first + Long.numberOfTrailingZeros(bit), (changed & bit) != 0, (copied & bit) != 0);
+      }
+    }
+  }
+
+  private static long take(MemorySegment flags, long at, long copy) {
+    return copy == 0 ? 0 : SharedMemory.exchangeLong(flags, at, 0);
+  }
+}

@@ -1,0 +1,141 @@
+package dev.sluice.plane.xdp.sweep;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import java.lang.foreign.MemorySegment;
+import java.util.BitSet;
+
+/**
+ * Finds the servers that have connections and the services that may have had packets. It reads the
+ * shared counters only; those of packets have a row for each processor, and cost far more.
+ */
+final class LoadSurvey {
+  /** Each service is looked at this often anyway: a flood can evict an entry before we see it. */
+  private static final int ROUND_TICKS = 64;
+
+  private final PlaneMaps maps;
+  private final long[] dropped;
+  private final BitSet loadedServers = new BitSet();
+  private final BitSet loadedServices = new BitSet();
+  private final BitSet candidates = new BitSet();
+  private int serverLimit;
+  private int serviceLimit;
+  private int round;
+  private long connections;
+  private int shortestPersistence;
+  private long persistenceHash;
+  private boolean persistenceChanged;
+  private boolean flooded;
+
+  LoadSurvey(PlaneMaps maps) {
+    this.maps = maps;
+    dropped = new long[maps.serviceLimit()];
+  }
+
+  /** Includes all records in use, also those of removed services and servers. */
+  void recordsChanged() {
+    serverLimit = limit(maps.reals, Layout.REAL_BYTES, Layout.REAL_FLAGS, Layout.REAL_USED);
+    serviceLimit =
+        limit(maps.services, Layout.SERVICE_BYTES, Layout.SERVICE_FLAGS, Layout.SERVICE_USED);
+  }
+
+  private static int limit(MemorySegment records, int bytes, int flagsAt, int used) {
+    long end = records.byteSize();
+    while (end > 0 && (records.get(JAVA_BYTE, end - bytes + flagsAt) & used) == 0) {
+      end -= bytes;
+    }
+    return (int) (end / bytes);
+  }
+
+  void run() {
+    candidates.clear();
+    candidates.or(loadedServices); // their last connection may have gone since
+    surveyServers();
+    candidates.or(loadedServices);
+    surveyServices();
+  }
+
+  private void surveyServers() {
+    loadedServers.clear();
+    loadedServices.clear();
+    connections = 0;
+    for (int real = 1; real < serverLimit; real++) {
+      long at = (long) real * Layout.LOAD_BYTES;
+      long active = maps.loads.get(JAVA_LONG, at + Layout.LOAD_ACTIVE);
+      long inactive = maps.loads.get(JAVA_LONG, at + Layout.LOAD_INACTIVE);
+      if ((active | inactive) != 0) {
+        connections += active + inactive;
+        loadedServers.set(real);
+        loadedServices.set(
+            maps.reals.get(JAVA_INT, (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE));
+      }
+    }
+  }
+
+  private void surveyServices() {
+    round = (round + 1) % ROUND_TICKS;
+    flooded = false;
+    shortestPersistence = Integer.MAX_VALUE;
+    long hash = 0;
+    for (int service = 1; service < serviceLimit; service++) {
+      long at = (long) service * Layout.SERVICE_BYTES;
+      int persistence = maps.services.get(JAVA_INT, at + Layout.SERVICE_PERSISTENCE);
+      if (persistence > 0) {
+        shortestPersistence = Math.min(shortestPersistence, persistence);
+        hash = hash * 31 + persistence;
+      }
+      // These two kinds forward packets without an entry.
+      boolean hashed = maps.services.get(JAVA_INT, at + Layout.SERVICE_HASHED) != 0;
+      boolean onePacket =
+          (maps.services.get(JAVA_INT, at + Layout.SERVICE_FLAGS) & Layout.SERVICE_ONE_PACKET) != 0;
+      flooded |= hashed;
+      if (pollDrops(service) || hashed || onePacket || service % ROUND_TICKS == round) {
+        candidates.set(service);
+      }
+    }
+    persistenceChanged = hash != persistenceHash;
+    persistenceHash = hash;
+  }
+
+  private boolean pollDrops(int service) {
+    long sum = 0;
+    for (int at = 0; at < Layout.DROPS_BYTES; at += Long.BYTES) {
+      sum += maps.drops.get(JAVA_LONG, (long) service * Layout.DROPS_BYTES + at);
+    }
+    boolean changed = sum != dropped[service];
+    dropped[service] = sum;
+    return changed;
+  }
+
+  /** The numbers of the servers with connections, half-open ones included. */
+  BitSet loadedServers() {
+    return loadedServers;
+  }
+
+  /** The numbers of the services that may have had packets since the run before. */
+  BitSet candidates() {
+    return candidates;
+  }
+
+  long connections() {
+    return connections;
+  }
+
+  /** The shortest persistence timeout, in jiffies. */
+  int shortestPersistence() {
+    return shortestPersistence;
+  }
+
+  boolean persistenceChanged() {
+    return persistenceChanged;
+  }
+
+  /** Whether a service has had a SYN flood lately. */
+  boolean flooded() {
+    return flooded;
+  }
+}

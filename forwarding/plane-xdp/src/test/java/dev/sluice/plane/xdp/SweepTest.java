@@ -1,0 +1,101 @@
+package dev.sluice.plane.xdp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.management.ThreadMXBean;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.plane.xdp.Rig.Hook;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What sweeps cost, and that entries live as long as they should when sweeps are left out. */
+@Tag("xdp")
+class SweepTest {
+  private static final int CLIENTS = 140_000;
+
+  private static Rig open() {
+    return Rig.open(Rig.options().withTables(1 << 19, 1 << 10));
+  }
+
+  private static int send(Rig rig, int client, int port) {
+    return rig.send(Hook.XDP, Frame.udp().from(0x0a000000 + client, port).at("192.0.2.10", 53))
+        .server();
+  }
+
+  /** Ticks once in each of these seconds; returns the bytes that were swept. */
+  private static long tick(Rig rig, int from, int to) {
+    long bytes = 0;
+    for (int second = from; second < to; second++) {
+      rig.plane.setClock(second);
+      rig.plane.tick();
+      bytes += rig.plane.sweptBytes();
+    }
+    rig.resolve();
+    return bytes;
+  }
+
+  @Test
+  void emptyTablesAreNotRead() {
+    try (Rig rig = open()) {
+      rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1)));
+      assertThat(tick(rig, 1000, 1070)).isZero();
+      assertThat(rig.plane.changedServices()).isEmpty();
+
+      send(rig, 1, 1024);
+      assertThat(tick(rig, 1070, 1071)).isBetween(1L, 1L << 19);
+      assertThat(rig.plane.changedServices()).containsExactly(Rig.DNS);
+      assertThat(rig.plane.entries()).isOne();
+
+      tick(rig, 1400, 1405);
+      assertThat(rig.plane.entries()).isZero();
+      assertThat(tick(rig, 1405, 1475)).isZero();
+    }
+  }
+
+  @Test
+  void droppedPacketsCountAsUseThoughTheyLeaveNoEntry() {
+    try (Rig rig = open()) {
+      rig.apply(Rig.table(Rig.DNS, "rr", List.of()));
+      tick(rig, 1000, 1005);
+      send(rig, 1, 1024);
+      tick(rig, 1005, 1006);
+      assertThat(rig.plane.changedServices()).containsExactly(Rig.DNS);
+    }
+  }
+
+  @Test
+  void manyPersistentClientsKeepTheirServersAndTakeNoHeap() {
+    try (Rig rig = open()) {
+      var plain = new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1, 1));
+      rig.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.DNS,
+                      plain.scheduling(),
+                      new ServiceTable.Persistence(25, 32),
+                      plain.features(),
+                      plain.reals()))));
+      int[] servers = IntStream.range(0, CLIENTS).map(client -> send(rig, client, 1024)).toArray();
+      tick(rig, 1000, 1010);
+      assertThat(rig.plane.entries()).isEqualTo(2 * CLIENTS);
+
+      var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+      long allocated = threads.getCurrentThreadAllocatedBytes();
+      long swept = 0;
+      for (int second = 1010; second < 1034; second++) {
+        swept += tick(rig, second, second + 1);
+        // Every third client had the same server, which rr would not give them now.
+        assertThat(send(rig, 3 * second, 1025)).isEqualTo(servers[3 * second]);
+      }
+      assertThat(threads.getCurrentThreadAllocatedBytes() - allocated).isLessThan(40L * CLIENTS);
+      assertThat(swept).isLessThan(10 * rig.plane.maps().connections.byteSize());
+
+      tick(rig, 1400, 1404);
+      assertThat(rig.plane.entries()).isZero();
+    }
+  }
+}

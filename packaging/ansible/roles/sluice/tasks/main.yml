@@ -1,0 +1,38 @@
+---
+- name: Install sluice
+  ansible.builtin.package:
+    name: sluice
+  tags: sluice_install
+
+- name: Start sluice
+  ansible.builtin.service:
+    name: sluice
+    state: started
+    enabled: true
+  tags: sluice_install
+
+- name: Copy the key
+  ansible.builtin.copy:
+    src: "{{ sluice_key }}"
+    dest: "{{ sluice_key_path }}"
+    mode: "0600"
+  diff: false
+
+# Not over sluice.conf: a refused file must not be there at the next boot.
+- name: Copy the configuration
+  ansible.builtin.template:
+    src: "{{ sluice_config }}"
+    dest: /etc/sluice/sluice.conf.ansible
+    mode: "0600"
+
+- name: Compare it with the installed file and the running configuration
+  ansible.builtin.shell: cmp -s /etc/sluice/sluice.conf.ansible /etc/sluice/sluice.conf && sluice diff
+  register: sluice_difference
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Apply it
+  ansible.builtin.command: sluice apply /etc/sluice/sluice.conf.ansible
+  when: sluice_difference.rc != 0
+  changed_when: true

@@ -1,0 +1,86 @@
+package dev.sluice.bench.load;
+
+import dev.sluice.bench.rig.DaemonPair;
+import dev.sluice.bench.rig.Figures;
+import dev.sluice.bench.rig.Footprint;
+import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.SyntheticClients;
+import dev.sluice.bench.rig.SyntheticClients.Kind;
+import dev.sluice.bench.rig.SyntheticClients.Load;
+import dev.sluice.bench.rig.Table;
+import dev.sluice.bench.rig.Usage;
+import dev.sluice.lab.Director;
+import dev.sluice.lab.LabProcess;
+import java.util.List;
+
+/** The CPU time of an idle pair, and the memory and pauses of one with many persistent clients. */
+public final class PairBench {
+  private PairBench() {}
+
+  /** One service, no checks and no clients, after a minute's warm-up. */
+  public static void idle(Run run) {
+    try (var pair = new DaemonPair(run);
+        Table table = run.figures("idle pair, each director")) {
+      pair.start("", DaemonPair.service(DaemonPair.VIP, 80, "TCP"));
+      measureIdle(run, pair.both()).rows(table);
+    }
+  }
+
+  /** The cost of daemons that nobody talks to. */
+  static Figures measureIdle(Run run, List<Director> directors) {
+    var figures = new Figures();
+    Run.pass(run.seconds(60, 15));
+    for (int round = 0; round < run.number(3, 1); round++) {
+      List<Usage> usage = directors.stream().map(d -> Usage.of(d.process())).toList();
+      List<Footprint> before = directors.stream().map(d -> Footprint.of(d.process())).toList();
+      long begin = System.nanoTime();
+      Run.pass(run.seconds(30, 15));
+      double seconds = Run.millisSince(begin) / 1e3;
+      for (int i = 0; i < directors.size(); i++) {
+        LabProcess process = directors.get(i).process();
+        Footprint now = Footprint.of(process);
+        figures.add(
+            "idle, CPU ms a second",
+            1e3 * Usage.of(process).since(usage.get(i)).seconds() / seconds);
+        figures.add("wake-ups a second", now.wakeUpsSince(before.get(i)) / seconds);
+        figures.add("resident, MB", now.resident());
+        figures.add("BPF maps, MB", now.maps());
+      }
+    }
+    return figures;
+  }
+
+  /** Clients that stay connected for longer than their persistence timeout. */
+  public static void persistent(Run run) {
+    int count = run.number(1_000_000, 100_000);
+    try (var pair = new DaemonPair(run);
+        Table table =
+            run.table(
+                "%,d persistent clients".formatted(count),
+                "entries",
+                "longest pause, ms",
+                "most resident, MB",
+                "BPF maps, MB")) {
+      pair.start(
+          "",
+          "lvs_settings {\n  connections %d\n}\n".formatted(count * 22 / 10)
+              + DaemonPair.service(DaemonPair.LOAD_VIP, 80, "TCP", "persistence_timeout 10"));
+      List<Integer> atStart = pair.both().stream().map(d -> DaemonPair.pauses(d).size()).toList();
+      try (var clients =
+          new SyntheticClients(pair, new Load(Kind.OPEN_TCP, 80, 20_000, count, count))) {
+        pair.lab.await("all clients to connect", clients::isDone);
+      }
+      Run.pass(run.seconds(60, 15));
+      for (int i = 0; i < atStart.size(); i++) {
+        Director director = pair.both().get(i);
+        Footprint footprint = Footprint.of(director.process());
+        table.row(
+            i == 0 ? "master" : "backup",
+            (long) DaemonPair.metric(director, "sluice_plane_connections"),
+            DaemonPair.pauses(director).stream().skip(atStart.get(i)).reduce(0.0, Math::max),
+            footprint.peak(),
+            footprint.maps());
+      }
+    }
+  }
+}

@@ -1,0 +1,155 @@
+package dev.sluice.bench.rig;
+
+import dev.sluice.lab.Director;
+import dev.sluice.lab.Host;
+import dev.sluice.lab.Lab;
+import dev.sluice.lab.Segment;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Two daemons of a checkout, with their shipped JVM options, VRRP and {@code connection_sync}; a
+ * real server and a client. It uses only what every release has, so it measures older builds too.
+ */
+public final class DaemonPair implements AutoCloseable {
+  /** For real clients: the server answers for it. */
+  public static final String VIP = "10.99.1.1";
+
+  /** For {@link SyntheticClients}: the server drops their packets, which costs it nothing. */
+  public static final String LOAD_VIP = "10.99.1.2";
+
+  public static final String SERVER = "10.99.0.21";
+  public static final String SECOND_SERVER = "10.99.0.22";
+  private static final int API_PORT = 9180;
+
+  public final Lab lab = Lab.open();
+  public final Segment segment = lab.segment("lan");
+  public final Host client = segment.join(lab.host("client"), "10.99.0.99/16");
+  public final Host server = segment.join(lab.host("server"), SERVER + "/16");
+  public final Director a;
+  public final Director b;
+  private final Path key = lab.folder("key").resolve("sync.key");
+
+  /**
+   * A pair that is not started yet.
+   *
+   * @param javaOptions added to the shipped ones
+   */
+  public DaemonPair(Run run, String... javaOptions) {
+    lab.shareMachine();
+    server.hideVip(VIP).address("eth0", SECOND_SERVER + "/16");
+    a = Director.sluice(segment.join(lab.host("a"), "10.99.0.1/16"), run.launcher(), "");
+    b = Director.sluice(segment.join(lab.host("b"), "10.99.0.2/16"), run.launcher(), "");
+    a.host().exec(run.launcher().toString(), "sync-key", key.toString());
+    for (Director director : both()) {
+      director.environment(
+          "SLUICE_JAVA_OPTS",
+          String.join(
+              " ",
+              "-Xlog:gc:file=" + gcLog(director),
+              String.join(" ", javaOptions),
+              System.getenv().getOrDefault("SLUICE_JAVA_OPTS", "")));
+    }
+  }
+
+  /** A virtual server with direct routing to {@link #SERVER}, and these lines in its block. */
+  public static String service(String vip, int port, String protocol, String... lines) {
+    return """
+    virtual_server %s %d {
+      lb_algo rr
+      lb_kind DR
+      protocol %s
+      %s
+      real_server %s %d {
+      }
+    }
+    """
+        .formatted(vip, port, protocol, String.join("\n", lines), SERVER, port);
+  }
+
+  /** The preferred director {@link #a}, then {@link #b}. */
+  public List<Director> both() {
+    return List.of(a, b);
+  }
+
+  /** Writes both files, with these lines in the VRRP instance and these blocks after it. */
+  public void configure(String instanceLines, String blocks) {
+    a.configure(head(150, 1, 2, instanceLines) + blocks);
+    b.configure(head(100, 2, 1, instanceLines) + blocks);
+  }
+
+  private String head(int priority, int self, int peer, String instanceLines) {
+    return """
+    vrrp_instance web {
+      interface eth0
+      virtual_router_id 51
+      priority %d
+      unicast_src_ip 10.99.0.%d
+      unicast_peer {
+        10.99.0.%d
+      }
+      %s
+      virtual_ipaddress {
+        %s/16
+        %s/16
+      }
+    }
+    connection_sync {
+      key %s
+    }
+    api {
+      listen 127.0.0.1:%d
+    }
+    """
+        .formatted(priority, self, peer, instanceLines, VIP, LOAD_VIP, key, API_PORT);
+  }
+
+  /** Configures and starts both, and waits until a is the master and they are in sync. */
+  public void start(String instanceLines, String blocks) {
+    configure(instanceLines, blocks);
+    both().forEach(Director::start);
+    lab.await("a to be the only master", () -> a.holds(VIP) && !b.holds(VIP));
+    both().forEach(Director::awaitInStep);
+  }
+
+  /** The answer of the HTTP API for a path. */
+  public static String get(Director director, String path) {
+    return director
+        .host()
+        .exec("curl", "-sSf", "--noproxy", "*", "http://127.0.0.1:" + API_PORT + path);
+  }
+
+  /** The sum of the samples of a metric, scraped by HTTP: {@code sluice_plane_connections}. */
+  public static double metric(Director director, String name) {
+    return get(director, "/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
+  }
+
+  /** The garbage collector's pauses since a daemon started, in milliseconds. */
+  public static List<Double> pauses(Director director) {
+    try (Stream<String> lines = Files.lines(gcLog(director))) {
+      return lines
+          .filter(line -> line.contains("Pause") && line.endsWith("ms"))
+          .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1, line.length() - 2)))
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path gcLog(Director director) {
+    return director.configurationFile().resolveSibling("gc.log");
+  }
+
+  @Override
+  public void close() {
+    lab.close();
+  }
+}

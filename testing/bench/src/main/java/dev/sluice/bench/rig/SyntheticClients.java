@@ -1,0 +1,156 @@
+package dev.sluice.bench.rig;
+
+import dev.sluice.lab.Await;
+import dev.sluice.lab.Director;
+import dev.sluice.lab.Json;
+import dev.sluice.lab.Lab;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.socket.PacketSocket;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Connections of clients that do not exist, to {@link DaemonPair#LOAD_VIP}. Their frames are
+ * written straight into a director's switch port, so they cost little beyond the director's work.
+ */
+public final class SyntheticClients implements AutoCloseable {
+  private static final int FIN = 0x01;
+  private static final int SYN = 0x02;
+  private static final int ACK = 0x10;
+  private static final int IP = 14;
+  private static final int TRANSPORT = 34;
+  private static final int LENGTH = 54;
+
+  /** 100.64.0.0/10 has room for four million clients. */
+  private static final int FIRST_CLIENT = 0x64400001;
+
+  private static final byte[] VIP = InetAddress.ofLiteral(DaemonPair.LOAD_VIP).getAddress();
+  private static final long BATCH_NANOS = 10_000_000;
+
+  /** What each client does. */
+  public enum Kind {
+    /** Opens a TCP connection, and closes it a second later. */
+    SHORT_TCP,
+    /** Opens a TCP connection, and leaves it open. */
+    OPEN_TCP,
+    /** Sends one datagram. */
+    UDP
+  }
+
+  /**
+   * The traffic to one port.
+   *
+   * @param addresses how many client addresses take turns; each turn has a new source port
+   */
+  public record Load(Kind kind, int port, int perSecond, long connections, int addresses) {}
+
+  private record SwitchPort(int ifindex, long mac) {
+    static SwitchPort of(Director director) {
+      Json link = Json.parse(director.host().ip("-j", "link", "show", "eth0")).items().getFirst();
+      return new SwitchPort(
+          (int) link.get("link_index").number(),
+          Long.parseLong(link.get("address").text().replace(":", ""), 16));
+    }
+  }
+
+  private final Load load;
+  private final PacketSocket socket;
+  private final Map<Director, SwitchPort> ports;
+  private final MemorySegment memory = Arena.ofAuto().allocate(LENGTH);
+  private final ByteBuffer frame = memory.asByteBuffer();
+  private final Thread thread = Thread.ofPlatform().name("clients").daemon().unstarted(this::run);
+  private volatile SwitchPort target;
+  private volatile long opened;
+
+  /** Starts sending to the pair's director a. */
+  public SyntheticClients(DaemonPair pair, Load load) {
+    this.load = load;
+    this.target = SwitchPort.of(pair.a);
+    this.ports = Map.of(pair.a, target, pair.b, SwitchPort.of(pair.b));
+    try {
+      this.socket = NetworkNamespace.in(pair.segment.namespaceFile(), PacketSocket::open);
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot open a packet socket on the lab's switch", e);
+    }
+    thread.start();
+  }
+
+  /** Sends to this director from now on. */
+  public void sendTo(Director director) {
+    target = Objects.requireNonNull(ports.get(director));
+  }
+
+  /** The number of connections opened so far. */
+  public long opened() {
+    return opened;
+  }
+
+  /** Whether all frames have been sent. */
+  public boolean isDone() {
+    return !thread.isAlive();
+  }
+
+  private void run() {
+    long lifetime = load.kind() == Kind.SHORT_TCP ? load.perSecond() : 0;
+    long begin = System.nanoTime();
+    for (long n = 0; n - lifetime < load.connections() && !thread.isInterrupted(); n++) {
+      while (Run.millisSince(begin) * load.perSecond() < n * 1e3) {
+        LockSupport.parkNanos(BATCH_NANOS);
+      }
+      if (n < load.connections()) {
+        send(n, SYN);
+        if (load.kind() != Kind.UDP) {
+          send(n, ACK);
+        }
+        opened = n + 1;
+      }
+      if (lifetime > 0 && n >= lifetime) {
+        send(n - lifetime, FIN | ACK);
+      }
+    }
+  }
+
+  private void send(long connection, int tcpFlags) {
+    SwitchPort to = target;
+    boolean udp = load.kind() == Kind.UDP;
+    byte protocol = (byte) (udp ? 17 : 6);
+    frame.clear().putShort((short) (to.mac() >> 32)).putInt((int) to.mac());
+    frame.putShort((short) 0x0200).putInt(0x99).putShort((short) 0x0800);
+    frame.putInt(0x45000000 | (LENGTH - IP)).putInt(0).put((byte) 64).put(protocol);
+    frame.putShort((short) 0).putInt(FIRST_CLIENT + (int) (connection % load.addresses())).put(VIP);
+    frame.putShort(IP + 10, checksum(IP, TRANSPORT, 0));
+    frame.putShort((short) (1024 + connection / load.addresses() % 64_000));
+    frame.putShort((short) load.port());
+    if (udp) {
+      frame.putShort((short) (LENGTH - TRANSPORT));
+    } else {
+      int sequence = tcpFlags == SYN ? 0 : 1;
+      frame.putInt(sequence).putInt(sequence).put((byte) 0x50).put((byte) tcpFlags);
+      frame.putShort((short) 0xffff).putInt(0);
+      frame.putShort(TRANSPORT + 16, checksum(IP + 12, LENGTH, protocol + LENGTH - TRANSPORT));
+    }
+    // The measurements count what the director has received.
+    int _ = socket.send(to.ifindex(), memory, LENGTH);
+  }
+
+  private short checksum(int from, int to, int initial) {
+    int sum = initial;
+    for (int at = from; at < to; at += 2) {
+      sum += frame.getChar(at);
+    }
+    sum = (sum & 0xffff) + (sum >> 16);
+    return (short) ~(sum + (sum >> 16));
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+    Await.until("the clients to stop", Lab.PATIENCE, this::isDone);
+    socket.close();
+  }
+}

@@ -1,0 +1,148 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** An operator sets up and changes a pair from one of its directors, through a real sshd. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class ApplyAllTest {
+  private static final String VIP = "10.77.1.10";
+
+  /** With timers that a stalling machine cannot miss. */
+  private static String configuration(Director lb1, Director lb2) {
+    return """
+    cluster {
+      @lb1 key %s
+      @lb2 key %s
+      director lb1 10.77.1.1
+      director lb2 10.77.1.2
+    }
+    vrrp_instance web {
+      virtual_router_id 51
+      advert_int 2
+      virtual_ipaddress {
+        10.77.1.10/24
+      }
+    }
+    virtual_server 10.77.1.10 80 {
+      lb_kind DR
+      connect_timeout 15
+      include ${_PWD}/servers/*
+    }
+    """
+        .formatted(beside(lb1, "key"), beside(lb2, "key"));
+  }
+
+  @Test
+  void aPairIsSetUpAndChangedWithoutLosingARequest(Lab lab) throws IOException {
+    Requirements.tool("sshd", "openssh-server");
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.77.1.9/24");
+    Host web = lan.join(lab.host("web"), "10.77.1.21/24").address("eth0", "10.77.1.22/24");
+    Director lb1 =
+        Director.sluice(lan.join(lab.host("lb1"), "10.77.1.1/24"), Requirements.launcher(), "")
+            .start();
+    Director lb2 =
+        Director.sluice(lan.join(lab.host("lb2"), "10.77.1.2/24"), Requirements.launcher(), "")
+            .start();
+    var _ = WebServer.start(web.hideVip(VIP), 80, 0);
+    String ssh = startSshd(lab, lb2);
+    Path work = lab.folder("work");
+    SyncKey.writeTo(beside(lb1, "key"));
+    String file =
+        Files.writeString(work.resolve("it's $new.conf"), configuration(lb1, lb2)).toString();
+    Path servers = Files.createDirectory(work.resolve("servers"));
+    lab.await("both daemons", () -> lb1.status().present() && lb2.status().present());
+
+    Files.writeString(servers.resolve("first"), "real_server 10.77.1.21 80 { }\n");
+    run(lb1, "apply", file, "--all", ssh).orThrow();
+    lb1.awaitMaster("web", VIP);
+
+    lb2.awaitInStep();
+    Probe probe = Probe.start(client, new Probe.Plan(VIP, 80, "/", 50, 30_000, 0));
+    probe.awaitAnswers(5, Lab.PATIENCE);
+
+    Files.writeString(beside(lb1, "servers/first"), "real_server 10.77.1.9 80 { }\n");
+    Command.Result mistyped = run(lb1, "apply", lb1.configurationFile().toString(), "--all", ssh);
+    assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
+    assertThat(mistyped.err()).contains("lb2: 10.77.1.9:80");
+    assertThat(lb1.process().log()).doesNotContain("10.77.1.9:80");
+    assertThat(beside(lb1, "servers/first")).content().contains("10.77.1.21");
+    assertThat(beside(lb1, "servers/.first.rejected")).content().contains("10.77.1.9");
+
+    Files.delete(servers.resolve("first"));
+    Files.writeString(
+        servers.resolve("second"),
+        "real_server 10.77.1.21 80 { }\nreal_server 10.77.1.22 80 { }\n");
+    assertThat(run(lb1, "apply", file, "--all", ssh).orThrow()).contains("is active on lb1, lb2");
+    assertThat(beside(lb2, "servers/second")).content().contains("10.77.1.22");
+
+    assertThat(beside(lb2, "servers/first")).doesNotExist();
+    assertThat(lb2.verb("status").out()).contains("10.77.1.22:80").doesNotContain("on trial");
+    probe.awaitAnswers(5, Lab.PATIENCE);
+    assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
+  }
+
+  private static Path beside(Director director, String name) {
+    return director.configurationFile().resolveSibling(name);
+  }
+
+  private static Command.Result run(Director director, String... words) {
+    var command =
+        new ArrayList<>(
+            List.of(
+                Requirements.launcher().toString(),
+                "--runtime-dir=" + director.runtimeDirectory()));
+    command.addAll(List.of(words));
+    return Command.run(director.host().inside(command), "", Lab.PATIENCE);
+  }
+
+  /** Returns the option for logging in. The machine's accounts and login scripts stay out of it. */
+  private static String startSshd(Lab lab, Director director) throws IOException {
+    Path folder = lab.folder("ssh");
+    director.host().exec("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder + "/id");
+    Files.writeString(folder.resolve("known"), "* " + Files.readString(folder.resolve("id.pub")));
+    Files.writeString(
+        folder.resolve("passwd"),
+        "root:*:0:0::%s:/bin/sh\nsshd:*:99:99::/:/bin/false\n".formatted(folder));
+    Files.writeString(
+        folder.resolve("config"),
+        """
+        HostKey %1$s/id
+        AuthorizedKeysFile %1$s/id.pub
+        StrictModes no
+        PidFile none
+        SetEnv "PATH=%2$s:/usr/sbin:/usr/bin:/bin" "SLUICE_RUNTIME_DIR=%3$s" "JAVA_HOME=%4$s"
+        """
+            .formatted(
+                folder,
+                Requirements.launcher().getParent(),
+                director.runtimeDirectory(),
+                System.getProperty("java.home")));
+    Files.writeString(folder.resolve("shadow"), "root:*:20000::::::\n");
+    String script =
+        """
+        mount -t tmpfs none /run
+        mkdir -m 755 /run/sshd
+        mount --bind "$0/passwd" /etc/passwd
+        mount --bind "$0/shadow" /etc/shadow
+        exec /usr/sbin/sshd -D -e -f "$0/config"
+        """;
+    director
+        .host()
+        .start("sshd", List.of("unshare", "--mount", "sh", "-ec", script, folder.toString()))
+        .awaitLog("Server listening", Lab.PATIENCE);
+    return "--ssh=ssh -F none -o BatchMode=yes -o IdentityAgent=none -i %1$s/id -o UserKnownHostsFile=%1$s/known"
+        .formatted(folder);
+  }
+}
