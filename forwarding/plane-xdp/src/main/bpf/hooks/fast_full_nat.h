@@ -162,7 +162,7 @@ static __noinline int hook_fast_source6(HOOK_CTX *ctx, void *data, struct conn *
 }
 
 /* The client that this port stands for, if its connection is one for the fast path: its service; else 0. */
-static __always_inline struct service *find_fast_client(struct packet *p, struct local_port *at, __u64 *hash)
+static __always_inline struct service *find_fast_client(struct packet *p, struct local_port *at)
 {
 	__u64 key = READ(at->key);
 	__u32 number = key >> SERVICE_SHIFT, meta, now = clock_now();
@@ -179,10 +179,6 @@ static __always_inline struct service *find_fast_client(struct packet *p, struct
 		return 0;
 	f.key = key & CLIENT_MASK;
 	set_endpoint(&f, number, service->key);
-	p->translated = &service->address;
-	p->new_address = service->address.word[0];
-	*hash = route_hash(p, &at->client);
-	fetch_reply(*hash, &f);
 	c = find_fast_conn(p, &f, &at->client, &meta);
 	if (!c || (meta & REAL_MASK) != at->real || !keep_alive(c, meta, now) || !admit_fast_reply(at) ||
 	    !is_still_port(at, key))
@@ -193,13 +189,11 @@ static __always_inline struct service *find_fast_client(struct packet *p, struct
 }
 
 /* The route to the client, whose address the packet gets for it; 0: it has its own again. */
-static __always_inline struct route *find_way_back(struct packet *p, const struct address *client, __u64 hash)
+static __always_inline struct route *find_way_back(struct packet *p, const struct address *client)
 {
-	struct route *route = hinted_route(hash, longest_of(p));
 	struct address own = {};
-
-	if (likely(route))
-		return route;
+	struct route *route;
+	int found;
 
 	if (is_ipv6(p)) {
 		own = *address_of(&p->ip6->daddr);
@@ -208,12 +202,12 @@ static __always_inline struct route *find_way_back(struct packet *p, const struc
 		own.word[0] = p->ip->daddr;
 		p->ip->daddr = client->word[0];
 	}
-	route = find_fast_route(p, hash);
+	route = find_route(p->ctx, p, longest_of(p), &found);
 	if (is_ipv6(p))
 		*address_of(&p->ip6->daddr) = own;
 	else
 		p->ip->daddr = own.word[0];
-	return route;
+	return route && found == BPF_FIB_LKUP_RET_SUCCESS ? route : 0;
 }
 
 /* A server's reply to a local port, or TO_STAGES. The caller's pointer may be void, as far as the verifier knows. */
@@ -229,17 +223,18 @@ static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 	struct service *service;
 	struct route *route;
 	__u32 shifted;
-	__u64 hash;
 	int complete;
 
 	if (data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
 		return TO_STAGES;
 	locate_headers(&p, family, data);
 	at = has_no_checksum(&p) ? 0 : find_owner_of_port(&p);
-	service = at ? find_fast_client(&p, at, &hash) : 0;
+	service = at ? find_fast_client(&p, at) : 0;
 	if (!service)
 		return TO_STAGES;
-	route = find_way_back(&p, &at->client, hash);
+	p.translated = &service->address;
+	p.new_address = service->address.word[0];
+	route = find_way_back(&p, &at->client);
 	if (!route)
 		return TO_STAGES;
 	count(rewrite_reply(&p));

@@ -13,7 +13,7 @@
 #define SLUICE_FAST_REPLY_H
 
 #include "fast.h"
-#include "hop_hint.h"
+#include "route.h"
 
 /* With these a reply may belong to another service than the one found here. */
 #define NO_FAST_REPLY (NO_FAST_PATH | FEATURE_FTP | FEATURE_PORTS | FEATURE_CALLS)
@@ -53,7 +53,7 @@ static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sen
 	struct route *route;
 	struct flow f;
 	void *client;
-	__u64 hash;
+	int found;
 
 	if (config.features & NO_FAST_REPLY || has_no_checksum(p))
 		return 0;
@@ -67,16 +67,14 @@ static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sen
 	client = is_ipv6(p) ? (void *)&p->ip6->daddr : (void *)&p->ip->daddr;
 	f.key = client_key(p, client, p->destination_port);
 	set_endpoint(&f, number, service->key);
-	p->translated = &service->address;
-	p->new_address = service->address.word[0];
-	hash = route_hash(p, client);
-	fetch_reply(hash, &f);
 	c = find_fast_conn(p, &f, client, &meta);
 	if (!c || (meta & REAL_MASK) != p->real_number)
 		return 0;
+	p->translated = &service->address;
+	p->new_address = service->address.word[0];
 	p->new_port = service->port;
-	route = hinted_route(hash, longest_of(p)) ?: find_fast_route(p, hash);
-	if (!route || !keep_alive(c, meta, now))
+	route = find_route(p->ctx, p, longest_of(p), &found);
+	if (!route || found != BPF_FIB_LKUP_RET_SUCCESS || !keep_alive(c, meta, now))
 		return 0;
 	count(rewrite_reply(p));
 	return route;

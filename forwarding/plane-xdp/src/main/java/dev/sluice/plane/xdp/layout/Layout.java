@@ -446,7 +446,6 @@ public final class Layout {
           table("owns", OWN_BYTES),
           table("busy_marks", BUSY_MARK_BYTES),
           table("hints", HINT_SET_BYTES),
-          table("hop_hints", Long.BYTES),
           table("devices", DEVICE_BYTES),
           table("sources", SOURCE_BYTES),
           table("given_ports", GIVEN_SET_BYTES),

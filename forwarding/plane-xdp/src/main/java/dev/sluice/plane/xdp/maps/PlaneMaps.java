@@ -332,7 +332,6 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put("block_flags", Layout.BLOCK_WORDS);
     sizes.put("clients6", 2 * o.connections() / Layout.WAYS);
     sizes.put("hints", o.connections() / Layout.WAYS);
-    sizes.put("hop_hints", 2 * o.connections() / Layout.WAYS);
     sizes.put("embryos6", o.embryonic() / Layout.WAYS);
     sizes.put("devices", Layout.DEVICES);
     sizes.put("sources", o.fullNat() ? reals : NO_FULL_NAT);

@@ -1,6 +1,5 @@
 package dev.sluice.plane.xdp;
 
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -10,18 +9,16 @@ import dev.sluice.lab.Lab;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Replies follow the routing table, although most of them do not ask it. */
+/** Replies follow the routing table, although routes are cached. */
 @Tag("netns")
 @Tag("xdp")
-class HopHintTest {
+class ReplyRouteTest {
   private static final int CLIENTS = 2000;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final int NOT_SENT = -1;
@@ -79,19 +76,12 @@ class HopHintTest {
   }
 
   private static void changeRoutes(Host host, DetachedPlane plane) {
-    MemorySegment hints = plane.plane().maps().map("hop_hints").mmap();
-    Await.until(
-        "hints",
-        PATIENCE,
-        () ->
-            repliesGoTo(plane, 2, 2)
-                && Arrays.stream(hints.toArray(JAVA_LONG)).filter(hint -> hint != 0).count()
-                    > CLIENTS / 4);
+    Await.until("the first route", PATIENCE, () -> repliesGoTo(plane, 2, 2));
 
     host.ip("route", "add", "10.9.0.0/16", "via", "172.29.97.3");
     Await.until("a route beside a busy one", PATIENCE, () -> repliesGoTo(plane, 2, 3));
     for (int i = 0; i < 5; i++) {
-      assertThat(repliesGoTo(plane, 2, 3)).as("clients whose hints have the same slot").isTrue();
+      assertThat(repliesGoTo(plane, 2, 3)).as("clients whose routes have the same slot").isTrue();
     }
 
     router(host, "172.29.97.2", 4);
