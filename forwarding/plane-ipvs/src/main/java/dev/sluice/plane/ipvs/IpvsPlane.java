@@ -25,15 +25,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The kernel's IPVS as a plane. The kernel announces no changes, so each tick lists the services,
- * and the servers of some: ours are repaired, those of others named.
+ * The kernel's IPVS as a plane. The kernel announces no changes, so each tick has another thread
+ * list the services, and the servers of some: ours are repaired, those of others named.
  *
  * <p>A service is in the kernel whatever its {@link ServiceTable.Force}: IPVS sees only packets for
  * this machine's addresses, and its sync daemon needs the servers before the address comes.
@@ -48,9 +52,9 @@ final class IpvsPlane implements Plane {
   private final OwnEntries own;
   private final KernelTable table;
   private final KernelSettings settings;
-  private final EndedServers ended =
-      new EndedServers(
-          KernelIpvs::connections, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start);
+  private final Executor lister;
+  private final Executor owner;
+  private final EndedServers ended;
   private final ConnectionPages pages = new ConnectionPages(KernelIpvs::connections);
   private final KernelVersion version = KernelVersion.current();
   private final long tableSize;
@@ -73,15 +77,22 @@ final class IpvsPlane implements Plane {
 
   private Map<VirtualServer.Key, Counters> totals = Map.of();
   private Set<VirtualServer.Key> changed = Set.of();
-  private List<VirtualServer.Key> foreignServices = List.of();
+  private Set<VirtualServer.Key> foreignServices = Set.of();
   private Consumer<PlaneEvent> listener = _ -> {};
   private volatile List<PlaneWarning> warnings = List.of();
   private Labels labels = Labels.PLAIN;
   private ServiceTable lastTable = ServiceTable.empty();
   private boolean closed;
+  private boolean listing;
+
+  /** Of the last comparison, for the next tick to throw. */
+  private @Nullable RuntimeException failure;
 
   /** Takes over what is ours; changes nothing. The plane closes the client. */
-  IpvsPlane(KernelIpvs kernel, OwnEntries own) {
+  IpvsPlane(KernelIpvs kernel, OwnEntries own, Executor lister, Executor owner) {
+    this.lister = lister;
+    this.owner = owner;
+    this.ended = new EndedServers(KernelIpvs::connections, lister);
     this.kernel = kernel;
     this.own = own;
     this.table = new KernelTable(kernel, own, this::noteConnections);
@@ -255,29 +266,55 @@ final class IpvsPlane implements Plane {
   }
 
   @Override
-  public void tick() {
-    // Outside the lock: a listener may do anything.
-    look().ifPresent(text -> listener.accept(new PlaneEvent.Repaired(text)));
-  }
-
-  /** Compares the kernel's table with ours; says what had to be repaired. */
-  private synchronized Optional<String> look() {
+  public synchronized void tick() {
     own.write();
     ended.tick(); // a tick after their server has gone, when the kernel has expired the entries
     if (ended.hasListed()) {
       var _ = apply(lastTable);
     }
-    Map<VirtualServer.Key, KernelService.Listed> listed = new HashMap<>();
-    ask(kernel::services).forEach(s -> listed.put(s.service().key(), s));
-    Set<VirtualServer.Key> doubted = survey(listed.values());
-    doubted.addAll(turn());
-    KernelTable.Outcome outcome = ask(() -> table.repair(doubted, listed));
+    if (!listing) {
+      Set<VirtualServer.Key> turn = turn();
+      var read = CompletableFuture.supplyAsync(() -> KernelListing.read(turn), lister);
+      listing = true;
+      var _ = read.whenCompleteAsync((_, _) -> listed(read), owner);
+    }
     busy.retainAll(table.wanted().keySet());
     changed =
-        Stream.of(touched, busy, outcome.done().keySet())
-            .flatMap(Set::stream)
-            .collect(Collectors.toUnmodifiableSet());
+        Stream.concat(touched.stream(), busy.stream()).collect(Collectors.toUnmodifiableSet());
     touched.clear();
+    RuntimeException last = failure;
+    failure = null;
+    if (last != null) {
+      throw last;
+    }
+  }
+
+  private synchronized void listed(Future<KernelListing> read) {
+    listing = false;
+    if (read.state() == Future.State.FAILED) {
+      failure =
+          new PlaneException(String.valueOf(read.exceptionNow().getMessage()), read.exceptionNow());
+    } else if (!closed) {
+      try {
+        ask(() -> compare(read.resultNow())).map(PlaneEvent.Repaired::new).ifPresent(listener);
+      } catch (RuntimeException e) {
+        failure = e;
+      }
+    }
+  }
+
+  /** Compares the kernel's table with ours; says what had to be repaired. */
+  private Optional<String> compare(KernelListing listed) {
+    Set<VirtualServer.Key> doubted = survey(listed.services());
+    listed
+        .servers()
+        .forEach((key, servers) -> {
+          if (table.differs(key, servers)) {
+            doubted.add(key);
+          }
+        });
+    KernelTable.Outcome outcome = table.repair(doubted);
+    touched.addAll(outcome.done().keySet());
     warn();
     if (!outcome.refused().isEmpty()) {
       throw new PlaneException(IpvsTexts.refused(outcome.refused(), labels));
@@ -290,12 +327,14 @@ final class IpvsPlane implements Plane {
   private Set<VirtualServer.Key> survey(Collection<KernelService.Listed> present) {
     Set<VirtualServer.Key> doubted = new LinkedHashSet<>(table.wanted().keySet());
     Map<VirtualServer.Key, Counters> now = new HashMap<>();
-    List<VirtualServer.Key> foreign = new ArrayList<>();
+    Set<VirtualServer.Key> foreign = new HashSet<>();
     for (KernelService.Listed listed : present) {
       VirtualServer.Key key = listed.service().key();
       ServiceTable.Service wanted = table.wanted().get(key);
       if (wanted == null) {
-        if (!own.services().contains(key)) {
+        // It may be one of ours that was removed since the listing.
+        if (!own.services().contains(key)
+            && (foreignServices.contains(key) || kernel.service(key).isPresent())) {
           foreign.add(key);
         }
         continue;

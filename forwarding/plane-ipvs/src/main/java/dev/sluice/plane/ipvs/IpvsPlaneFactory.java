@@ -38,14 +38,15 @@ public final class IpvsPlaneFactory implements PlaneFactory {
   /** Changes nothing in the kernel: that begins with the plane's configuration and table. */
   @Override
   public Plane open(PlaneSpec spec, Executor owner) {
-    return open(OwnEntries.in(runtimeDir));
+    return open(OwnEntries.in(runtimeDir), owner);
   }
 
-  private static Plane open(OwnEntries own) {
+  private static Plane open(OwnEntries own, Executor owner) {
     KernelIpvs kernel = null;
     try {
       kernel = KernelIpvs.open();
-      return new IpvsPlane(kernel, own);
+      return new IpvsPlane(
+          kernel, own, Thread.ofPlatform().name("sluice-ipvs-list").daemon()::start, owner);
     } catch (SyscallException e) {
       if (kernel != null) {
         kernel.close();
@@ -76,7 +77,7 @@ public final class IpvsPlaneFactory implements PlaneFactory {
   public void removeLeftBehind() {
     OwnEntries own = OwnEntries.in(runtimeDir);
     if (!own.isEmpty()) {
-      try (Plane plane = open(own)) {
+      try (Plane plane = open(own, Runnable::run)) {
         plane.remove();
       }
     }

@@ -13,7 +13,6 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
@@ -99,21 +98,31 @@ final class KernelTable {
     return settle(due, read(due));
   }
 
-  /**
-   * Settles wanted services that others may have changed.
-   *
-   * @param listed the kernel's list of a moment ago
-   */
-  Outcome repair(
-      Collection<VirtualServer.Key> services, Map<VirtualServer.Key, KernelService.Listed> listed) {
+  /** Whether a service with these servers needs {@link #repair}; asks the kernel nothing. */
+  boolean differs(VirtualServer.Key key, List<KernelServer.Listed> servers) {
+    Service service = wanted.get(key);
+    if (service == null) {
+      return false;
+    }
+    onServers.accept(key, servers);
+    Difference difference =
+        Difference.of(
+            service,
+            KernelService.of(service),
+            servers.stream().map(KernelServer.Listed::server).toList(),
+            ours(key));
+    return !difference.changes().isEmpty()
+        || !difference.foreign().equals(foreignServers.getOrDefault(key, List.of()));
+  }
+
+  /** Settles wanted services that others may have changed, as the kernel has them now. */
+  Outcome repair(Collection<VirtualServer.Key> services) {
     List<VirtualServer.Key> due =
         services.stream().filter(key -> !unsettled.contains(key)).toList();
     Map<VirtualServer.Key, KernelService.Listed> present = new HashMap<>();
     for (VirtualServer.Key key : due) {
       // A list can miss a service while others add theirs.
-      Optional.ofNullable(listed.get(key))
-          .or(() -> kernel.service(key))
-          .ifPresent(s -> present.put(key, s));
+      kernel.service(key).ifPresent(s -> present.put(key, s));
     }
     return settle(due, present);
   }
@@ -176,9 +185,13 @@ final class KernelTable {
     return outcome;
   }
 
+  private Predicate<RealKey> ours(VirtualServer.Key service) {
+    Set<RealKey> added = own.servers(service);
+    return server -> added.contains(server) || claimed.test(service, server);
+  }
+
   private Difference difference(Service service, KernelService.@Nullable Listed present) {
-    Set<RealKey> added = own.servers(service.key());
-    Predicate<RealKey> ours = s -> added.contains(s) || claimed.test(service.key(), s);
+    Predicate<RealKey> ours = ours(service.key());
     return present == null
         ? Difference.of(service, null, List.of(), ours)
         : Difference.of(

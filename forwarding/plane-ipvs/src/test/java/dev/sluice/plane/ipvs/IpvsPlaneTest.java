@@ -22,6 +22,9 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -63,7 +66,9 @@ class IpvsPlaneTest {
   }
 
   private static Plane open(LvsSetting... settings) {
-    Plane plane = factory().open(spec(settings), Runnable::run);
+
+    OwnEntries own = OwnEntries.in(GuestTests.host().lab().folder("run"));
+    Plane plane = new IpvsPlane(KernelIpvs.open(), own, Runnable::run, Runnable::run);
     plane.configure(spec(settings));
     return plane;
   }
@@ -188,6 +193,28 @@ class IpvsPlaneTest {
       assertThat(saved()).isEqualTo(WEB);
       assertThat(events).hasSize(2);
       assertThat(events.getFirst().toString()).contains("change 10.2.0.11:80 of 192.0.2.10:80/tcp");
+    }
+  }
+
+  @Test
+  void anotherThreadListsAndItsOldListMisleadsNobody() throws InterruptedException {
+    BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
+    List<PlaneEvent> events = new ArrayList<>();
+    try (Plane plane = factory().open(spec(), owner::add)) {
+      plane.listen(events::add);
+      var _ = plane.apply(Tables.of("-A -u 192.0.2.10:53 -s rr"));
+      plane.tick();
+      Runnable comparison = owner.poll(1, TimeUnit.MINUTES);
+      var _ = plane.apply(Tables.of(WEB));
+      comparison.run();
+      assertThat(events).isEmpty();
+      assertThat(plane.warnings()).isEmpty();
+
+      byHand("-C\n");
+      plane.tick();
+      assertThat(saved()).isEmpty();
+      owner.poll(1, TimeUnit.MINUTES).run();
+      assertThat(saved()).isEqualTo(WEB);
     }
   }
 
