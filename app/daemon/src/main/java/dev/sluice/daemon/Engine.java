@@ -258,7 +258,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
 
     @Override
     public void apply(String name, LoadResult loaded, KeyFiles files, String changes) {
-      core.run(CHANGE_MILLIS, () -> configuration.apply(name, loaded, files, changes));
+      configuration.reload(name, loaded, files, changes);
       parts.heap.reloaded(loaded.configuration(), System.nanoTime());
     }
 
@@ -299,6 +299,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   @Override
   public void awaitPlane() {
     parts.plane.await(CHANGE_MILLIS);
+    parts.growth.await();
   }
 
   @Override

@@ -27,6 +27,7 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.ipvs.Ipvs;
 import dev.sluice.daemon.journal.EventMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.override.ServerWaits;
@@ -158,7 +159,8 @@ final class EngineAnswers implements CommandTexts.Subject {
   /** Makes changes that ipvsadm asks for. */
   IpvsAnswer ipvsChange(List<IpvsChange> changes) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    IpvsAnswer answer = core.ask(CoreThread.CHANGE_MILLIS, () -> parts.ipvs.change(changes));
+    IpvsAnswer answer =
+        parts.growth.command(() -> core.take(() -> parts.ipvs.change(changes)), Ipvs::refusal);
     parts.ipvs.awaitStored();
     return answer;
   }
@@ -166,7 +168,8 @@ final class EngineAnswers implements CommandTexts.Subject {
   /** Makes changes over the configuration file. */
   ServiceChangesAnswer change(ServiceChanges changes) {
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    return parts.changes.carryOut(changes);
+    return parts.growth.command(
+        () -> parts.changes.carryOut(changes), ServiceChangesAnswer::refused);
   }
 
   /** The fate of the packets that somebody watches, or the reason why it is not known. */

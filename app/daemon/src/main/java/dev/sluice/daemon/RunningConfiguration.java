@@ -74,12 +74,23 @@ final class RunningConfiguration {
     direct(running);
   }
 
+  /** Applies a file once the plane has room for it; from any thread but the core's. */
+  void reload(String name, LoadResult file, KeyFiles files, String changes) {
+    ServicePlan plan = plan(file.configuration());
+    parts.growth.reload(plan.plane(), () -> apply(name, file, plan, files, changes));
+  }
+
   /** Applies a file. */
   void apply(String name, LoadResult file, KeyFiles files, String changes) {
+    apply(name, file, plan(file.configuration()), files, changes);
+  }
+
+  private void apply(
+      String name, LoadResult file, ServicePlan plan, KeyFiles files, String changes) {
     Configuration next = file.configuration();
     ScriptUser user = ScriptUsers.standard(next.global());
     parts.choice.configure(next);
-    written = plan(next);
+    written = plan;
     SourceAddress.avoid(written.owners().shared());
     parts.discovery.follow(written);
     if (options.checkers()) {

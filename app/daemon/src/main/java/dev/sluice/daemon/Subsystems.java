@@ -12,6 +12,7 @@ import dev.sluice.daemon.discovery.DiscoveryService;
 import dev.sluice.daemon.discovery.PoolHealth;
 import dev.sluice.daemon.floating.FloatingService;
 import dev.sluice.daemon.forwarding.PlaneAdapter;
+import dev.sluice.daemon.forwarding.PlaneGrowth;
 import dev.sluice.daemon.http.HttpService;
 import dev.sluice.daemon.ipvs.Ipvs;
 import dev.sluice.daemon.ipvs.ManualRuleStore;
@@ -81,6 +82,7 @@ final class Subsystems {
   final CheckEngine checks;
   final PlaneChoice choice;
   final PlaneAdapter plane;
+  final PlaneGrowth growth;
   final HandoverOrders orders;
   final VrrpService vrrp;
   final BfdService bfd;
@@ -120,6 +122,7 @@ final class Subsystems {
     choice = new PlaneChoice(options);
     boolean forwards = options.plane() != RunOptions.PlaneKind.NONE;
     plane = new PlaneAdapter(choice, forwards, director, core::soon, this::prepare, this::append);
+    growth = new PlaneGrowth(core, plane::get);
     orders = new HandoverOrders(director, runtime, this::append);
     vrrp =
         new VrrpService(

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The part of a {@link Plane} that forwards by a table, and reports what decisions depend on. */
 public interface ForwardingPlane {
@@ -72,6 +73,31 @@ public interface ForwardingPlane {
    * @throws PlaneException when the kernel refused; what ran before still runs
    */
   ApplyResult apply(ServiceTable desired);
+
+  /**
+   * Copies the connections of another version's plane, if there is one, so that the first {@link
+   * #apply} need not. On the thread that has opened the plane, before its owner gets it.
+   *
+   * @param expected configures the plane, and returns the table that it will probably get
+   */
+  default void inherit(Supplier<ServiceTable> expected) {}
+
+  /**
+   * Begins to grow for a configuration that is about to come.
+   *
+   * @return false: ask again later; true: it fits, or the plane cannot grow
+   */
+  default boolean reserve(PlaneSpec spec) {
+    return true;
+  }
+
+  /**
+   * Whether a table did not fit, and {@link PlaneEvent.GrowthEnded} is still to come. From any
+   * thread.
+   */
+  default boolean isGrowing() {
+    return false;
+  }
 
   /**
    * Services that this plane cannot carry, with the reason in words; asked before {@link #apply}.

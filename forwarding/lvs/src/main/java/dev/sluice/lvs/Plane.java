@@ -96,6 +96,9 @@ public interface Plane extends ForwardingPlane, SharingPlane, InspectedPlane, Au
    * @param reason which room is full, and the remedy
    */
   record LeftOut(VirtualServer.Key service, List<ServiceTable.RealKey> reals, String reason) {
+    /** The reason while {@link #isGrowing}. */
+    public static final String GROWING = "a larger plane is being prepared";
+
     public LeftOut {
       reals = List.copyOf(reals);
     }

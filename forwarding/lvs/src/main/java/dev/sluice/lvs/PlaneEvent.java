@@ -7,6 +7,9 @@ public sealed interface PlaneEvent {
   /** Links, neighbours or routes changed, and the plane follows them already. */
   record NetworkChanged() implements PlaneEvent {}
 
+  /** The plane has grown for a table that did not fit, or has failed to. */
+  record GrowthEnded() implements PlaneEvent {}
+
   /**
    * Something was not as the plane had made it, and is again.
    *

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -81,7 +82,22 @@ public final class PlaneAdapter {
   /** Begins to load the plane. */
   public void open() {
     PlaneSpec wanted = spec;
-    opening.begin(() -> choice.open(wanted, core));
+    opening.begin(() -> {
+      Plane next = choice.open(wanted, core);
+      try {
+        next.inherit(() -> CompletableFuture.supplyAsync(() -> expectedTable(next), core).join());
+        return next;
+      } catch (RuntimeException e) {
+        next.close();
+        throw e;
+      }
+    });
+  }
+
+  private ServiceTable expectedTable(Plane next) {
+    next.configure(spec);
+    prepare.accept(next);
+    return director.view().given();
   }
 
   /** Loads the plane and waits for it; null: none is allowed. */
@@ -134,6 +150,8 @@ public final class PlaneAdapter {
   private void heard(PlaneEvent event) {
     switch (event) {
       case PlaneEvent.NetworkChanged _ -> networkChanged.run();
+      case PlaneEvent.GrowthEnded _ ->
+          director.run(new Input.PlaneOpened(opened().behindFirewall()));
       case PlaneEvent.Repaired(String text) -> journal.accept(new JournalEvent.PlaneRepaired(text));
       case PlaneEvent.Flood(VirtualServer.Key service, boolean over) ->
           journal.accept(new JournalEvent.Flood(service, over, names(service)));

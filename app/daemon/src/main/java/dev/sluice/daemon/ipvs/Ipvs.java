@@ -216,8 +216,9 @@ public final class Ipvs implements IpvsSource {
       byHand = before;
       TableResult _ = give();
       int half = changes.size() / 2;
-      if (half == 0) {
-        return List.of(
+      if (half == 0 || shortage.reasons().containsValue(Plane.LeftOut.GROWING)) {
+        return Collections.nCopies(
+            changes.size(),
             new IpvsOutcome(IpvsOutcome.Result.NO_ROOM, String.join("; ", shortage.lines())));
       }
       outcomes.clear();
@@ -229,6 +230,14 @@ public final class Ipvs implements IpvsSource {
           IpvsOutcome.invalid("the table has it, and the plane does not yet: " + result.refusal()));
     }
     return outcomes;
+  }
+
+  /** Why none of the changes was made; null: one was. */
+  public static @Nullable String refusal(IpvsAnswer answer) {
+    List<IpvsOutcome> all = answer.outcomes();
+    return all.isEmpty() || all.stream().anyMatch(IpvsOutcome::done)
+        ? null
+        : all.getFirst().detail();
   }
 
   private TableResult give() {

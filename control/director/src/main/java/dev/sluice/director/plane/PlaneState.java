@@ -86,7 +86,9 @@ public final class PlaneState {
   public void fault(Diagnosis fault) {
     if (faults.add(fault)) {
       version++;
-      out.event(new JournalEvent.PlaneFailed(fault.sentence()));
+      if (!fault.sentence().contains(Plane.LeftOut.GROWING)) {
+        out.event(new JournalEvent.PlaneFailed(fault.sentence()));
+      }
     }
   }
 

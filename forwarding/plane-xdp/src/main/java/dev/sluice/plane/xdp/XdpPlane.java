@@ -63,6 +63,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +115,9 @@ public final class XdpPlane implements Plane {
 
   /** Another plane is copying the entries, so the numbers in them must keep their meaning. */
   private boolean copied;
+
+  /** Counts tables and changes of timeouts, after which entries may expire sooner. */
+  private long revision;
 
   private Translation firewall = Translation.NONE;
   private boolean closed;
@@ -302,6 +306,7 @@ public final class XdpPlane implements Plane {
   /** Changes settings, which apply from the next packet on. */
   public void set(IpvsSysctls knobs) {
     settings.set(knobs);
+    revision++;
   }
 
   /** The settings in force. */
@@ -317,6 +322,7 @@ public final class XdpPlane implements Plane {
   @Override
   public void timeouts(ServiceTable.Timeouts wanted) {
     settings.timeouts(wanted);
+    revision++;
     tables.timesChanged();
   }
 
@@ -341,7 +347,22 @@ public final class XdpPlane implements Plane {
     var _ = write(desired);
     before.copied = true;
     migration.prepare(tables);
-    return () -> migration.copy(tables, before.sweeper::pause);
+    boolean firstFullNat = maps.hasFullNat() && !before.maps.hasFullNat();
+    return () -> {
+      if (firstFullNat) {
+        maps.programs().needFullNat(); // else the owner would wait for the verifier
+      }
+      migration.copy(tables, before.sweeper::pause);
+    };
+  }
+
+  @Override
+  public void inherit(Supplier<ServiceTable> expected) {
+    if (maps.replaces()) {
+      var _ = write(expected.get());
+      migration.prepare(tables);
+      migration.copy(tables, () -> {});
+    }
   }
 
   /** Stops sweeping, as another plane is about to take over. */
@@ -394,6 +415,7 @@ public final class XdpPlane implements Plane {
   }
 
   private ApplyResult write(ServiceTable desired) {
+    revision++;
     List<ServiceTable.Service> carried =
         unsupported.of(desired).isEmpty()
             ? desired.services()
@@ -531,7 +553,7 @@ public final class XdpPlane implements Plane {
 
   @Override
   public void tick() {
-    var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend());
+    var next = new Sweep.Settings(settings.timeoutsByState().clone(), settings.defend(), revision);
     sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
     tracer.tick();

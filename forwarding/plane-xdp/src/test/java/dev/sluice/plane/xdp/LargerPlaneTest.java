@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -27,6 +28,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -162,6 +164,27 @@ class LargerPlaneTest {
         after.apply(table(3));
         assertThat(continued(after)).isEqualTo(servers);
       }
+    }
+  }
+
+  @Test
+  void anUpgradeCopiesBeforeTheFirstTable() {
+    List<Integer> servers;
+    try (DetachedPlane killed = DetachedPlane.pinned(small)) {
+      killed.apply(table(3));
+      servers = connect(killed);
+    }
+    try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+      CompletableFuture.runAsync(() -> after.plane().inherit(() -> table(2))).join();
+      MemorySegment entries = after.plane().maps().connections;
+      assertThat(
+              LongStream.range(0, entries.byteSize() / Layout.CONN_BYTES)
+                  .filter(
+                      way -> entries.get(JAVA_LONG, way * Layout.CONN_BYTES + Layout.CONN_KEY) != 0)
+                  .count())
+          .isGreaterThanOrEqualTo(CLIENTS);
+      after.apply(table(3));
+      assertThat(continued(after)).isEqualTo(servers);
     }
   }
 

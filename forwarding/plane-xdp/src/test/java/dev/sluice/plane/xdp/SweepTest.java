@@ -56,6 +56,30 @@ class SweepTest {
   }
 
   @Test
+  void aTableRestsUntilSomethingChangesOrCanExpire() {
+    try (Rig rig = open()) {
+      rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1)));
+      rig.plane.timeouts(new ServiceTable.Timeouts(0, 0, 50));
+      send(rig, 1, 1024);
+      tick(rig, 1000, 1010);
+      assertThat(tick(rig, 1010, 1030)).isZero();
+
+      send(rig, 2, 1024);
+      tick(rig, 1030, 1031);
+      assertThat(rig.plane.entries()).isEqualTo(2);
+      tick(rig, 1031, 1040);
+      assertThat(tick(rig, 1040, 1049)).isZero();
+      tick(rig, 1049, 1052);
+      assertThat(rig.plane.entries()).as("expired on time").isOne();
+
+      tick(rig, 1052, 1060);
+      rig.plane.timeouts(new ServiceTable.Timeouts(0, 0, 10));
+      tick(rig, 1060, 1061);
+      assertThat(rig.plane.entries()).as("by the shorter timeout").isZero();
+    }
+  }
+
+  @Test
   void droppedPacketsCountAsUseThoughTheyLeaveNoEntry() {
     try (Rig rig = open()) {
       rig.apply(Rig.table(Rig.DNS, "rr", List.of()));

@@ -50,6 +50,7 @@ public final class ConnectionTable {
   private final BitSet dueTemplates = new BitSet();
 
   private volatile long entries;
+  private int quietJiffies;
 
   /**
    * @param clients a second table: the addresses of IPv6 clients
@@ -248,6 +249,7 @@ public final class ConnectionTable {
     counts.beginSweep();
     retries.beginSweep(times.second);
     dueTemplates.clear();
+    quietJiffies = Integer.MAX_VALUE;
     for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
       long key = table.get(JAVA_LONG, at + Layout.CONN_KEY);
       SharedMemory.keepReadsInOrder(); // a new connection with an old one's time would be deleted
@@ -285,6 +287,13 @@ public final class ConnectionTable {
     // A packet of this very moment may be newer than our clock: its age is negative.
     int age = times.now - seen;
     int timeout = timeout(key, state.number(), times.timeouts);
+    // A closing connection can get a shorter timeout without a change in its server's counts.
+    boolean steady =
+        state.active()
+            || state.template()
+            || state == ConnectionState.UDP
+            || state == ConnectionState.UDP_NEW;
+    quietJiffies = Math.clamp(steady ? (long) timeout - times.ahead - age : 0, 0, quietJiffies);
     if (state.template()) {
       if (age > timeout - times.ahead) {
         dueTemplates.set((int) (at / Layout.CONN_BYTES));
@@ -309,6 +318,11 @@ public final class ConnectionTable {
 
   private boolean isTemplate(long at) {
     return stateOf(SharedMemory.getInt(table, at + Layout.CONN_META)).template();
+  }
+
+  /** For how long after the last sweep none of its entries can become due. */
+  public int quietJiffies() {
+    return quietJiffies;
   }
 
   /** What sweeps have found of each server. */

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   loading -> idle      the larger plane forwards, or there is no memory for it
  * </pre>
  *
- * Owned by one thread, but for {@link #awaitConnections} and pages of connections. If there is
- * time, programs are loaded and connections are copied on other threads.
+ * Owned by one thread, but for {@link #awaitConnections} and pages of connections. Programs are
+ * loaded and connections are copied on other threads.
  */
 final class GrowingPlane implements Plane {
   private static final System.Logger LOG = System.getLogger(GrowingPlane.class.getName());
@@ -58,6 +59,10 @@ final class GrowingPlane implements Plane {
   private Consumer<PlaneEvent> listener = _ -> {};
   private @Nullable NetworkWatch watch;
   private boolean loading;
+
+  /** Whether a table waits for the plane that is being loaded. */
+  private volatile boolean outgrown;
+
   private boolean refused;
   private long refusedAtNanos;
   private volatile boolean closed;
@@ -122,14 +127,41 @@ final class GrowingPlane implements Plane {
     }
     PlaneSize now = plane.size();
     PlaneSize next = Growth.forTable(now, desired, sizing.most());
-    ApplyResult after = next.equals(now) || isPatient() ? null : exchange(make(sizing, next));
-    return after == null
-        ? result
-        : new ApplyResult(
-            result.servicesAdded(),
-            result.servicesChanged(),
-            result.servicesRemoved(),
-            after.leftOut());
+    if (!grow(next)) {
+      return result;
+    }
+    outgrown = true;
+    return new ApplyResult(
+        result.servicesAdded(),
+        result.servicesChanged(),
+        result.servicesRemoved(),
+        result.leftOut().stream()
+            .map(left -> new LeftOut(left.service(), left.reals(), LeftOut.GROWING))
+            .toList());
+  }
+
+  @Override
+  public void inherit(Supplier<ServiceTable> expected) {
+    plane.inherit(expected);
+  }
+
+  @Override
+  public boolean reserve(PlaneSpec spec) {
+    return !grow(Growth.forSpec(plane.size(), spec, Sizing.of(spec).least()));
+  }
+
+  @Override
+  public boolean isGrowing() {
+    return outgrown;
+  }
+
+  /** Whether a larger plane is needed and on its way; perhaps one that was begun for less. */
+  private boolean grow(PlaneSize next) {
+    if (next.equals(plane.size())) {
+      return false;
+    }
+    replace(next);
+    return loading;
   }
 
   @Override
@@ -143,19 +175,24 @@ final class GrowingPlane implements Plane {
             ? now
             : Growth.forConnections(now, entries, sizing.least(), sizing.most());
     sized = next.equals(now);
-    if (loading || (next.equals(now) && !plane.lacksProcessors()) || isPatient()) {
+    if (!next.equals(now) || plane.lacksProcessors()) {
+      replace(next);
+    }
+  }
+
+  private void replace(PlaneSize next) {
+    if (loading || isPatient()) {
       return;
     }
     loading = true;
     Sizing wanted = sizing;
-    XdpPlane before = plane;
     inBackground(() -> {
       XdpPlane made = null;
       try {
         made = make(wanted, next);
       } finally {
         XdpPlane larger = made;
-        owner.execute(() -> fill(before, larger));
+        owner.execute(() -> fill(larger));
       }
     });
   }
@@ -165,32 +202,43 @@ final class GrowingPlane implements Plane {
   }
 
   /** Has the connections copied to a larger plane, which then takes over. */
-  private void fill(XdpPlane before, @Nullable XdpPlane larger) {
+  private void fill(@Nullable XdpPlane larger) {
     if (larger == null) {
-      loading = false;
       refuse();
-    } else if (closed || !before.equals(plane)) {
-      filled(before, larger, null);
+      endLoading();
+    } else if (closed) {
+      filled(larger, null);
     } else {
       try {
         var _ =
             CompletableFuture.runAsync(
-                    larger.prepareToReplace(before, table), GrowingPlane::inBackground)
-                .whenComplete((_, failure) -> owner.execute(() -> filled(before, larger, failure)));
+                    larger.prepareToReplace(plane, table), GrowingPlane::inBackground)
+                .whenComplete((_, failure) -> owner.execute(() -> filled(larger, failure)));
       } catch (RuntimeException e) {
-        filled(before, larger, e);
+        filled(larger, e);
       }
     }
   }
 
-  private void filled(XdpPlane before, XdpPlane larger, @Nullable Throwable failure) {
+  private void filled(XdpPlane larger, @Nullable Throwable failure) {
+    try {
+      if (closed) {
+        larger.close();
+      } else if (failure != null) {
+        abandon(larger, failure);
+      } else {
+        exchange(larger);
+      }
+    } finally {
+      endLoading();
+    }
+  }
+
+  private void endLoading() {
     loading = false;
-    if (closed || !before.equals(plane)) {
-      larger.close(); // there has been another one meanwhile, or a stop
-    } else if (failure != null) {
-      abandon(larger, failure);
-    } else {
-      ApplyResult _ = exchange(larger);
+    if (outgrown && !closed) {
+      outgrown = false;
+      listener.accept(new PlaneEvent.GrowthEnded());
     }
   }
 
@@ -227,41 +275,30 @@ final class GrowingPlane implements Plane {
     refusedAtNanos = System.nanoTime();
   }
 
-  /**
-   * Lets a larger plane forward in place of the one that runs, with all that it holds.
-   *
-   * @param larger null: it could not be made
-   * @return null: it does not, and the other one goes on
-   */
-  private @Nullable ApplyResult exchange(@Nullable XdpPlane larger) {
-    if (larger == null) {
-      refuse();
-      return null;
-    }
+  /** Lets a larger plane forward in place of the one that runs, with all that it holds. */
+  private void exchange(XdpPlane larger) {
     XdpPlane before = plane;
     if (!larger.size().covers(before.size())) {
       abandon(larger, new PlaneException("the new one has less room"));
-      return null;
+      return;
     }
     before.pauseSweeps();
     larger.sweepInBackground();
-    ApplyResult result;
     successor = larger;
     publishAwaiting();
     try {
       larger.configureLike(before);
-      result = larger.apply(table);
+      var _ = larger.apply(table);
     } catch (RuntimeException e) {
       successor = null;
       abandon(larger, e);
-      return null;
+      return;
     }
     unwatch();
     plane = larger;
     successor = null;
     betweenPages(before::close);
     follow(larger);
-    return result;
   }
 
   private void betweenPages(Runnable closing) {

@@ -59,6 +59,21 @@ final class Growth {
         fullNat);
   }
 
+  /** The size for a configuration, for which a new plane would have the size {@code least}. */
+  static PlaneSize forSpec(PlaneSize now, PlaneSpec spec, PlaneSize least) {
+    var needed =
+        new PlaneSize(
+            now.connections(), spec.services(), spec.reals(), spec.slots(), spec.fullNat());
+    return now.covers(needed)
+        ? now
+        : new PlaneSize(
+            now.connections(),
+            Math.max(now.services(), least.services()),
+            Math.max(now.reals(), least.reals()),
+            Math.max(now.slots(), least.slots()),
+            now.fullNat() || least.fullNat());
+  }
+
   private static int larger(int now, int factor, long needed, int most) {
     return (int) Math.max(now, Math.min(Math.max((long) factor * now, needed), most));
   }

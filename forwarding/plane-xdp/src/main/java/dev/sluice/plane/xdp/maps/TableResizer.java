@@ -125,6 +125,11 @@ public final class TableResizer {
     return setsInUse >>> 32 != 0;
   }
 
+  /** Whether every entry lies in its place. */
+  public boolean isAtRest() {
+    return !isMoving() && spills == 0;
+  }
+
   /** The sweep has found an entry in this set that belongs into another. */
   public void misplaced(long set) {
     misplaced.set((int) (set / SETS_A_RUN));

@@ -17,6 +17,8 @@ final class LoadSurvey {
   /** Each service is looked at this often anyway: a flood can evict an entry before we see it. */
   private static final int ROUND_TICKS = 64;
 
+  private static final long MIX = 0x9e3779b97f4a7c15L;
+
   private final PlaneMaps maps;
   private final long[] dropped;
   private final BitSet loadedServers = new BitSet();
@@ -26,6 +28,8 @@ final class LoadSurvey {
   private int serviceLimit;
   private int round;
   private long connections;
+  private long loadHash;
+  private boolean loadChanged;
   private int shortestPersistence;
   private long persistenceHash;
   private boolean persistenceChanged;
@@ -63,17 +67,21 @@ final class LoadSurvey {
     loadedServers.clear();
     loadedServices.clear();
     connections = 0;
+    long before = loadHash;
+    loadHash = 0;
     for (int real = 1; real < serverLimit; real++) {
       long at = (long) real * Layout.LOAD_BYTES;
       long active = maps.loads.get(JAVA_LONG, at + Layout.LOAD_ACTIVE);
       long inactive = maps.loads.get(JAVA_LONG, at + Layout.LOAD_INACTIVE);
       if ((active | inactive) != 0) {
         connections += active + inactive;
+        loadHash = ((loadHash * MIX + real) * MIX + active) * MIX + inactive;
         loadedServers.set(real);
         loadedServices.set(
             maps.reals.get(JAVA_INT, (long) real * Layout.REAL_BYTES + Layout.REAL_SERVICE));
       }
     }
+    loadChanged = loadHash != before;
   }
 
   private void surveyServices() {
@@ -119,6 +127,11 @@ final class LoadSurvey {
   /** The numbers of the services that may have had packets since the run before. */
   BitSet candidates() {
     return candidates;
+  }
+
+  /** Whether a server has other counts of connections than at the run before. */
+  boolean loadChanged() {
+    return loadChanged;
   }
 
   long connections() {

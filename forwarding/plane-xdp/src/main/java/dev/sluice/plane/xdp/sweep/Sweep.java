@@ -30,9 +30,10 @@ public final class Sweep {
    *
    * @param timeouts in jiffies, by state
    * @param dropsEntries whether the defence {@code drop_entry} is on
+   * @param revision differs after a change of services or timeouts
    */
   @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-  public record Settings(int[] timeouts, boolean dropsEntries) {}
+  public record Settings(int[] timeouts, boolean dropsEntries, long revision) {}
 
   private final ConnectionTable main;
   private final ConnectionTable embryonic;
@@ -46,6 +47,8 @@ public final class Sweep {
   private final LoadSurvey survey;
   private final ServiceActivity activity;
   private final SweepPace pace = new SweepPace();
+  private final SweepRest rest = new SweepRest();
+  private long revision;
   private long sweeps;
   private volatile long sweptBytes;
   private boolean flooded;
@@ -78,16 +81,21 @@ public final class Sweep {
     }
     survey.run();
     resizer.poll();
-    boolean due = pace.isDue(survey.connections()) || survey.persistenceChanged();
+    if (survey.loadChanged()
+        || settings.revision != revision
+        || settings.dropsEntries
+        || !resizer.isAtRest()) {
+      rest.changed();
+    }
+    revision = settings.revision;
+    boolean rests = main.entries() > 0 && rest.lasts(clock.now());
+    boolean due = (pace.isDue(survey.connections()) && !rests) || survey.persistenceChanged();
     boolean sweepsMain = resizer.isMoving() || (due && (main.entries() > 0 || !filter.isEmpty()));
     long bytes = sweepsMain ? sweepMain(settings) : 0;
     activity.beginSweep(survey.candidates());
-    boolean inUse =
-        sweepsMain
-            || !survey.loadedServers().isEmpty()
-            || embryonic.entries() > 0
-            || activity.hasOpened();
-    if (inUse) {
+    boolean opening = embryonic.entries() > 0 || activity.hasOpened();
+    boolean inUse = sweepsMain || opening || !survey.loadedServers().isEmpty();
+    if (sweepsMain || opening || (inUse && !rests)) {
       embryonic.sweep(
           embryonic.bytes(), times(settings, 0), sweepsMain ? filter::markHalfOpen : (_, _) -> {});
       bytes += embryonic.bytes();
@@ -111,6 +119,7 @@ public final class Sweep {
     filter.beginSweep(resizer.sets());
     long bytes = ++sweeps % WHOLE_EVERY == 0 ? main.bytes() : main.bytesInUse();
     long before = main.entries();
+    int began = clock.now();
     // A sweep that takes more than a second makes the next ones skip ticks, too.
     main.sweep(
         bytes,
@@ -120,6 +129,11 @@ public final class Sweep {
             resizer.misplaced(set);
           }
         });
+    rest.swept(
+        began,
+        Math.min(
+            main.quietJiffies(),
+            SweepRest.longest(survey.shortestPersistence(), clock.perSecond())));
     pace.swept(main.entries() < before / 2 ? 0 : skips, main.entries(), survey.connections());
     return bytes;
   }

@@ -6,6 +6,9 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneEvent;
+import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
@@ -22,8 +25,13 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -55,6 +63,8 @@ class AwaitingPlaneTest {
           16384,
           Compatibility.IPVS);
 
+  private final BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
+
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
@@ -74,7 +84,7 @@ class AwaitingPlaneTest {
   }
 
   @Test
-  void itSurvivesSettingsAndGrowthAndIsHarmlessAfterTheEnd() {
+  void itSurvivesSettingsAndGrowthAndIsHarmlessAfterTheEnd() throws InterruptedException {
     List<DetachedPlane> planes = new ArrayList<>(List.of(DetachedPlane.pinned(small)));
     var plane =
         new GrowingPlane(
@@ -84,7 +94,7 @@ class AwaitingPlaneTest {
               planes.add(DetachedPlane.pinned(small.withFullNat(true)));
               return planes.getLast().plane();
             },
-            Runnable::run);
+            owner::add);
     try {
       var _ = plane.apply(table(ForwardingMethod.DR));
       var stop = new AtomicBoolean();
@@ -104,7 +114,11 @@ class AwaitingPlaneTest {
       plane.configure(PlaneSpec.NONE);
       assertThat(dropsUnknown(planes.getLast().xdp())).isTrue();
 
-      var _ = plane.apply(table(ForwardingMethod.FULLNAT));
+      assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut())
+          .extracting(Plane.LeftOut::reason)
+          .containsExactly(Plane.LeftOut.GROWING);
+      runOwnerUntil(() -> !plane.isGrowing());
+      assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut()).isEmpty();
       assertThat(planes).hasSize(2);
       assertThat(dropsUnknown(planes.getLast().xdp())).isTrue();
       plane.awaitConnections(false);
@@ -113,6 +127,39 @@ class AwaitingPlaneTest {
       plane.remove();
     }
     plane.awaitConnections(true);
+  }
+
+  private void runOwnerUntil(BooleanSupplier done) throws InterruptedException {
+    while (!done.getAsBoolean()) {
+      Objects.requireNonNull(owner.poll(5, TimeUnit.MINUTES), "the growth hangs").run();
+    }
+  }
+
+  @Test
+  void aPlaneThatCannotGrowEndsTheWaitAndSaysWhatIsMissing() throws InterruptedException {
+    var plane =
+        new GrowingPlane(
+            DetachedPlane.pinned(small).plane(),
+            Sizing.of(PlaneSpec.NONE),
+            (_, _) -> {
+              throw new PlaneException("no memory");
+            },
+            owner::add);
+    try {
+      List<PlaneEvent> events = new ArrayList<>();
+      plane.listen(events::add);
+      var fullNat = new PlaneSpec(List.of(), 1, 1, 16, true, List.of(), List.of());
+      assertThat(plane.reserve(fullNat)).isFalse();
+      assertThat(plane.reserve(PlaneSpec.NONE)).isTrue();
+      var _ = plane.apply(table(ForwardingMethod.FULLNAT));
+      runOwnerUntil(() -> plane.reserve(fullNat));
+      assertThat(events).contains(new PlaneEvent.GrowthEnded());
+      assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut().getFirst().reason())
+          .contains("no room for the ports");
+      assertThat(plane.isGrowing()).isFalse();
+    } finally {
+      plane.remove();
+    }
   }
 
   @Test
