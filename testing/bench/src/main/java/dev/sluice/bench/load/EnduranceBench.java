@@ -33,11 +33,6 @@ public final class EnduranceBench {
   private static final int STEP_SECONDS = 10;
   private static final int LONG_CONNECTIONS = 1_000;
   private static final int ECHO_PORT = 7;
-  private static final int REFUSED = 3;
-
-  /** A machine that stalls makes sync lag for a moment, which rightly holds a switchover back. */
-  private static final int MAX_REFUSALS = 2;
-
   private static final List<Load> LOADS =
       List.of(
           new Load(Kind.SHORT_TCP, 80, 2_000, Long.MAX_VALUE, 10_000),
@@ -53,13 +48,13 @@ public final class EnduranceBench {
   private final Verdict verdict = new Verdict();
   private final Map<Director, List<Footprint>> samples = new LinkedHashMap<>();
   private final Map<Director, Integer> pausesAtStart = new HashMap<>();
-  private int switchovers;
-  private int refusals;
+  private final Switchovers switchovers;
 
   private EnduranceBench(Run run, DaemonPair pair, HeldConnections held) {
     this.run = run;
     this.pair = pair;
     this.held = held;
+    this.switchovers = new Switchovers(run.number(30, 4), this::switchOver);
   }
 
   /** Prints the verdict, and exits with status 1 if a condition was not met. */
@@ -119,6 +114,7 @@ public final class EnduranceBench {
     Thread router = Thread.ofPlatform().daemon().start(() -> followMaster(clients));
     try {
       runSteps(steps);
+      verdict.require("the load followed the master", router.isAlive(), "");
     } catch (LabException e) {
       verdict.require("the run reaches its end", false, String.valueOf(e.getMessage()));
     } finally {
@@ -127,15 +123,11 @@ public final class EnduranceBench {
       clients.forEach(SyntheticClients::close);
     }
     run.text("%s", String.join("\n", logged(TAKEOVER)));
-    int takeovers = logged(TAKEOVER).size() - takeoversBefore;
-    verdict.require(
-        "no false failover",
-        takeovers == switchovers,
-        takeovers + " takeovers, " + switchovers + " switchovers");
+    switchovers.check(steps, logged(TAKEOVER).size() - takeoversBefore, verdict);
     verdict.require(
         "all long connections are alive", held.allAnswer(), LONG_CONNECTIONS + " opened");
     if (pair.both().stream().allMatch(director -> director.process().alive())) {
-      checkLoad(steps);
+      checkLoad(steps, clients.stream().mapToLong(SyntheticClients::opened).sum());
     }
     samples.forEach((director, its) -> {
       verdict.requireWithinLimit(director.host().name(), its);
@@ -148,7 +140,7 @@ public final class EnduranceBench {
   }
 
   /** A run whose load did not arrive proves nothing. */
-  private void checkLoad(int steps) {
+  private void checkLoad(int steps, long sent) {
     long planned = LOADS.stream().mapToLong(Load::perSecond).sum() * steps * STEP_SECONDS;
     List<Json> status = pair.both().stream().map(director -> director.ask("status")).toList();
     long scheduled =
@@ -159,7 +151,7 @@ public final class EnduranceBench {
     verdict.require(
         "the load arrived",
         scheduled >= 0.95 * planned,
-        "%,d connections planned, %,d counted".formatted(planned, scheduled));
+        "%,d connections planned, %,d sent, %,d counted".formatted(planned, sent, scheduled));
     List<Long> generations = status.stream().map(one -> one.get("generation").number()).toList();
     verdict.require(
         "the reloads were applied",
@@ -170,13 +162,14 @@ public final class EnduranceBench {
   }
 
   private void runSteps(int steps) {
-    int switchoverSteps = run.number(30, 4);
     long begin = System.nanoTime();
     try (Table table =
         run.table(
             "second",
             "director",
+            "connections",
             "entries",
+            "heap, MB",
             "resident, MB",
             "maps, MB",
             "threads",
@@ -184,9 +177,7 @@ public final class EnduranceBench {
             "CPU, s",
             "longest pause, ms")) {
       for (int step = 1; step <= steps; step++) {
-        if (switchovers < (step + switchoverSteps / 2) / switchoverSteps) {
-          switchOver();
-        }
+        switchovers.atStep(step);
         pair.server.ip(
             "addr", step % 2 == 0 ? "add" : "del", DaemonPair.SECOND_SERVER + "/16", "dev", "eth0");
         pair.configure(INSTANCE, services(1 + step % 3));
@@ -204,14 +195,16 @@ public final class EnduranceBench {
   }
 
   private void sample(Director director, int step, Table table) {
-    long entries = (long) DaemonPair.metric(director, "sluice_plane_connections");
+    String scrape = DaemonPair.get(director, "/metrics");
     Footprint now = Footprint.of(director.process());
     samples.computeIfAbsent(director, _ -> new ArrayList<>()).add(now);
     if (step % run.number(6, 2) == 0) {
       table.row(
           step * STEP_SECONDS,
           director.host().name(),
-          entries,
+          (long) DaemonPair.metric(scrape, "sluice_service_connections_total"),
+          (long) DaemonPair.metric(scrape, "sluice_plane_connections"),
+          DaemonPair.metric(scrape, "sluice_heap_used_bytes") / (1 << 20),
           now.resident(),
           now.maps(),
           now.threads(),
@@ -223,19 +216,8 @@ public final class EnduranceBench {
     }
   }
 
-  private void switchOver() {
-    Command.Result result =
-        switchovers % 2 == 0
-            ? pair.a.verb("switchover", "web")
-            : pair.a.verb("switchover", "web", "--back");
-    if (result.status() == 0) {
-      switchovers++;
-      refusals = 0;
-    } else if (result.status() == REFUSED && ++refusals <= MAX_REFUSALS) {
-      System.err.println("tried again at the next step: " + result.err().strip());
-    } else {
-      verdict.require("a switchover succeeds", false, result.out() + result.err());
-    }
+  private Command.Result switchOver(boolean back) {
+    return back ? pair.a.verb("switchover", "web", "--back") : pair.a.verb("switchover", "web");
   }
 
   /** Synthetic clients do not hear gratuitous ARP. */

@@ -18,6 +18,9 @@ final class Verdict {
   /** Probes and writers have threads and sockets for a moment. */
   private static final int COUNT_TOLERANCE = 2;
 
+  /** The last minute. */
+  private static final int END_SAMPLES = 6;
+
   private record Condition(String name, boolean met, String seen) {}
 
   private final List<Condition> conditions = new ArrayList<>();
@@ -47,12 +50,14 @@ final class Verdict {
   private void requireLevel(
       String name, List<Footprint> samples, ToDoubleFunction<Footprint> value, int tolerance) {
     List<Double> values = samples.stream().map(value::applyAsDouble).toList();
-    double before = Spread.of(values.subList(0, values.size() / 2)).median();
-    double after = Spread.of(values.subList(values.size() / 2, values.size())).median();
+    Spread before = Spread.of(values.subList(0, values.size() / 2));
+    Spread after = Spread.of(values.subList(values.size() / 2, values.size()));
+    // Growth that begins late does not move the second median.
+    double end = Spread.of(values.subList(values.size() - END_SAMPLES, values.size())).low();
     require(
         name + " level",
-        after - before <= tolerance,
-        "median %.0f, then %.0f".formatted(before, after));
+        after.median() - before.median() <= tolerance && end - before.high() <= tolerance,
+        "%s, then %s".formatted(before, after));
   }
 
   boolean isPassed() {

@@ -125,7 +125,12 @@ public final class DaemonPair implements AutoCloseable {
 
   /** The sum of the samples of a metric, scraped by HTTP: {@code sluice_plane_connections}. */
   public static double metric(Director director, String name) {
-    return get(director, "/metrics")
+    return metric(get(director, "/metrics"), name);
+  }
+
+  /** The same from the text of a scrape. */
+  public static double metric(String scrape, String name) {
+    return scrape
         .lines()
         .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))

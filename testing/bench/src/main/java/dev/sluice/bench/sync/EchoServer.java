@@ -62,6 +62,15 @@ public final class EchoServer {
         echo((SocketChannel) key.channel(), room);
       }
     } catch (IOException e) {
+      drop(key);
+    }
+  }
+
+  /** Each health check ends with a reset. */
+  private static void drop(SelectionKey key) {
+    try {
+      key.channel().close();
+    } catch (IOException _) {
       key.cancel();
     }
   }
