@@ -11,6 +11,7 @@ import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Word;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -39,8 +40,13 @@ final class FullNatCompletion {
                     .orElse("local_address ADDRESS"));
       }
     }
-    ipv4 = of(all.stream().filter(Inet4Address.class::isInstance).toList(), b);
-    ipv6 = of(all.stream().filter(a -> !(a instanceof Inet4Address)).toList(), b);
+    List<InetAddress> four = new ArrayList<>();
+    List<InetAddress> six = new ArrayList<>();
+    for (InetAddress address : all) {
+      (address instanceof Inet4Address ? four : six).add(address);
+    }
+    ipv4 = of(List.copyOf(four), b);
+    ipv6 = of(List.copyOf(six), b);
   }
 
   private static FullNat of(List<InetAddress> addresses, VirtualServerBuilder b) {

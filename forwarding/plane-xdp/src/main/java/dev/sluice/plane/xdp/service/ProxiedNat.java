@@ -49,6 +49,7 @@ public final class ProxiedNat {
 
   /** Whether {@link #of} has made this. */
   public static boolean is(FullNat fullNat) {
-    return fullNat.equals(IPV4) || fullNat.equals(IPV6);
+    return fullNat.localAddresses().size() == ADDRESSES
+        && (fullNat.equals(IPV4) || fullNat.equals(IPV6));
   }
 }
