@@ -7,6 +7,7 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.report.metrics.DrainMetrics;
 import dev.sluice.report.metrics.ExporterMetrics;
 import dev.sluice.report.metrics.FailoverMetrics;
+import dev.sluice.report.metrics.HeapMetrics;
 import dev.sluice.report.metrics.Metrics;
 import dev.sluice.report.status.ServiceSnapshots;
 import java.io.IOException;
@@ -45,6 +46,7 @@ final class MetricsAnswer {
         parts.events.failovers(EventMemory.BRIEF),
         status.vrrp().stream().map(StatusReport.Vrrp::name).toList(),
         out);
+    HeapMetrics.write(parts.heap.lastPause(), out);
     if (exporterNames) {
       // One after the other: neither needs memory while the other is written.
       exporterMetrics.write(

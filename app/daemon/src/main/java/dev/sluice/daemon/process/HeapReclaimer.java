@@ -48,6 +48,8 @@ public final class HeapReclaimer {
   /** The growth at which a collection is considered next. */
   private long nextCheckBytes = SLACK_BYTES;
 
+  private volatile Duration lastPause = Duration.ZERO;
+
   public HeapReclaimer() {
     this(
         () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
@@ -116,8 +118,15 @@ public final class HeapReclaimer {
     }
   }
 
+  /** How long the last collection that this class began took; zero: none. For any thread. */
+  public Duration lastPause() {
+    return lastPause;
+  }
+
   private void collectNow() {
+    long begin = System.nanoTime();
     collect.run();
+    lastPause = Duration.ofNanos(System.nanoTime() - begin);
     keptBytes = usedBytes.getAsLong();
     nextCheckBytes = SLACK_BYTES;
   }
