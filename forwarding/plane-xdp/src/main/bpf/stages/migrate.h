@@ -39,6 +39,10 @@ struct migrated_conn {
 
 #define CONNS_AT_ONCE 96
 
+/* Two counts in one result. ConnectionWriter.java has the same. */
+#define ONE_HOMELESS 1
+#define ONE_RECYCLED 0x100
+
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
 static __always_inline int gives_way(enum table table, struct flow *f, __u32 slack)
 {
@@ -90,11 +94,6 @@ static __always_inline int is_past_handshake(struct flow *f)
 	return find_conn(MAIN, f, &meta) && is_active(state_of(meta));
 }
 
-static __always_inline int is_over(__u32 state)
-{
-	return state == ST_TIME_WAIT || state == ST_CLOSE || state == ST_SCTP_CLOSED;
-}
-
 /* A failover loses nothing if such a copy has found no room. */
 static __always_inline int is_dispensable(const struct migrated_conn *h)
 {
@@ -143,30 +142,31 @@ __noinline int has_port_to(struct flow *f, __u32 real)
 	       read_given(h.given).owner == h.owner;
 }
 
-/* Enters a connection that comes without a local port. 1; 0: there was no room, for it or for another. */
+/* Enters a connection that comes without a local port. 0, ONE_HOMELESS or ONE_RECYCLED. */
 __noinline int migrate_conn(struct migrated_conn *h)
 {
 	struct flow f = {}; /* on the stack, as in move_entry() */
 	struct lock *lock;
-	int there;
+	int room;
 
 	if (!h || !make_migrated_flow(&f, h))
-		return 0;
+		return ONE_HOMELESS;
 	lock = lock_key(&f);
 	if (!lock)
-		return 0;
-	there = (config.features & FEATURE_FULL && has_port_to(&f, h->real)) ||
-		enter_migrated(&f, h) == ROOM_MADE || is_dispensable(h);
+		return ONE_HOMELESS;
+	room = config.features & FEATURE_FULL && has_port_to(&f, h->real) ? ROOM_MADE : enter_migrated(&f, h);
 	unlock_key(lock);
 	if (is_nat(h->real))
 		remember_server(&f, h->real); /* else its next reply would go through all services */
-	return there;
+	if (room == ROOM_RECYCLED)
+		return ONE_RECYCLED;
+	return room == ROOM_MADE || is_dispensable(h) ? 0 : ONE_HOMELESS;
 }
 
-/* Enters a packet full of them; returns how many found no room. */
+/* Enters a packet full of them; returns the sum of their results. */
 static __always_inline int migrate_conns(struct migrated_conn *next, void *end)
 {
-	int i, entered = 0;
+	int i, sum = 0;
 
 #pragma nounroll
 	for (i = 0; i < CONNS_AT_ONCE; i++, next++) {
@@ -175,9 +175,9 @@ static __always_inline int migrate_conns(struct migrated_conn *next, void *end)
 		if ((void *)(next + 1) > end)
 			break;
 		h = *next;
-		entered += migrate_conn(&h); /* without a branch, or the verifier would follow each count */
+		sum += migrate_conn(&h); /* without a branch, or the verifier would follow each count */
 	}
-	return i - entered;
+	return sum;
 }
 
 #endif

@@ -41,6 +41,7 @@ enum port_outcome {
 	OUTCOME_NO_ROOM = 0,
 	OUTCOME_ENTERED = 1,
 	OUTCOME_CLASHED = 2,
+	OUTCOME_RECYCLED = 3, /* entered, by ROOM_RECYCLED */
 };
 
 /* In `told`, where versions that do not know it ignore it. */
@@ -190,6 +191,8 @@ __noinline int migrate_with_port(struct migrated_port *m)
 		forget_flow(&f);
 	unlock_key(lock);
 	remember_server(&f, m->conn.real);
+	if (room == ROOM_RECYCLED)
+		return outcome == OUTCOME_ENTERED ? OUTCOME_RECYCLED : outcome;
 	if (room != ROOM_MADE)
 		return is_dispensable(&m->conn) ? OUTCOME_ENTERED : OUTCOME_NO_ROOM;
 	return outcome;

@@ -2,6 +2,7 @@ package dev.sluice.sync;
 
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
+import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +18,20 @@ public interface ConnectionAccess {
    */
   ConnectionStore.@Nullable Entered enter(List<SharedConnection> connections);
 
+  /** The same for a peer whose servers are compared with ours. */
+  default ConnectionStore.@Nullable Entered enter(
+      InetAddress peer, List<SharedConnection> connections) {
+    return enter(connections);
+  }
+
+  /** When a peer last sent a connection to a server that is missing here; null: none is missing. */
+  default @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return null;
+  }
+
   /** Another director no longer uses a server that it had named. */
-  default void removed(SharedConnection.Server server) {}
+  default void removed(InetAddress peer, SharedConnection.Server server) {}
 
   /** Another director begins to send everything that it has, its servers included. */
-  default void afresh() {}
+  default void afresh(InetAddress peer) {}
 }

@@ -33,6 +33,21 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
   }
 
   /**
+   * Why a receiver cannot continue some of the connections that it got. This holds back no move:
+   * the fitness test compares the services of just the addresses that move, and a clash can last as
+   * long as a connection.
+   */
+  public enum Gap {
+    NONE,
+    /** Their service or server is missing there. */
+    SERVERS,
+    /** Other connections have their full NAT ports there. */
+    PORTS,
+    /** A reason of a later version. */
+    OTHER
+  }
+
+  /**
    * One direction.
    *
    * @param reason why it is not in step; empty: it is
@@ -43,6 +58,7 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
    * @param lagging whether the lag is above the limit, or was when the last round ended
    * @param withoutRoom live connections that have found no room at the receiver since its last full
    *     copy began, repetitions included; an older version does not tell its sender
+   * @param gap an older version does not tell its sender this either
    */
   public record Way(
       Stage stage,
@@ -51,15 +67,34 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
       @Nullable Duration behind,
       @Nullable Duration lag,
       boolean lagging,
-      long withoutRoom) {
+      long withoutRoom,
+      Gap gap) {
     /** One whose receiver keeps up. */
     public Way(Stage stage, String reason, long connections, @Nullable Duration behind) {
-      this(stage, reason, connections, behind, behind, false, 0);
+      this(stage, reason, connections, behind, behind, false, 0, Gap.NONE);
     }
 
     /** Whether a failover to the receiver would keep the connections. */
     public boolean isInSync() {
+      return keepsUp() && gap == Gap.NONE;
+    }
+
+    /** Whether the receiver gets all connections in time, and has room for them. */
+    public boolean keepsUp() {
       return stage == Stage.IN_STEP && shortfall() == null;
+    }
+
+    /** The {@link #shortfall} or else the gap, to follow the receiver's name; null: neither. */
+    public @Nullable String defect() {
+      String shortfall = shortfall();
+      return shortfall != null
+          ? shortfall
+          : switch (gap) {
+            case NONE -> null;
+            case SERVERS -> "lacks the service or server of some connections";
+            case PORTS -> "has lost connections to port clashes";
+            case OTHER -> "cannot continue some connections";
+          };
     }
 
     /**

@@ -52,10 +52,13 @@ class RemovedServerTest {
     LabProcess more = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
     lab.await("a warning about the difference", () -> !differences(b).isEmpty());
     assertThat(differences(b)).singleElement().asString().contains("10.94.1.12:8000");
+    lab.await("the master to know", () -> a.status().toString().contains("not in sync: it lacks"));
+    assertThat(b.isInStep()).isFalse();
 
     a.configure(configuration(150, 1, key));
     a.reload();
     lab.await("no difference any more", () -> differences(b).isEmpty());
+    b.awaitInStep();
 
     a.configure(configuration(50, 1, key));
     a.reload();

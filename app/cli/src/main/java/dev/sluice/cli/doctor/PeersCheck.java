@@ -54,6 +54,14 @@ public final class PeersCheck {
               + "; to check that the backup can serve them, run 'sluice drain director"
               + " --dry-run' on the master");
     }
+    for (StatusReport.Way way : List.of(peer.giving(), peer.taking())) {
+      if (way.state().equals("behind")) {
+        return Finding.warn(
+            SUBJECT,
+            "are not in sync with " + peer.address() + ": " + way.reason(),
+            "run 'sluice status' on both directors");
+      }
+    }
     return Finding.warn(
         SUBJECT,
         "not yet all are known on both sides (" + peer.address() + ")",

@@ -10,6 +10,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.machine.MissingServers;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -61,21 +62,18 @@ final class PlaneConnections implements ConnectionAccess {
   }
 
   @Override
-  public void removed(Server server) {
-    onCore(() -> missing.forget(server));
+  public void removed(InetAddress peer, Server server) {
+    missing.forget(peer, server);
   }
 
   @Override
-  public void afresh() {
-    onCore(missing::clear);
+  public void afresh(InetAddress peer) {
+    missing.clear(peer);
   }
 
-  private void onCore(Runnable task) {
-    try {
-      core.execute(task);
-    } catch (RejectedExecutionException _) {
-      // the daemon ends
-    }
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return missing.usedAt(peer);
   }
 
   /** Servers that connections need and that are not configured here. On the core thread. */
@@ -96,18 +94,19 @@ final class PlaneConnections implements ConnectionAccess {
 
       @Override
       public ConnectionStore.@Nullable Entered enter(List<SharedConnection> connections) {
-        return PlaneConnections.this.enter(connections, false);
+        return PlaneConnections.this.enter(connections);
       }
     };
   }
 
   @Override
   public ConnectionStore.@Nullable Entered enter(List<SharedConnection> connections) {
-    return enter(connections, true);
+    return enter(null, connections);
   }
 
-  private ConnectionStore.@Nullable Entered enter(
-      List<SharedConnection> connections, boolean compares) {
+  @Override
+  public ConnectionStore.@Nullable Entered enter(
+      @Nullable InetAddress peer, List<SharedConnection> connections) {
     if (plane.get() == null && !sharing.idle()) {
       return null;
     }
@@ -115,8 +114,8 @@ final class PlaneConnections implements ConnectionAccess {
       return core.submit(
               () -> {
                 ConnectionStore store = store();
-                if (compares) {
-                  missing.note(connections, System.nanoTime());
+                if (peer != null) {
+                  missing.note(peer, connections, System.nanoTime());
                 }
                 return store == null ? null : store.enter(connections);
               })

@@ -25,6 +25,7 @@ class PlaneConnectionsTest {
       new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.1"), 80, Protocol.TCP);
   private static final RealKey OURS = new RealKey(InetAddress.ofLiteral("10.0.0.11"), 80);
   private static final RealKey THEIRS = new RealKey(InetAddress.ofLiteral("10.0.0.12"), 80);
+  private static final InetAddress PEER = InetAddress.ofLiteral("192.0.2.12");
 
   private final ExecutorService core = Executors.newSingleThreadExecutor();
   private final PlaneConnections connections =
@@ -54,7 +55,7 @@ class PlaneConnectionsTest {
   }
 
   private void receive(SharedConnection... all) {
-    var _ = connections.enter(List.of(all));
+    var _ = connections.enter(PEER, List.of(all));
   }
 
   @Test
@@ -77,11 +78,11 @@ class PlaneConnectionsTest {
   @Test
   void theOtherOnesNewsCounts() {
     receive(to(THEIRS, false));
-    connections.removed(new Server(WEB, THEIRS, ForwardingMethod.DR, true));
+    connections.removed(PEER, new Server(WEB, THEIRS, ForwardingMethod.DR, true));
     receive();
     assertThat(connections.missing()).isEmpty();
     receive(to(THEIRS, false));
-    connections.afresh();
+    connections.afresh(PEER);
     receive();
     assertThat(connections.missing()).as("it begins again, with another file").isEmpty();
   }
@@ -99,5 +100,16 @@ class PlaneConnectionsTest {
             .mapToObj(port -> to(new RealKey(THEIRS.address(), port), false))
             .toArray(SharedConnection[]::new));
     assertThat(connections.missing()).hasSize(1_000);
+  }
+
+  @Test
+  void eachPeerSpeaksOnlyForItself() {
+    InetAddress third = InetAddress.ofLiteral("192.0.2.13");
+    receive(to(THEIRS, false));
+    connections.afresh(third);
+    connections.removed(third, new Server(WEB, THEIRS, ForwardingMethod.DR, true));
+
+    assertThat(connections.missingServerUsedAt(PEER)).isNotNull();
+    assertThat(connections.missingServerUsedAt(third)).isNull();
   }
 }

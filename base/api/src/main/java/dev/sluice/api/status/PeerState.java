@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param version of its sluice; null: it is down, or of a release that does not tell
  * @param site its site, also while it is down; null: it has none, or was never heard
  * @param sync {@code in_sync}, {@code syncing}, {@code connecting}; {@code behind}: one side lags
- *     or has had no room; {@code one_way}: it lives, but connections are not shared in both
- *     directions; {@code down}
+ *     or cannot continue some connections; {@code one_way}: it lives, but connections are not
+ *     shared in both directions; {@code down}
  * @param text the same for people: "in sync", "lb2 does not answer on the sync port"
  * @param services {@code "same"}; {@code "different"}: some have differed for a while; {@code
  *     "unknown"}: it is down, or of a release that does not compare

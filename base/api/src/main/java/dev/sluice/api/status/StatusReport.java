@@ -213,7 +213,7 @@ public record StatusReport(
    * One direction.
    *
    * @param state {@code in_step}, {@code snapshot}: all connections are on their way, {@code
-   *     behind}: the receiver lags or has had no room, {@code apart}
+   *     behind}: the receiver lags or cannot continue some connections, {@code apart}
    * @param reason why it is not in sync; empty: it is
    * @param connections sent since the daemon began, repetitions included
    * @param behindMs age of the newest news that was not confirmed; null: not known

@@ -46,6 +46,7 @@ public final class Fitness {
 
   private final Situation now;
   private final Claims claims;
+  private final CopyProgress copies;
   private final boolean forwards;
   private long questions;
   private long question;
@@ -86,6 +87,7 @@ public final class Fitness {
   public Fitness(Situation now, Options options, long seed) {
     this.now = now;
     this.claims = new Claims(now);
+    this.copies = new CopyProgress(now.peers());
     this.forwards = options.services() && options.plane() != Options.PlanePolicy.NEVER;
     this.questions = seed ^ Long.MIN_VALUE;
   }
@@ -97,6 +99,7 @@ public final class Fitness {
    * @param asked a handover's question, which the peers hear in place of ours; 0: none
    */
   public void reconcile(long asked, Moment time) {
+    copies.update(time);
     boolean runs = forwards && now.peers().runs();
     List<Claim> wanted = runs ? withSilentPeers(claims.find(), time) : List.of();
     // An order may bring addresses here, too.
@@ -286,6 +289,13 @@ public final class Fitness {
     Long doubted = doubtedSince.get(claim);
     if (doubted != null && time.nanos() - doubted < now.peers().syncWait().toNanos()) {
       String text = "a server has another state here than on " + Addresses.text(claim.peer());
+      return new Condition("fitness", Condition.Effect.WAITS, text);
+    }
+    // A peer answers only between rounds, so the wait goes on after the last page.
+    if (copies.isRecent(claim, time)
+        && !(isSettled(claim.peer()) && answers.containsKey(claim.peer()))) {
+      String text =
+          "the connections of " + Addresses.text(claim.peer()) + " are still being copied";
       return new Condition("fitness", Condition.Effect.WAITS, text);
     }
     long waited = time.nanos() - claimedSince.getOrDefault(claim, 0L);

@@ -255,7 +255,7 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     for (Peer peer : now.peers().all()) {
       DirectorSummary its = peer.summary();
       if (its != null) {
-        boolean inStep = peer.giving().isInSync() && peer.taking().isInSync();
+        boolean inStep = peer.giving().keepsUp() && peer.taking().keepsUp();
         all.add(
             new SiteMove.Director(
                 Addresses.text(peer.address()), its.site(), its.announced(), inStep));

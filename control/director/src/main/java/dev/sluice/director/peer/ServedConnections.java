@@ -45,6 +45,11 @@ public final class ServedConnections implements ConnectionStore {
   }
 
   @Override
+  public long slots() {
+    return of.slots();
+  }
+
+  @Override
   public long holding() {
     return of.holding();
   }

@@ -7,6 +7,7 @@ import dev.sluice.director.handover.SuccessorChoice.Successor;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.SyncSnapshot.Way;
@@ -96,5 +97,15 @@ class SuccessorChoiceTest {
     Peer dead = peer(3, Stage.APART, null);
     assertThat(choose(null, ready, dead)).isEqualTo(new Successor(ready));
     refused(choose("lb2", ready, dead), "192.0.2.3 might take over instead");
+  }
+
+  @Test
+  void aCopyThatIsRetriedForWantOfRoomNamesTheCause() {
+    Peer well = peer(2, State.BACKUP, 100, Stage.IN_STEP);
+    var full = new Way(Stage.SNAPSHOT, "", 0, null, null, false, 7, Gap.NONE);
+    var choice =
+        choose(null, new Peer(well.address(), true, well.taking(), full, 0, 0, well.summary()));
+    refused(choice, "no room");
+    refused(choice, "--force");
   }
 }

@@ -127,7 +127,7 @@ final class IncomingConnections {
 
   /** On the director's thread, which owns the plane. */
   private void enter(Step.Enter step) {
-    Entered result = sync.enter(step.connections());
+    Entered result = sync.enter(link.address(), step.connections());
     sync.thread.post(() -> {
       if (waitsFor == Wait.DIRECTOR) {
         link.onEntered(step, result);

@@ -138,12 +138,12 @@ final class SyncThread implements LinkHost {
   }
 
   /** Null: nothing forwards here. */
-  @Nullable Entered enter(List<SharedConnection> connections) {
+  @Nullable Entered enter(InetAddress peer, List<SharedConnection> connections) {
     ConnectionStore store = store();
     if (store == null) {
       return null;
     }
-    missing.note(connections, nanos());
+    missing.note(peer, connections, nanos());
     return machine.refusesCopies ? new Entered(0, 0, connections.size()) : store.enter(connections);
   }
 
@@ -175,13 +175,19 @@ final class SyncThread implements LinkHost {
   public void onEvent(SyncEvent event) {}
 
   @Override
-  public void onSnapshot() {
-    missing.clear();
+  public void onSnapshot(InetAddress peer) {
+    missing.clear(peer);
   }
 
   @Override
-  public void onServerRemoved(SharedConnection.Server server) {
-    missing.forget(server);
+  public void onServerRemoved(InetAddress peer, SharedConnection.Server server) {
+    missing.forget(peer, server);
+  }
+
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    var _ = missingServers(); // as the daemon does whenever it collects its problems
+    return missing.usedAt(peer);
   }
 
   @Override

@@ -17,6 +17,8 @@ import java.util.function.LongSupplier;
  * new, when its server or state changes, and when an eighth of its timeout has passed with packets.
  */
 final class MemoryConnections implements ConnectionStore {
+  private static final int PAGE = 1_000;
+
   private static final long HUNDREDTH = 10_000_000L;
   private static final long HALF_OPEN_NANOS = 4_000_000_000L;
 
@@ -140,7 +142,8 @@ final class MemoryConnections implements ConnectionStore {
         found.add(shared(entry));
       }
     }
-    return new Page(found, -1);
+    int end = (int) Math.min(from + PAGE, found.size());
+    return new Page(found.subList((int) Math.min(from, end), end), end < found.size() ? end : -1);
   }
 
   @Override

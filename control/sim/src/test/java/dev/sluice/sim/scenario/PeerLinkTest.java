@@ -62,10 +62,12 @@ class PeerLinkTest {
     ScriptedPair pair = start(seed, MASTER + SERVICE, BACKUP + smaller);
     pair.connect(pair.a, 2);
     pair.await("b to lack a server", () -> SyncProbe.missingServers(pair.b).size() == 1);
+    pair.await("the gap", () -> bothKnowOfAGap(pair));
 
     pair.a.reload(ScriptedPair.setup(MASTER + smaller));
     pair.stays("the link", 3, () -> peerOf(pair.a).taking().stage() == Stage.IN_STEP);
     assertThat(SyncProbe.missingServers(pair.b)).isEmpty();
+    assertThat(isInSync(pair)).isTrue();
   }
 
   @RepeatedTest(3)
@@ -94,5 +96,92 @@ class PeerLinkTest {
 
     pair.await("b to take over", () -> pair.b.holds(WEB));
     pair.assertConnectionsGoOn(pair.b);
+  }
+
+  private static boolean isInSync(ScriptedPair pair) {
+    return peerOf(pair.a).giving().isInSync() && peerOf(pair.b).taking().isInSync();
+  }
+
+  private static boolean bothKnowOfAGap(ScriptedPair pair) {
+    return !peerOf(pair.a).giving().isInSync() && !peerOf(pair.b).taking().isInSync();
+  }
+
+  private static ScriptedPair startWithoutTheService(RepetitionInfo seed) {
+    ScriptedPair pair =
+        start(seed, MASTER + SERVICE, BACKUP + SERVICE.replace(".100 80", ".100 81"));
+    pair.connect(pair.a, 2);
+    pair.await("the gap", () -> bothKnowOfAGap(pair));
+    return pair;
+  }
+
+  @RepeatedTest(2)
+  void aBackupWithoutTheServiceIsNotInSyncUntilItHasIt(RepetitionInfo seed) {
+    ScriptedPair pair = startWithoutTheService(seed);
+    pair.stays("the gap", 200, () -> bothKnowOfAGap(pair));
+
+    pair.b.reload(ScriptedPair.setup(BACKUP + SERVICE));
+    pair.await("sync", () -> isInSync(pair));
+    pair.a.powerOff();
+
+    pair.await("b to take over", () -> pair.b.holds(WEB));
+    pair.assertConnectionsGoOn(pair.b);
+  }
+
+  @RepeatedTest(2)
+  void aGapEndsWithItsConnections(RepetitionInfo seed) {
+    ScriptedPair pair = startWithoutTheService(seed);
+    pair.close(pair.a);
+    pair.pass(170);
+
+    pair.await("sync", () -> isInSync(pair));
+  }
+
+  /** The first copy takes 16 s. */
+  private static ScriptedPair returnSlowly(RepetitionInfo seed, int syncWait) {
+    String sync = SYNC.replace("key /key", "key /key\nsync_wait " + syncWait);
+    String fast = "version 3\nadvert_int 0.2";
+    var pair =
+        new ScriptedPair(
+            seed.getCurrentRepetition(),
+            sync + web(150, fast) + SERVICE,
+            sync + web(100, fast) + SERVICE);
+    pair.b.start();
+    pair.pass(20);
+    pair.connect(pair.b, 4_000);
+    pair.a.slowSync(true);
+    pair.a.start();
+    pair.pass(1);
+    return pair;
+  }
+
+  @RepeatedTest(2)
+  void aCopyThatMakesProgressOutlastsSyncWait(RepetitionInfo seed) {
+    ScriptedPair pair = returnSlowly(seed, 6);
+
+    pair.await("a to preempt", () -> pair.a.holds(WEB));
+
+    assertThat(pair.broken(pair.a)).isZero();
+  }
+
+  @RepeatedTest(2)
+  void aCopyThatStallsForSyncWaitIsNotAwaited(RepetitionInfo seed) {
+    for (int syncWait : new int[] {0, 1}) {
+      ScriptedPair pair = returnSlowly(seed, syncWait);
+
+      pair.await("a to preempt", () -> pair.a.holds(WEB));
+
+      assertThat(peerOf(pair.a).taking().connections()).isLessThan(4_000);
+    }
+  }
+
+  @RepeatedTest(2)
+  void aCopyDelaysNoTakeoverFromADeadMaster(RepetitionInfo seed) {
+    ScriptedPair pair = returnSlowly(seed, 6);
+    pair.pass(8);
+
+    pair.b.powerOff();
+    pair.pass(1);
+
+    assertThat(pair.a.holds(WEB)).isTrue();
   }
 }

@@ -2,6 +2,8 @@ package dev.sluice.sync.codec;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Gap;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,9 @@ final class FrameFormat {
 
   /** The most characters of a reason that are shown. */
   static final int MAX_REASON = 300;
+
+  /** By their numbers in a HAVE. */
+  static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER);
 
   static final int HELLO = 1;
   static final int HAVE = 2;

@@ -13,6 +13,7 @@ import dev.sluice.lvs.connection.SharedConnection.Detail;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Numbers;
 import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -104,10 +105,12 @@ public final class FrameReader {
           new Message.Have(
               need(type, body, 16).getLong(),
               body.getLong(),
-              body.remaining() < Long.BYTES ? 0 : Math.max(0, body.getLong()));
+              optionalCount(body),
+              optionalGap(body));
       case FrameFormat.NOT_YET -> new Message.NotYet();
       case FrameFormat.ROUND ->
-          new Message.Round(need(type, body, 24).getLong(), body.getLong(), body.getLong());
+          new Message.Round(
+              need(type, body, 24).getLong(), body.getLong(), body.getLong(), optionalCount(body));
       case FrameFormat.SERVER -> {
         if (servers.size() == FrameFormat.MAX_SERVERS) {
           throw new ProtocolException("it named more than " + FrameFormat.MAX_SERVERS + " servers");
@@ -343,5 +346,14 @@ public final class FrameReader {
     String text = StandardCharsets.UTF_8.decode(body).toString();
     return text.substring(0, Math.min(text.length(), most))
         .replaceAll("\\p{C}|\\p{Zl}|\\p{Zp}", " ");
+  }
+
+  private static long optionalCount(ByteBuffer body) {
+    return body.remaining() < Long.BYTES ? 0 : Math.max(0, body.getLong());
+  }
+
+  private static Gap optionalGap(ByteBuffer body) {
+    int number = body.hasRemaining() ? Byte.toUnsignedInt(body.get()) : 0;
+    return number < FrameFormat.GAPS.size() ? FrameFormat.GAPS.get(number) : Gap.OTHER;
   }
 }

@@ -7,6 +7,7 @@ import dev.sluice.lvs.connection.SharedConnection.Detail;
 import dev.sluice.lvs.connection.SharedConnection.LocalPort;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -55,16 +56,21 @@ public final class FrameWriter {
               .putShort((short) version)
               .putShort((short) oldest)
               .putLong(director);
-      case Message.Have(long table, long scan, long withoutRoom) -> {
-        ByteBuffer frame =
-            begin(FrameFormat.HAVE, withoutRoom == 0 ? 16 : 24).putLong(table).putLong(scan);
-        if (withoutRoom != 0) {
-          frame.putLong(withoutRoom);
+      case Message.Have(long table, long scan, long withoutRoom, Gap gap) -> {
+        boolean whole = withoutRoom == 0 && gap == Gap.NONE;
+        ByteBuffer frame = begin(FrameFormat.HAVE, whole ? 16 : 25).putLong(table).putLong(scan);
+        if (!whole) {
+          frame.putLong(withoutRoom).put((byte) FrameFormat.GAPS.indexOf(gap));
         }
       }
       case Message.NotYet _ -> begin(FrameFormat.NOT_YET, 0);
-      case Message.Round(long table, long after, long upTo) ->
-          begin(FrameFormat.ROUND, 24).putLong(table).putLong(after).putLong(upTo);
+      case Message.Round(long table, long after, long upTo, long slots) -> {
+        ByteBuffer frame = begin(FrameFormat.ROUND, slots == 0 ? 24 : 32);
+        frame.putLong(table).putLong(after).putLong(upTo);
+        if (slots != 0) {
+          frame.putLong(slots);
+        }
+      }
       case Message.Connections(var connections) -> {
         for (SharedConnection connection : connections) {
           connection(connection);

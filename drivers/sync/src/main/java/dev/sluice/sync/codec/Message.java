@@ -2,6 +2,7 @@ package dev.sluice.sync.codec;
 
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import java.util.List;
 
 /**
@@ -33,14 +34,15 @@ public sealed interface Message {
    * @param table the table that was scanned; see {@code ConnectionStore.table()}
    * @param scan 0: it has nothing
    * @param withoutRoom except for so many connections; older versions neither send nor read it
+   * @param gap and except for these; likewise
    */
-  record Have(long table, long scan, long withoutRoom) implements Message {
+  record Have(long table, long scan, long withoutRoom, Gap gap) implements Message {
     /** It has nothing. */
     public static final Have NOTHING = new Have(0, 0);
 
-    /** Of a receiver that has had room for all. */
+    /** Of a receiver that has taken all. */
     public Have(long table, long scan) {
-      this(table, scan, 0);
+      this(table, scan, 0, Gap.NONE);
     }
   }
 
@@ -52,8 +54,14 @@ public sealed interface Message {
    *
    * @param after 0: everything follows, not only changes
    * @param upTo the scan that the receiver has everything of afterwards
+   * @param slots the size of the sender's table; 0: unknown, as from older versions
    */
-  record Round(long table, long after, long upTo) implements Message {
+  record Round(long table, long after, long upTo, long slots) implements Message {
+    /** From a table of unknown size. */
+    public Round(long table, long after, long upTo) {
+      this(table, after, upTo, 0);
+    }
+
     /** Whether everything follows, and not only changes. */
     public boolean snapshot() {
       return after == 0;

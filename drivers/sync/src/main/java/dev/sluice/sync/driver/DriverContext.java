@@ -109,13 +109,18 @@ final class DriverContext implements LinkHost {
   }
 
   @Override
-  public void onSnapshot() {
-    access.afresh();
+  public void onSnapshot(InetAddress peer) {
+    access.afresh(peer);
   }
 
   @Override
-  public void onServerRemoved(SharedConnection.Server server) {
-    access.removed(server);
+  public void onServerRemoved(InetAddress peer, SharedConnection.Server server) {
+    access.removed(peer, server);
+  }
+
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return access.missingServerUsedAt(peer);
   }
 
   /** Ends connections of directors that have stopped reading: their threads wait in a write. */

@@ -126,7 +126,7 @@ final class ReceiverDriver implements Runnable {
       switch (step) {
         case Step.Read _ -> step = read(from);
         case Step.Enter enter -> {
-          receiving.onEntered(enter, shared.access.enter(enter.connections()));
+          receiving.onEntered(enter, shared.access.enter(peer, enter.connections()));
           step = read(from);
         }
         case Step.AwaitPlane _ -> {

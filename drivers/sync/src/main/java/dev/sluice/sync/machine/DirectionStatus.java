@@ -1,5 +1,6 @@
 package dev.sluice.sync.machine;
 
+import dev.sluice.sync.SyncSnapshot.Gap;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.SyncSnapshot.Way;
 import java.time.Duration;
@@ -16,6 +17,7 @@ final class DirectionStatus {
   private @Nullable Long scannedAt;
   private boolean wasLate;
   private long withoutRoom;
+  private Gap gap = Gap.NONE;
 
   DirectionStatus(String reason, LinkHost host) {
     this.host = host;
@@ -72,13 +74,14 @@ final class DirectionStatus {
     }
   }
 
-  /** Sets how many connections the receiver lacks for want of room. */
-  void withoutRoom(long count) {
+  /** Sets how many connections the receiver lacks for want of room, and why it lacks others. */
+  void lacks(long count, Gap others) {
     synchronized (this) {
-      if (withoutRoom == count) {
+      if (withoutRoom == count && gap == others) {
         return;
       }
       withoutRoom = count;
+      gap = others;
     }
     host.onChange();
   }
@@ -97,7 +100,8 @@ final class DirectionStatus {
         age(knownAt),
         age(scannedAt),
         stage == Stage.IN_STEP && (wasLate || isLate()),
-        stage == Stage.APART ? 0 : withoutRoom);
+        stage == Stage.APART ? 0 : withoutRoom,
+        stage == Stage.APART ? Gap.NONE : gap);
   }
 
   private @Nullable Duration age(@Nullable Long nanos) {

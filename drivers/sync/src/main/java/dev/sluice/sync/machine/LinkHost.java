@@ -5,6 +5,7 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.codec.Message;
+import java.net.InetAddress;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,11 @@ public interface LinkHost {
   void onEvent(SyncEvent event);
 
   /** A peer begins to send everything that it has. */
-  void onSnapshot();
+  void onSnapshot(InetAddress peer);
 
   /** A peer no longer uses a server. */
-  void onServerRemoved(SharedConnection.Server server);
+  void onServerRemoved(InetAddress peer, SharedConnection.Server server);
+
+  /** See {@link MissingServers#usedAt}. */
+  @Nullable Long missingServerUsedAt(InetAddress peer);
 }

@@ -6,6 +6,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.SyncSnapshot.Way;
 import dev.sluice.sync.codec.Message;
@@ -37,6 +38,11 @@ public final class ReceivingLink {
   private static final Step READ = new Step.Read();
   private static final Step AWAIT_PLANE = new Step.AwaitPlane();
 
+  /**
+   * From then on, the director hears of each page at once: it waits while a copy makes progress.
+   */
+  private static final long LONG_COPY = Timing.SIGN_OF_LIFE / 2;
+
   private final LinkHost host;
   private final InetAddress address;
   private final SyncReceiver receiver;
@@ -44,7 +50,7 @@ public final class ReceivingLink {
   private final LongAdder unknown = new LongAdder();
   private final LongAdder homeless = new LongAdder();
   private final LongAdder clashed = new LongAdder();
-  private final RoomShortage room = new RoomShortage();
+  private final MissingConnections missing;
   private volatile long director;
   private volatile Contact contact = new Contact(false, null, null);
   private volatile boolean stopped;
@@ -77,10 +83,8 @@ public final class ReceivingLink {
 
     int received;
 
-    /** When the last round began, and whether it is a full copy. */
+    /** When the last round began. */
     long roundNanos;
-
-    boolean copying;
 
     /** The last sign of life while we wait for a plane. */
     long spokeNanos;
@@ -114,6 +118,7 @@ public final class ReceivingLink {
     this.host = host;
     this.address = address;
     this.receiver = new SyncReceiver(host.hello());
+    this.missing = new MissingConnections(host, address);
     this.status = new DirectionStatus("connecting to it", host);
   }
 
@@ -181,19 +186,13 @@ public final class ReceivingLink {
 
   private void onRound(Round round) {
     attempt.roundNanos = host.nanos();
-    attempt.copying = round.snapshot();
-    if (attempt.copying) {
-      room.onCopyBegun();
-      host.onSnapshot();
-    }
+    missing.onRound(round);
   }
 
   private void onEnd() {
-    if (attempt.copying) {
-      room.onCopyEnded();
-      status.withoutRoom(room.count());
-    }
-    if (room.wantsCopy(host.nanos())) {
+    missing.onEnd();
+    status.lacks(missing.withoutRoom(), missing.gap());
+    if (missing.wantsCopy()) {
       receiver.notEntered();
     }
   }
@@ -203,11 +202,12 @@ public final class ReceivingLink {
       case Next.Listen _ -> finishMessage();
       case Next.Enter(var connections) -> new Step.Enter(connections);
       case Next.Removed(var server) -> {
-        host.onServerRemoved(server);
+        host.onServerRemoved(address, server);
         yield finishMessage();
       }
       case Next.Say(var have) -> {
-        transport.say(new Message.Have(have.table(), have.scan(), room.count()));
+        transport.say(
+            new Message.Have(have.table(), have.scan(), missing.withoutRoom(), missing.gap()));
         yield finishMessage();
       }
       case Next.Wait _ -> {
@@ -230,11 +230,13 @@ public final class ReceivingLink {
       receiver.notEntered();
     } else {
       unknown.add(result.unknown());
-      homeless.add(result.homeless());
-      room.onEntered(result.homeless(), host.nanos());
-      status.withoutRoom(room.count());
+      homeless.add(missing.onEntered(step.connections(), result));
+      status.lacks(missing.withoutRoom(), missing.gap());
       clashed.add(result.clashed());
       status.count(step.connections().size());
+      if (receiver.stage() == Stage.SNAPSHOT && host.nanos() - attempt.catchUpNanos > LONG_COPY) {
+        host.onChange();
+      }
     }
     attempt.received += step.connections().size();
     publishStage();
@@ -285,17 +287,25 @@ public final class ReceivingLink {
       status.known(null, null);
     }
     if (now == Stage.IN_STEP && now != attempt.before) {
-      Duration took = Duration.ofNanos(host.nanos() - attempt.catchUpNanos);
-      host.onEvent(
-          room.count() == 0
-              ? new SyncEvent.InStep(address, attempt.received, took, receiver.snapshot())
-              : new SyncEvent.Warning(
-                  "connections of %s are not in sync: %d found no room here; raise 'connections' in lvs_settings to the peer's value, and reload"
-                      .formatted(Addresses.text(address), room.count())));
+      host.onEvent(caughtUp());
     } else if (now != attempt.before) {
       attempt.catchUpNanos = host.nanos();
       attempt.received = 0;
     }
+  }
+
+  private SyncEvent caughtUp() {
+    if (missing.withoutRoom() == 0 && missing.gap() == Gap.NONE) {
+      Duration took = Duration.ofNanos(host.nanos() - attempt.catchUpNanos);
+      return new SyncEvent.InStep(address, attempt.received, took, receiver.snapshot());
+    }
+    String why =
+        missing.withoutRoom() == 0
+            ? "some cannot continue here; 'sluice status' says why"
+            : missing.withoutRoom()
+                + " found no room here; raise 'connections' in lvs_settings to the peer's value, and reload";
+    return new SyncEvent.Warning(
+        "connections of " + Addresses.text(address) + " are not in sync: " + why);
   }
 
   private void publish(Contact next) {

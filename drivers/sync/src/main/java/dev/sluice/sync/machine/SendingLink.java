@@ -64,7 +64,7 @@ public final class SendingLink {
       throw new IOException(refusal);
     }
     if (message instanceof Message.Have have) {
-      status.withoutRoom(have.withoutRoom());
+      status.lacks(have.withoutRoom(), have.gap());
     }
     status.known(sender.knownAt(), sender.knownAt());
     status.stands(sender.stage(), "");
@@ -161,7 +161,8 @@ public final class SendingLink {
   private void writeInRound(Message message) throws IOException {
     if (!roundOpened) {
       roundOpened = true;
-      transport.write(sender.round());
+      Round round = sender.round();
+      transport.write(new Round(round.table(), round.after(), round.upTo(), host.reader().slots()));
     }
     transport.write(message);
   }

@@ -48,6 +48,12 @@ public final class StoreReader {
     }
   }
 
+  /** The size of our table; 0: unknown. */
+  long slots() {
+    ConnectionStore store = stores.get();
+    return store == null ? 0 : store.slots();
+  }
+
   /** A page of a round; null: our tables are others. */
   @Nullable Page page(Round round, long from) {
     reading.lock();

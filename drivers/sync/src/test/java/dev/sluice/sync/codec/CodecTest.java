@@ -9,6 +9,7 @@ import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -68,8 +69,11 @@ class CodecTest {
         new Message.Hello(1, 1, 0x0102030405060708L));
     same("00000011 02 0000000000000007 0000000000000009", new Message.Have(7, 9));
     same(
-        "00000019 02 0000000000000007 0000000000000009 0000000000000005",
-        new Message.Have(7, 9, 5));
+        "0000001a 02 0000000000000007 0000000000000009 0000000000000005 02",
+        new Message.Have(7, 9, 5, Gap.PORTS));
+    same(
+        "00000021 04 0000000000000007 0000000000000001 0000000000000009 0000000000020000",
+        new Message.Round(7, 1, 9, 1 << 17));
     same("00000001 03", new Message.NotYet());
     same(
         "00000019 04 0000000000000007 0000000000000001 0000000000000009",

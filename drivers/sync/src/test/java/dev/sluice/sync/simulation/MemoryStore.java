@@ -27,6 +27,9 @@ public final class MemoryStore implements ConnectionStore {
           new RealKey(InetAddress.ofLiteral("10.0.0.11"), 443),
           ForwardingMethod.DR);
 
+  /** The size that peers are told. */
+  static final int SLOTS = 1 << 20;
+
   private static final int PAGE = 1_000;
 
   private static final class Row {
@@ -126,6 +129,11 @@ public final class MemoryStore implements ConnectionStore {
     @Override
     public long table() {
       return of.table();
+    }
+
+    @Override
+    public long slots() {
+      return SLOTS;
     }
 
     @Override

@@ -86,8 +86,13 @@ final class SimulatedPeer implements LinkHost {
   public void onProgress() {}
 
   @Override
-  public void onSnapshot() {}
+  public void onSnapshot(InetAddress peer) {}
 
   @Override
-  public void onServerRemoved(SharedConnection.Server server) {}
+  public void onServerRemoved(InetAddress peer, SharedConnection.Server server) {}
+
+  @Override
+  public @Nullable Long missingServerUsedAt(InetAddress peer) {
+    return null;
+  }
 }

@@ -30,6 +30,11 @@ public interface ConnectionStore {
     return table();
   }
 
+  /** The size of the table, for any thread; 0: unknown. */
+  default long slots() {
+    return 0;
+  }
+
   /** Finds what has changed. Returns this look's number. */
   long look();
 
@@ -106,8 +111,15 @@ public interface ConnectionStore {
    * @param homeless live ones that found no room, or displaced another live one
    * @param clashed those of full NAT that are lost, because another connection has their local
    *     address and port here; one that was counted before may be left out
+   * @param recycled those of {@code taken} that evicted the longest idle of the UDP flows or
+   *     templates that fill the table; a sender whose table is no larger evicts such entries, too
    */
-  record Entered(int taken, int unknown, int homeless, int clashed) {
+  record Entered(int taken, int unknown, int homeless, int clashed, int recycled) {
+    /** Without evictions. */
+    public Entered(int taken, int unknown, int homeless, int clashed) {
+      this(taken, unknown, homeless, clashed, 0);
+    }
+
     /** Without clashes. */
     public Entered(int taken, int unknown, int homeless) {
       this(taken, unknown, homeless, 0);

@@ -2,20 +2,26 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A backup that gets only the changes holds the master's live connections, over time and in a full
@@ -25,6 +31,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FollowingBackupTest {
   private static final int SLOTS = 2048;
   private static final int OTHERS = 1 << 16;
+  private static final int STICKY_PORT = 443;
+  private static final int SCTP_DATA = 0;
+  private static final int SCTP_INIT = 1;
+  private static final int SCTP_ABORT = 6;
+  private static final int SCTP_SHUTDOWN = 7;
+  private static final int SCTP_COOKIE_ECHO = 10;
 
   @AutoClose private final Rig master = open();
   @AutoClose private final Rig backup = open();
@@ -33,6 +45,7 @@ class FollowingBackupTest {
   private double clock = 1000;
   private int sent;
   private int homeless;
+  private int recycled;
 
   private static Rig open() {
     Rig rig = Rig.open(Rig.options().withTables(SLOTS / 2, SLOTS / 2));
@@ -40,6 +53,13 @@ class FollowingBackupTest {
         new ServiceTable(
             List.of(
                 new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1, 1)),
+                new ServiceTable.Service(
+                    Rig.key(Protocol.SCTP, "192.0.2.10", 80), "rr", Rig.reals(1, 1, 1)),
+                new ServiceTable.Service(
+                    Rig.key(Protocol.TCP, "192.0.2.10", STICKY_PORT),
+                    Scheduling.of("rr"),
+                    new Persistence(300, 32),
+                    Rig.reals(1, 1, 1)),
                 new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1, 1)))));
     return rig;
   }
@@ -60,6 +80,29 @@ class FollowingBackupTest {
                 .at("192.0.2.10", 53)
                 .payload("long enough for the fast path")
                 .bytes());
+  }
+
+  private static boolean sctp(Rig rig, int client, int chunk) {
+    return rig.send(
+            Hook.XDP, Frame.sctp(chunk).from(0x0a000000 + client, 1024).at("192.0.2.10", 80))
+        .forwarded(Hook.XDP);
+  }
+
+  private void associate(int client) {
+    assertThat(List.of(SCTP_INIT, SCTP_COOKIE_ECHO, SCTP_DATA))
+        .allMatch(chunk -> sctp(master, client, chunk));
+  }
+
+  private void sticky(int client, int... segments) {
+    for (int flags : segments) {
+      var _ =
+          master.send(
+              Hook.XDP,
+              Frame.tcp()
+                  .from(0x0a000000 + client, 1024)
+                  .at("192.0.2.10", STICKY_PORT)
+                  .flags(flags));
+    }
   }
 
   private void connect(int client) {
@@ -83,15 +126,21 @@ class FollowingBackupTest {
       look = store.look();
       List<SharedConnection> news = changed(store, before);
       sent += news.size();
-      homeless += backup.plane.connectionStore().enter(news).homeless();
+      ConnectionStore.Entered entered = backup.plane.connectionStore().enter(news);
+      homeless += entered.homeless();
+      recycled += entered.recycled();
       master.plane.setClock(++clock);
       backup.plane.setClock(clock);
     }
   }
 
-  private static List<Long> live(Rig rig) {
+  private static List<SharedConnection> all(Rig rig) {
     long _ = rig.plane.connectionStore().look();
-    return changed(rig.plane.connectionStore(), 0).stream()
+    return changed(rig.plane.connectionStore(), 0);
+  }
+
+  private static List<Long> live(Rig rig) {
+    return all(rig).stream()
         .filter(c -> c.state() != ConnectionState.FIN_WAIT)
         .map(SharedConnection::clientLow)
         .toList();
@@ -138,23 +187,88 @@ class FollowingBackupTest {
   }
 
   @Test
-  void flowsThatTheMasterHasEvictedGiveWayToBusyConnections() {
-    int busy = 40;
-    int each = SLOTS / 32;
-    IntStream.range(0, busy).forEach(this::connect);
-    for (int round = 0; round < 100; round++) {
+  void closedAssociationsGiveWayToLiveOnes() {
+    for (int round = 0; round < 20; round++) {
+      int first = OTHERS + round * SLOTS;
+      IntStream.range(first, first + SLOTS / 8).forEach(this::associate);
       pass(1);
-      IntStream.range(0, busy).forEach(i -> assertThat(tcp(master, i, Frame.ACK)).isTrue());
-      IntStream.range(OTHERS + round * each, OTHERS + (round + 2) * each).forEach(this::udp);
+      for (int i = first; i < first + SLOTS / 8; i++) {
+        boolean _ = sctp(master, i, i % 8 == 0 ? SCTP_ABORT : SCTP_SHUTDOWN);
+      }
     }
+    IntStream.range(0, SLOTS / 4).forEach(this::associate);
     pass(1);
 
-    // The oldest of eight entries gives way, which now and then is a busy one.
-    assertThat(IntStream.range(0, busy).filter(i -> tcp(backup, i, Frame.ACK)))
-        .hasSizeGreaterThan(busy - 4);
-    assertThat(homeless)
-        .as("the backup cannot know that the displaced flows are gone")
-        .isPositive();
+    assertThat(IntStream.range(0, SLOTS / 4).filter(i -> sctp(master, i, SCTP_DATA)))
+        .hasSizeGreaterThan(SLOTS / 5)
+        .allMatch(i -> sctp(backup, i, SCTP_DATA));
+    assertThat(homeless).isZero();
+  }
+
+  /** The table turns over in 32 s. */
+  @ParameterizedTest
+  @EnumSource(names = {"UDP", "TEMPLATE", "TEMPLATE_ASSURED"})
+  void aTableFullOfFlowsOrTemplatesKeepsConnectionsAndItsNewerHalf(ConnectionState filler) {
+    int rounds = 100;
+    int each = SLOTS / 32;
+    IntConsumer client =
+        switch (filler) {
+          case UDP -> this::udp;
+          case TEMPLATE -> i -> sticky(i, Frame.SYN);
+          default -> i -> sticky(i, Frame.SYN, Frame.ACK, Frame.RST);
+        };
+    for (int round = 0; round < rounds; round++) {
+      IntStream.range(OTHERS + round * each, OTHERS + (round + 2) * each).forEach(client);
+      // One at a time: the full master evicts connections that have carried no data yet.
+      if (round % 3 == 1) {
+        associate(round);
+      } else {
+        connect(round);
+      }
+      if (round % 3 == 2) {
+        assertThat(tcp(master, round, Frame.FIN | Frame.ACK)).isTrue();
+      }
+      pass(1);
+    }
+
+    assertThat(homeless).isZero();
+    assertThat(recycled).isGreaterThan(SLOTS / 2);
+    Set<Long> copied = new HashSet<>(live(backup));
+    assertThat(all(master).stream().filter(c -> c.state() == filler && c.idle() < 1600))
+        .hasSizeGreaterThan(SLOTS / 8)
+        .allMatch(c -> copied.contains(c.clientLow()));
+    for (int i = 0; i + 1 < rounds; i += 3) {
+      assertThat(tcp(backup, i, Frame.ACK) && sctp(backup, i + 1, SCTP_DATA)).isTrue();
+    }
+  }
+
+  @Test
+  void aFlowDisplacesNoConnectionEvenIfThereIsNothingElse() {
+    for (int i = 0; i < 2 * SLOTS; i++) {
+      assertThat(tcp(backup, i, Frame.SYN) && tcp(backup, i, Frame.ACK)).isTrue();
+    }
+    List<Long> before = live(backup);
+    for (int datagram = 0; datagram < 2; datagram++) {
+      IntStream.range(OTHERS, OTHERS + SLOTS / 2).forEach(this::udp);
+      pass(1);
+    }
+
+    assertThat(new HashSet<>(live(backup)).containsAll(before)).isTrue();
+    assertThat(homeless).isPositive();
+  }
+
+  @Test
+  void aTemplateThatIsProlongedAgainIsSentAgain() {
+    sticky(1, Frame.SYN, Frame.ACK);
+    for (int second = 0; second < 500; second++) {
+      pass(1);
+      master.plane.tick();
+    }
+
+    assertThat(all(backup))
+        .filteredOn(c -> c.state().template())
+        .singleElement()
+        .matches(c -> c.idle() < 300 * 100, "not expired");
   }
 
   @Test

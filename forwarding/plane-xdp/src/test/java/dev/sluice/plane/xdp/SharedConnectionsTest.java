@@ -21,6 +21,7 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.TableResizer;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -557,6 +558,35 @@ class SharedConnectionsTest {
       assertThat(store.changed(before, first.next()).connections())
           .hasSize(4200 - first.connections().size());
       assertThat(changed(store, look)).hasSize(1);
+    }
+  }
+
+  @Test
+  void theEndOfAConnectionThatHasJustMovedIsReported() {
+    int clients = 3000;
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 10))) {
+      rig.apply(table(3));
+      for (int i = 0; i < clients; i++) {
+        int _ = server(rig, segment(i, Frame.SYN));
+        int _ = server(rig, segment(i, Frame.ACK));
+      }
+      ConnectionStore store = rig.plane.connectionStore();
+      long before = store.look();
+      var size = new TableResizer(rig.plane.maps());
+      int sets = size.sets();
+      rig.plane.tick();
+      assertThat(size.sets()).isGreaterThan(sets);
+      for (int i = 0; i < clients; i++) {
+        int _ = server(rig, segment(i, Frame.RST));
+      }
+
+      long _ = store.look();
+
+      assertThat(
+              changed(store, before).stream()
+                  .filter(c -> c.state() == ConnectionState.CLOSE)
+                  .count())
+          .isEqualTo(clients);
     }
   }
 }

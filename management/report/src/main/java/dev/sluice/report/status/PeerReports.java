@@ -43,10 +43,10 @@ public final class PeerReports {
 
   private static StatusReport.Way way(SyncSnapshot.Way w) {
     Duration behind = w.lag();
-    String shortfall = w.shortfall();
+    String defect = w.defect();
     return new StatusReport.Way(
-        shortfall == null ? StatusReports.word(w.stage()) : "behind",
-        shortfall == null ? w.reason() : "the receiver " + shortfall,
+        defect == null ? StatusReports.word(w.stage()) : "behind",
+        defect == null ? w.reason() : "the receiver " + defect,
         w.connections(),
         behind == null ? null : behind.toNanos() / 1e6,
         w.withoutRoom());

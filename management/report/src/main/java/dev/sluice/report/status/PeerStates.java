@@ -56,7 +56,7 @@ final class PeerStates {
     if (taking == Stage.APART || giving == Stage.APART) {
       return isDown(peer) ? "down" : "one_way";
     }
-    if (peer.taking().shortfall() != null || peer.giving().shortfall() != null) {
+    if (peer.taking().defect() != null || peer.giving().defect() != null) {
       return "behind";
     }
     return taking == Stage.IN_STEP && giving == Stage.IN_STEP ? "in_sync" : "syncing";
@@ -66,9 +66,9 @@ final class PeerStates {
     return switch (sync) {
       case "in_sync" -> "in sync";
       case "behind" ->
-          peer.giving().shortfall() != null
-              ? "not in sync: it " + peer.giving().shortfall()
-              : "not in sync: this director " + peer.taking().shortfall();
+          peer.giving().defect() != null
+              ? "not in sync: it " + peer.giving().defect()
+              : "not in sync: this director " + peer.taking().defect();
       case "down" -> down(peer);
       case "one_way" ->
           "not in sync: "

@@ -206,7 +206,15 @@ class PeerReportsTest {
   private void assertBehind(boolean lagging, long withoutRoom, ProblemCode code) {
     SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
     var giving =
-        new SyncSnapshot.Way(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, lagging, withoutRoom);
+        new SyncSnapshot.Way(
+            SyncSnapshot.Stage.IN_STEP,
+            "",
+            0,
+            null,
+            null,
+            lagging,
+            withoutRoom,
+            SyncSnapshot.Gap.NONE);
     pair.a.hear(
         new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
 
@@ -223,5 +231,20 @@ class PeerReportsTest {
   void aBackupThatLagsOrHasNoRoomIsNotInSync() {
     assertBehind(true, 0, ProblemCode.SYNC_LAGGING);
     assertBehind(false, 7, ProblemCode.SYNC_NO_ROOM);
+  }
+
+  @Test
+  void aBackupThatCannotContinueSomeConnectionsIsNotInSync() {
+    SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
+    for (var gap : List.of(SyncSnapshot.Gap.SERVERS, SyncSnapshot.Gap.PORTS)) {
+      var giving =
+          new SyncSnapshot.Way(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, false, 0, gap);
+      pair.a.hear(
+          new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
+
+      assertThat(state().text()).matches("not in sync: it .*(service or server|port clashes).*");
+      assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())
+          .isEqualTo("behind");
+    }
   }
 }

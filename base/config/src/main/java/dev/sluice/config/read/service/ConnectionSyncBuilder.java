@@ -191,7 +191,7 @@ public final class ConnectionSyncBuilder {
         .standard("10")
         .meaning(
             "Longest wait for the peers' connections and for a recheck of dead servers,"
-                + " before preempting a MASTER or announcing an address, and after a split brain.");
+                + " before preempting a MASTER or announcing an address, and after a split brain. While a serving peer's connections keep arriving, the wait to preempt or announce starts again.");
     TABLE
         .row("share_changes", Types.optionalBool(), (b, v) -> b.shareChanges = v)
         .absentIsError()

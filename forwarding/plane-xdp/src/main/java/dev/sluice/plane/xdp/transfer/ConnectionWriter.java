@@ -45,6 +45,10 @@ final class ConnectionWriter {
   private static final int NO_ROOM = 0;
 
   private static final int CLASHED = 2;
+  private static final int RECYCLED = 3;
+
+  /** As in {@code stages/migrate.h}. */
+  private static final int ONE_RECYCLED = 0x100;
 
   /** A connection whose local port another one has here; the fields are as in memory. */
   record Clash(long client, long clientRest, short port, int service, short localPort) {}
@@ -108,10 +112,12 @@ final class ConnectionWriter {
         var _ = maps.program(program).testRun(full, full, MemorySegment.NULL, 1);
         readOutcomes();
       } else {
-        homeless +=
+        int sum =
             maps.program(program)
                 .testRun(full, MemorySegment.NULL, MemorySegment.NULL, 1)
                 .returned();
+        homeless += sum % ONE_RECYCLED;
+        recycled += sum / ONE_RECYCLED;
       }
     }
 
@@ -120,6 +126,8 @@ final class ConnectionWriter {
         int outcome = packet.get(JAVA_BYTE, at + OUTCOME);
         if (outcome == NO_ROOM) {
           homeless++;
+        } else if (outcome == RECYCLED) {
+          recycled++;
         } else if (outcome == CLASHED) {
           clashes.add(
               new Clash(
@@ -139,6 +147,7 @@ final class ConnectionWriter {
   private final Batch withPorts;
   private final List<Clash> clashes = new ArrayList<>();
   private int homeless;
+  private int recycled;
 
   ConnectionWriter(PlaneMaps maps, ServiceTables tables, Arena arena) {
     this.maps = maps;
@@ -208,6 +217,11 @@ final class ConnectionWriter {
   /** How many found no room. */
   int homeless() {
     return homeless;
+  }
+
+  /** How many took the slot of a long idle UDP flow or template. */
+  int recycled() {
+    return recycled;
   }
 
   /** Those that were not entered because their local port is in use. */

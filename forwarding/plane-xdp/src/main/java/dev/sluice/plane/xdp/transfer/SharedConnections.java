@@ -136,6 +136,11 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   @Override
+  public long slots() {
+    return table.bytes() / Layout.CONN_BYTES;
+  }
+
+  @Override
   public long holding() {
     return holding;
   }
@@ -473,7 +478,7 @@ public final class SharedConnections implements ConnectionStore {
       clashed.addAll(handshakes.clashes());
       int homeless = crowded + writer.homeless();
       int taken = connections.size() - unknown - homeless - clashed.size();
-      return new Entered(taken, unknown, homeless, clashes.countNew(clashed));
+      return new Entered(taken, unknown, homeless, clashes.countNew(clashed), writer.recycled());
     }
   }
 

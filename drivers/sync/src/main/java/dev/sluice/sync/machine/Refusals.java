@@ -3,10 +3,10 @@ package dev.sluice.sync.machine;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connections of a peer that have found no room here. Idle ones are never sent again by
+ * The connections of a peer that were refused for one reason. Idle ones are never sent again by
  * themselves, so they count until a full copy has succeeded.
  */
-final class RoomShortage {
+final class Refusals {
   private static final long FIRST_PAUSE = TimeUnit.SECONDS.toNanos(10);
   private static final long LONGEST_PAUSE = TimeUnit.SECONDS.toNanos(160);
 
@@ -19,9 +19,9 @@ final class RoomShortage {
     return count;
   }
 
-  void onEntered(int homeless, long nowNanos) {
-    if (homeless > 0) {
-      sinceCopyBegan += homeless;
+  void onEntered(int refused, long nowNanos) {
+    if (refused > 0) {
+      sinceCopyBegan += refused;
       count = Math.max(count, sinceCopyBegan);
       lastNanos = nowNanos;
     }
@@ -36,7 +36,7 @@ final class RoomShortage {
     pause = count == 0 ? FIRST_PAUSE : Math.min(2 * pause, LONGEST_PAUSE);
   }
 
-  /** Whether all have found room for a while, so that a full copy may succeed. */
+  /** Whether none was refused for a while, so that a full copy may succeed. */
   boolean wantsCopy(long nowNanos) {
     return count > 0 && nowNanos - lastNanos >= pause;
   }

@@ -1,0 +1,132 @@
+package dev.sluice.sync.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.SyncSnapshot.Gap;
+import dev.sluice.sync.SyncSnapshot.Way;
+import dev.sluice.sync.codec.Message;
+import dev.sluice.sync.machine.Greeting;
+import dev.sluice.sync.machine.ReceivingLink;
+import dev.sluice.sync.machine.Transport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a receiver shows, logs and tells its sender when the plane does not take everything. */
+class IncompleteCopyTest implements Transport {
+  private static final Entered TAKEN = new Entered(1, 0, 0);
+  private static final long SECOND = 1_000_000_000;
+
+  private long now;
+  private final List<SyncEvent> events = new ArrayList<>();
+  private final SimulatedPeer host =
+      new SimulatedPeer(new Random(1), InetAddress.ofLiteral("192.0.2.1"), () -> now, events::add);
+  private final ReceivingLink link = new ReceivingLink(host, InetAddress.ofLiteral("192.0.2.2"));
+  private final MemoryStore sender = new MemoryStore(1);
+  private long sendersSlots = MemoryStore.SLOTS;
+  private Message.Have said = Message.Have.NOTHING;
+
+  @Override
+  public void write(Message message) {
+    said = (Message.Have) message;
+  }
+
+  @Override
+  public void flush() {}
+
+  @Override
+  public void close(String reason) {}
+
+  @BeforeEach
+  void connect() throws IOException {
+    sender.packet(1, 1);
+    link.onConnecting();
+    var _ = link.onMessage(Greeting.of(7), this);
+  }
+
+  /** The round that the receiver has asked for, with one connection. */
+  private void round(Entered result) throws IOException {
+    var _ = link.onMessage(new Message.Round(1, said.scan(), sender.look(), sendersSlots), this);
+    var page = new Message.Connections(sender.changed(0, 0).connections());
+    link.onEntered((ReceivingLink.Step.Enter) link.onMessage(page, this), result);
+    var _ = link.onMessage(new Message.End(), this);
+  }
+
+  private void awaitRetry(int seconds) throws IOException {
+    now += seconds * SECOND;
+    round(TAKEN);
+    assertThat(said.scan()).as("asks for a full copy").isZero();
+  }
+
+  private Way way() {
+    return link.snapshot(host.receivers).taking();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.5, true", "1, true", "2, false", "0, false"})
+  void evictedFlowsAreALossUnlessTheSendersTableIsNoLarger(double size, boolean inSync)
+      throws IOException {
+    sendersSlots = (long) (size * MemoryStore.SLOTS);
+    round(new Entered(1, 0, 0, 0, 1));
+
+    assertThat(way().isInSync()).isEqualTo(inSync);
+    assertThat(said.withoutRoom()).isEqualTo(inSync ? 0 : 1);
+  }
+
+  @Test
+  void aClashLastsUntilAFullCopyHasNone() throws IOException {
+    round(new Entered(0, 0, 0, 1));
+    assertThat(said.gap()).isEqualTo(Gap.PORTS);
+
+    awaitRetry(20);
+    round(new Entered(0, 0, 0, 0));
+    assertThat(way().isInSync()).as("the same clash again").isFalse();
+    assertThat(way().shortfall()).as("holds back no move").isNull();
+    assertThat(events).hasOnlyElementsOfType(SyncEvent.Warning.class);
+
+    awaitRetry(40);
+    round(TAKEN);
+    assertThat(way().isInSync()).isTrue();
+    assertThat(said.gap()).isEqualTo(Gap.NONE);
+  }
+
+  @Test
+  void aServiceThatThePlaneHasRefusedIsMissing() throws IOException {
+    round(new Entered(0, 1, 0));
+    assertThat(way().gap()).isEqualTo(Gap.SERVERS);
+
+    awaitRetry(180);
+    round(TAKEN);
+    assertThat(way().isInSync()).isTrue();
+  }
+
+  @Test
+  void onlyACopyThatFitsIsLoggedAsInSync() throws IOException {
+    round(new Entered(0, 0, 1));
+    assertThat(events).singleElement().asString().contains("not in sync: 1 found no room");
+
+    awaitRetry(20);
+    round(TAKEN);
+    assertThat(events).last().isInstanceOf(SyncEvent.InStep.class);
+  }
+
+  @Test
+  void theLagGrowsThroughARetryAndABreak() throws IOException {
+    round(new Entered(0, 0, 1));
+    awaitRetry(20);
+    assertThat(way().lag()).isEqualTo(Duration.ofSeconds(20));
+
+    long _ = link.onClosed("it went silent", 0);
+    now += 5 * SECOND;
+    assertThat(way().lag()).isEqualTo(Duration.ofSeconds(25));
+  }
+}
