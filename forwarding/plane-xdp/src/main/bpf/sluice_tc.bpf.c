@@ -286,12 +286,19 @@ static __always_inline int hook_source(struct __sk_buff *skb, __u32 family)
 
 #include "hooks/fast_path.h"
 
-/* Many drivers copy only the headers out of their pages, and UDP's are shorter than what the fast path reads. */
-static __always_inline int tc_pull_and_retry(struct __sk_buff *skb, __u32 bytes)
+/*
+ * Makes so many bytes readable; 0: there are fewer. Many drivers copy only the headers out of their pages,
+ * and UDP's are shorter than what the fast path reads.
+ */
+static __always_inline int tc_reach(struct __sk_buff *skb, void **data, void **end, __u32 bytes)
 {
-	if (skb->len >= bytes && !bpf_skb_pull_data(skb, bytes))
-		bpf_tail_call(skb, &families_tc, PROGRAM_FIRST);
-	return hook_stages(skb, family_of(skb));
+	if (likely(*data + bytes <= *end))
+		return 1;
+	if (skb->len < bytes || bpf_skb_pull_data(skb, bytes))
+		return 0;
+	*data = (void *)CONTEXT_FIELD(skb, data);
+	*end = (void *)CONTEXT_FIELD(skb, data_end);
+	return *data + bytes <= *end;
 }
 
 /* The first program: the fast path. */
@@ -312,14 +319,14 @@ int sluice_tc(struct __sk_buff *skb)
 	}
 	data = (void *)(long)skb->data;
 	end = (void *)(long)skb->data_end;
-	if (unlikely(data + FAST_BYTES > end))
-		return tc_pull_and_retry(skb, FAST_BYTES);
+	if (unlikely(!tc_reach(skb, &data, &end, FAST_BYTES)))
+		return hook_stages(skb, family_of(skb));
 	if (likely(is_plain_ipv4(data)))
 		return hook_fast(skb, data, FAMILY_IPV4);
 	if (!is_plain_ipv6(data))
 		return is_tag(*(__u16 *)(data + 12)) ? hook_pass(skb, VERDICT_TAGGED) : hook_stages(skb, FAMILY_IPV4);
-	if (unlikely(data + FAST6_BYTES > end))
-		return tc_pull_and_retry(skb, FAST6_BYTES);
+	if (unlikely(!tc_reach(skb, &data, &end, FAST6_BYTES)))
+		return hook_stages(skb, FAMILY_IPV6);
 	return hook_fast(skb, data, FAMILY_IPV6);
 }
 
