@@ -27,7 +27,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
             parts.discovery.problems(),
             parts.overrides.problems(),
             edited.problems(),
-            failingThreads(),
+            failingThreads(System.nanoTime()),
             edited.differing(),
             damaged(runtime.directory()),
             damaged(runtime.state()))
@@ -35,8 +35,8 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
         .toList();
   }
 
-  private static List<Problem> failingThreads() {
-    return Supervisor.failing(System.nanoTime()).entrySet().stream()
+  static List<Problem> failingThreads(long nowNanos) {
+    return Supervisor.failing(nowNanos).entrySet().stream()
         .map(thread -> failing(thread.getKey(), thread.getValue().count()))
         .toList();
   }

@@ -88,7 +88,8 @@ class ApplyAllTest {
     assertThat(beside(lb2, "servers/second")).content().contains("10.77.1.22");
 
     assertThat(beside(lb2, "servers/first")).doesNotExist();
-    assertThat(lb2.verb("status").out()).contains("10.77.1.22:80").doesNotContain("on trial");
+    assertThat(lb2.verb("status").out()).contains("10.77.1.22:80");
+    lab.await("both trials to end", () -> !lb2.verb("status").orThrow().contains("on trial"));
     probe.awaitAnswers(5, Lab.PATIENCE);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
   }

@@ -34,14 +34,14 @@ class DaemonLifeTest {
   void aFullHeapIsACrashThatKeepsForwarding(Lab lab) throws IOException {
     DirectRouting net = DirectRouting.serving(lab);
     net.director.process().kill();
-    net.director.environment("SLUICE_JAVA_OPTS", "-XX:MaxRAM=64m").start();
+    net.director.environment("SLUICE_JAVA_OPTS", "-XX:MaxRAM=128m").start();
     net.awaitServing();
     assertThat(net.director.verb("metrics").out())
         .as("a limit of about half the memory")
-        .containsPattern("(?m)^sluice_heap_limit_bytes [23]\\d{7}$")
+        .containsPattern("(?m)^sluice_heap_limit_bytes [56]\\d{7}$")
         .containsPattern("(?m)^sluice_heap_used_bytes \\d{7,8}$");
 
-    String tooMuch = ("# " + "x".repeat(97) + "\n").repeat(300_000);
+    String tooMuch = ("# " + "x".repeat(97) + "\n").repeat(600_000);
     net.director.configure(Files.readString(net.director.configurationFile()) + tooMuch);
     net.director.reload();
     lab.await("the daemon to end", () -> !net.director.process().alive());

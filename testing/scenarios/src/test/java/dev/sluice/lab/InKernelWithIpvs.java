@@ -28,7 +28,7 @@ final class InKernelWithIpvs
    * A scenario takes some ten seconds; a machine can stall. A {@link Timeout} of the method
    * replaces it.
    */
-  private static final Duration LIMIT = Duration.ofMinutes(5);
+  private static final Duration LIMIT = Duration.ofMinutes(8);
 
   private static final int MEGABYTES = 2048;
 

@@ -14,6 +14,7 @@ import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.PeerState;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
@@ -203,7 +204,7 @@ class PeerReportsTest {
                 "cool it"));
   }
 
-  private void assertBehind(boolean lagging, long withoutRoom, ProblemCode code) {
+  private void hearBehind(boolean lagging, long withoutRoom) {
     SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
     var giving =
         new SyncSnapshot.Way(
@@ -217,8 +218,9 @@ class PeerReportsTest {
             SyncSnapshot.Gap.NONE);
     pair.a.hear(
         new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
+  }
 
-    var life = raised(code, this::problems);
+  private void assertBehind(ProblemLifecycle life) {
     assertThat(life.problem().summary()).contains("lb2", "would break if this director failed");
     assertThat(state().text()).startsWith("not in sync: it ");
     assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())
@@ -229,8 +231,10 @@ class PeerReportsTest {
 
   @Test
   void aBackupThatLagsOrHasNoRoomIsNotInSync() {
-    assertBehind(true, 0, ProblemCode.SYNC_LAGGING);
-    assertBehind(false, 7, ProblemCode.SYNC_NO_ROOM);
+    hearBehind(true, 0);
+    assertBehind(raised(ProblemCode.SYNC_LAGGING, this::problems));
+    hearBehind(false, 7);
+    assertBehind(raised(ProblemCode.SYNC_NO_ROOM, this::problems));
   }
 
   @Test

@@ -39,6 +39,7 @@ class SimulateExamplesTest {
   private static final Map<String, List<Planned>> EXAMPLES =
       Map.of(
           "--kill a@5s", List.of(at(5, new PlannedEvent.Kill(0))),
+          "--kill lb1@5s", List.of(at(5, new PlannedEvent.Kill(0))),
           "--partition a,b@10s..12s",
               List.of(
                   at(10, new PlannedEvent.Cut(0, 1, true)),
