@@ -31,4 +31,19 @@ public sealed interface PlaneEvent {
    */
   record SynProxySwitched(VirtualServer.Key service, boolean on, long halfOpen)
       implements PlaneEvent {}
+
+  /**
+   * {@code redispatch}: a few handshakes in a row have failed at a server. It is repeated while
+   * more fail. Clients can cause it, so it proves nothing.
+   */
+  record HandshakesFailed(VirtualServer.Key service, ServiceTable.RealKey server)
+      implements PlaneEvent {}
+
+  /**
+   * {@code redispatch} has moved connections away from a server, which may have left the table.
+   *
+   * @param connections since the last such event
+   */
+  record Redispatched(VirtualServer.Key service, ServiceTable.RealKey server, long connections)
+      implements PlaneEvent {}
 }

@@ -224,6 +224,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    * @param newConnections the most in a second, further ones are dropped; 0: no limit
    * @param synProxy when a server hears of a client only after it has answered a cookie
    * @param force whether its packets are for it; else they pass as if there were no service
+   * @param redispatch a TCP handshake that fails goes to another server, and is reported
    */
   public record Features(
       boolean onePacket,
@@ -233,7 +234,8 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       Access access,
       int newConnections,
       SynProxy synProxy,
-      Force force) {
+      Force force,
+      boolean redispatch) {
     /** Nothing. */
     public static final Features NONE =
         new Features(
@@ -264,7 +266,28 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       return now == force
           ? this
           : new Features(
-              onePacket, engine, timeouts, lostServer, access, newConnections, synProxy, now);
+              onePacket,
+              engine,
+              timeouts,
+              lostServer,
+              access,
+              newConnections,
+              synProxy,
+              now,
+              redispatch);
+    }
+
+    /** Without {@code redispatch}. */
+    public Features(
+        boolean onePacket,
+        @Nullable String engine,
+        Timeouts timeouts,
+        LostServer lostServer,
+        Access access,
+        int newConnections,
+        SynProxy synProxy,
+        Force force) {
+      this(onePacket, engine, timeouts, lostServer, access, newConnections, synProxy, force, false);
     }
 
     /** Without a SYN proxy. */
@@ -282,7 +305,21 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     /** These features with a SYN proxy, or without. */
     public Features withSynProxy(SynProxy wanted) {
       return new Features(
-          onePacket, engine, timeouts, lostServer, access, newConnections, wanted, force);
+          onePacket,
+          engine,
+          timeouts,
+          lostServer,
+          access,
+          newConnections,
+          wanted,
+          force,
+          redispatch);
+    }
+
+    /** These features with {@code redispatch}, or without. */
+    public Features withRedispatch(boolean wanted) {
+      return new Features(
+          onePacket, engine, timeouts, lostServer, access, newConnections, synProxy, force, wanted);
     }
   }
 
@@ -396,11 +433,16 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     /** The same for a UDP service with {@code drain_udp}: it keeps its flows, too. */
     DRAINED_WITH_FLOWS,
     /** An operator's deadline is over: its connections are reset. */
-    ENDED;
+    ENDED,
+    /**
+     * Its check is failing and has no verdict yet: it keeps its connections and flows. Unanswered
+     * handshakes and persistent clients go elsewhere, with every scheduler.
+     */
+    PAUSED;
 
     /** Whether it keeps its connections, and only gets no new ones. */
     public boolean isDrained() {
-      return this == DRAINED || this == DRAINED_WITH_FLOWS;
+      return this == DRAINED || this == DRAINED_WITH_FLOWS || this == PAUSED;
     }
   }
 

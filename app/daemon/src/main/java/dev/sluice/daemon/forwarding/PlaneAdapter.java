@@ -155,6 +155,7 @@ public final class PlaneAdapter {
       case PlaneEvent.Repaired(String text) -> journal.accept(new JournalEvent.PlaneRepaired(text));
       case PlaneEvent.Flood(VirtualServer.Key service, boolean over) ->
           journal.accept(new JournalEvent.Flood(service, over, names(service)));
+      case PlaneEvent.HandshakesFailed _, PlaneEvent.Redispatched _ -> {}
       case PlaneEvent.SynProxySwitched e ->
           journal.accept(
               new JournalEvent.SynProxy(e.service(), e.on(), e.halfOpen(), names(e.service())));

@@ -128,7 +128,7 @@ final class Forwarder {
     return switch (server.real.lost()) {
       case NO -> false;
       case DRAINED -> opens;
-      case DRAINED_WITH_FLOWS -> opens && !datagram;
+      case DRAINED_WITH_FLOWS, PAUSED -> opens && !datagram;
       case ENDED -> true;
       case FAILED ->
           switch (server.service.applied.features().lostServer()) {

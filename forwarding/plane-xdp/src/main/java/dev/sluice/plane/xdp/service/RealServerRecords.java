@@ -238,7 +238,7 @@ public final class RealServerRecords {
       case NO -> 0;
       case FAILED -> Layout.REAL_LOST;
       case DRAINED -> Layout.REAL_LOST | Layout.REAL_DRAINED;
-      case DRAINED_WITH_FLOWS -> Layout.REAL_DRAINED;
+      case DRAINED_WITH_FLOWS, PAUSED -> Layout.REAL_DRAINED;
       case ENDED -> Layout.REAL_LOST | Layout.REAL_ENDED;
     };
   }
