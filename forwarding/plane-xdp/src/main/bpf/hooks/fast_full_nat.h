@@ -175,7 +175,7 @@ static __always_inline struct service *find_fast_client(struct packet *p, struct
 	real = AT(reals, at->real);
 	/* Another port than the service's is one of FTP's data. */
 	if (!service || !service->port || service->mark || service->family != p->family || !real ||
-	    at->server_port != real->port || (unlikely(at->local & GIVEN_SLOW) && !needs_only_shift(p, at)))
+	    at->server_port != real->port || (unlikely(at->slow) && !needs_only_shift(p, at)))
 		return 0;
 	f.key = key & CLIENT_MASK;
 	set_endpoint(&f, number, service->key);
@@ -239,7 +239,7 @@ static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 		return TO_STAGES;
 	count(rewrite_reply(&p));
 	complete = hook_is_checksum_complete(&p);
-	shifted = unlikely(at->local & GIVEN_SLOW) && p.protocol == IPPROTO_TCP ? shift_numbers(&p, at, 0) : 0;
+	shifted = unlikely(at->slow) && p.protocol == IPPROTO_TCP ? shift_numbers(&p, at, 0) : 0;
 	decrement_hops(&p);
 	hook_sum_hops(ctx, family);
 	write_macs(data, route->dmac);

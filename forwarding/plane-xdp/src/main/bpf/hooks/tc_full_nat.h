@@ -140,7 +140,7 @@ int sluice_tc_source6(struct __sk_buff *skb)
 /* The reply as the server sent it: ICMP errors quote it so. */
 static __always_inline void tc_take_back(struct packet *p, struct local_port *at)
 {
-	struct address *local = AT(local_addresses, at->local);
+	struct address *local = AT(local_addresses, at->address);
 
 	if (!local)
 		return;

@@ -167,8 +167,10 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 										     TC_ACT_SHOT;
 	}
 	note_cookie(skb, at, h->l4);
-	if (proxied->state == PROXIED_WAITS)
+	if (proxy_state(proxied) == PROXY_WAITING) {
 		connect_sides(at, proxied, s);
+		note_accepted(at);
+	}
 	confirm_first(at, s->acknowledges - at->sequence + at->header);
 	greet_server(d, s, family, at, proxied);
 	if (!hook_put(skb, d, family, h->l3, complete) || (told_by(at) && !tell_early(skb, at, h->l3)) ||

@@ -15,7 +15,7 @@ __noinline int is_waiting(struct local_port *at, __u64 key)
 	struct flow f = {};
 	struct holder h;
 
-	if (!at || !key || key & KEY_LOCK || !(at->local & GIVEN_PROXIED) || at->next_sequence)
+	if (!at || !key || key & KEY_LOCK || !at->proxied || either_has_ended(at))
 		return 0;
 	recall_flow(&f, at, key);
 	return has_port(&f, at, &h) && state_of(READ(h.conn->meta)) != ST_CLOSE;
@@ -59,7 +59,7 @@ static __always_inline int tc_resend(struct __sk_buff *skb, __u32 family)
 	at = AT(local_ports, place);
 	proxied = AT(proxied_ports, place);
 	key = at ? READ(at->key) : 0;
-	if (!at || !proxied || !is_waiting(BEHIND(at, key), key) || proxied->state != PROXIED_WAITS)
+	if (!at || !proxied || !is_waiting(BEHIND(at, key), key) || proxy_state(proxied) != PROXY_WAITING)
 		return 0;
 	at = BEHIND(at, key);
 	real = AT(reals, at->real);

@@ -169,7 +169,7 @@ int sluice_xdp_source6(struct xdp_md *ctx)
 /* The reply as the server sent it: ICMP errors quote it so. */
 static __always_inline void xdp_take_back(struct packet *p, struct local_port *at)
 {
-	struct address *local = AT(local_addresses, at->local);
+	struct address *local = AT(local_addresses, at->address);
 
 	if (!local)
 		return;

@@ -441,12 +441,8 @@ struct given_port {
 
 #define GIVEN_SLOW 0x8000 /* its packets need more than other addresses and ports */
 #define GIVEN_PROXIED 0x4000 /* its client has answered a cookie: struct proxied_port */
-
-/* The same field of a local_port has these, too: */
-#define HEADER_AWAITED 0x2000 /* the server has not acknowledged what is in front of the client's data */
-#define HEADER_SENT 0x1000
-#define TOLD_SHIFT 10 /* two bits: TELLS_… */
-#define TOLD_ALL 0x3c00
+#define TOLD_SHIFT 10 /* two bits: TELLS_TOA, once such a connection takes the fast path */
+#define TOLD_ALL 0x3c00 /* in `local` of a local_port: method, sent and awaited */
 
 struct given_set {
 	struct given_port way[WAYS];
@@ -455,46 +451,65 @@ struct given_set {
 /*
  * The other direction: whose a port is, at one server. One cache line. What is here of a connection that has
  * ended serves the next one on this port.
+ *
+ * Three state machines share it, and only their headers write it: stages/port_life.h, port_delivery.h and
+ * port_proxy.h (docs/development/full-nat.md). Other versions read these bits, in an upgrade and by sync.
  */
 struct local_port {
 	__u64 key; /* the flow that had it last; 0: never given */
 	struct address client;
 	__u32 real;
-	__u16 seen;  /* when it was given, or its connection ended: port_time() */
-	__u16 phase; /* PHASE_…: stages/port_phase.h */
+	__u16 seen;  /* when it was given, got a cookie, or its client closed: port_time() */
+	__u16 phase; /* life_of() */
 	__u16 port;
-	__u16 local; /* as in given_port | what the server is told of its client */
-	/* What is added to the client's numbers for the server: stages/segment.h */
+	union {
+		__u16 local; /* all of them, at the same bits as in given_port */
+		struct {
+			__u16 address : 10; /* its number in local_addresses */
+			__u16 method : 2;   /* delivery: TELLS_… */
+			__u16 sent : 1;	    /* delivery: the client's address is on its way */
+			__u16 awaited : 1;  /* delivery: the server has not acknowledged it */
+			__u16 proxied : 1;  /* proxy: the proxied_port at the same place is valid */
+			__u16 slow : 1;	    /* life: as GIVEN_SLOW */
+		};
+	};
+	/* Offsets, to which each machine contributes. What is added to the client's numbers: stages/segment.h */
 	__u32 sequence;
 	__u32 stamp;
 	__u32 answer; /* and to the server's sequence numbers for the client */
-	/* After the client's FIN or reset: about what the server expects next | SERVER_ENDED; 0: nobody knows. */
-	__u32 next_sequence;
-	__u32 next_stamp; /* with HEADER_AWAITED: the server's cookie, stages/server_cookie.h */
+	__u32 ends;   /* life: who has sent a FIN or reset, and where the client's stream ends */
+	union {
+		__u32 early_cookie; /* DELIVERY_DUE, DELIVERY_SENT: the server's, stages/server_cookie.h */
+		__u32 last_stamp;   /* DELIVERY_NONE, DELIVERY_DONE: the timestamp of the client's FIN or reset */
+	};
 	__u16 server_port;
 	__u8 protocol;
-	__u8 header : 7; /* so many bytes are in front of the client's; part of `sequence` */
-	__u8 unanswered : 1; /* the server is told of its client, and no SYN-ACK has confirmed `first` */
-	__u32 first; /* the client's first byte, as the client counts; after HEADER_AWAITED: the cookie */
+	__u8 header : 7;      /* delivery: so many bytes are in front of the client's; part of `sequence` */
+	__u8 unconfirmed : 1; /* delivery: no SYN-ACK has confirmed `first` */
+	union {
+		__u32 first;  /* before DELIVERY_DONE: the client's first byte, as the client counts */
+		__u32 cookie; /* DELIVERY_DONE: what was early_cookie */
+	};
 };
 
-#define SERVER_ENDED 1U /* it has sent a FIN or a reset, too */
-
-/* What the SYN proxy needs of a port, too, as long as that has GIVEN_PROXIED. */
+/* What the SYN proxy needs of a port, too, as long as that is `proxied`. */
 struct proxied_port {
-	__u32 answer_stamp; /* what is added to the server's timestamps for the client */
+	union {
+		__u32 cookie_stamp; /* PROXY_WAITING: the timestamp that the client got with our cookie */
+		__u32 answer_stamp; /* PROXY_OPEN: what is added to the server's timestamps for the client */
+	};
 	__u16 window;	    /* the client's, when it answered the cookie */
 	__u8 offer;	    /* of the client's SYN: OFFER_… */
-	__u8 state;	    /* PROXIED_… | the server's window scale << PROXIED_SCALE */
+	__u8 state;	    /* enum proxy_state; PROXY_OPEN has the window scale above it */
 	__u32 since;	    /* jiffies: when the first SYN went to the server */
 	__u32 stamp;	    /* the client's timestamp for that SYN */
 };
 
-#define PROXIED_WAITS 1 /* for the server's answer */
-#define PROXIED_OPEN 2
-#define PROXIED_STATE 3
-#define PROXIED_UNSCALED 4 /* the server has no window scale, and that is the client's */
-#define PROXIED_SCALE 4
+enum proxy_state {
+	PROXY_NONE = 0,
+	PROXY_WAITING = 1,
+	PROXY_OPEN = 2,
+};
 
 /* A call that a client of a service with SERVICE_SIP has: behind the key of its template. */
 #define CALL_BYTES 256

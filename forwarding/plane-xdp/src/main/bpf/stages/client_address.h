@@ -25,12 +25,6 @@
 #include "other_family.h"
 #include "server_cookie.h"
 
-/* Remembers what the server is told, and how far it is. */
-static __always_inline void tell(struct local_port *at, __u32 told)
-{
-	at->local = (at->local & (GIVEN_SLOW | GIVEN_PROXIED | (LOCALS - 1))) | told;
-}
-
 /* Does the client say itself for whom it asks? */
 __noinline int is_trusted(struct outgoing *o)
 {
@@ -78,16 +72,12 @@ __noinline int expect_header(struct outgoing *o)
 	 * A new port is prepared whatever its first packet is: the server may still have a half-open connection there.
 	 * On another one, a SYN may be a stray one, so a header stays in its place until the server accepts the SYN.
 	 */
-	if (!(at->unanswered && !told_by(at)) && (o->event != EV_SYN || at->header))
+	if (delivery_of(at) != DELIVERY_NEW && (o->event != EV_SYN || at->header))
 		return 0;
 	if (tells >= TELLS_PROXY_V1 && is_trusted(o))
 		tells = TELLS_NOTHING;
 	length = tells >= TELLS_PROXY_V1 ? make_header(o, tells) : 0;
-	at->sequence += length - at->header;
-	at->header = length;
-	at->first = o->first + 1;
-	tell(at, tells << TOLD_SHIFT | (tells ? HEADER_AWAITED : 0));
-	at->unanswered = !!tells;
+	begin_delivery(at, tells, length, o->first + 1);
 	return length;
 }
 
@@ -96,7 +86,7 @@ static __always_inline __u32 ahead_of_client(struct local_port *at, struct outgo
 {
 	/* A reset has to meet the number that the server expects; it may be about a connection before this one. */
 	int before = o->event == EV_SYN ||
-		     (o->event == EV_RST && !(at->local & HEADER_SENT) && o->first == at->first);
+		     (o->event == EV_RST && !is_address_sent(at) && o->first == at->first);
 
 	return before ? at->sequence - at->header : at->sequence;
 }
@@ -109,49 +99,28 @@ static __always_inline __u32 room_for_header(struct local_port *at)
 	return told_by(at) && source ? source->room : 0;
 }
 
-/* The server's SYN-ACK says which is the client's first byte, as the client counts. */
-static __always_inline void confirm_first(struct local_port *at, __u32 first)
-{
-	if (!told_by(at))
-		return;
-	at->first = first;
-	at->local = (at->local & ~HEADER_SENT) | HEADER_AWAITED;
-	at->unanswered = 0;
-}
-
 /* What the server's packet says that it has received: the client's address, or not even the header's beginning. */
 static __always_inline void note_progress(struct local_port *at, struct segment *s, struct headers *h)
 {
-	__u32 missing = at->first - s->acknowledges;
-
 	if (h->answers && h->event == EV_SYN)
 		confirm_first(at, s->acknowledges);
-	if (!(at->local & HEADER_AWAITED) || at->unanswered || h->event == EV_SYN || h->event == EV_RST)
-		return;
-	if (told_by(at) == TELLS_TOA) {
-		/* A half-open connection sends empty ACKs, too. */
-		if (missing || h->ip_bytes > h->above || h->event == EV_FIN)
-			stop_awaiting(at);
-	} else if (!missing || missing > at->header) {
-		stop_awaiting(at);
-	} else if (missing == at->header) {
-		at->local &= ~HEADER_SENT;
-	}
+	if (h->event != EV_SYN && h->event != EV_RST)
+		note_acknowledged(at, s->acknowledges, h->ip_bytes > h->above || h->event == EV_FIN);
 }
 
 static __always_inline void note_sent(struct outgoing *o)
 {
 	struct local_port *at = AT(local_ports, o->place);
 
-	if (at && o->tells != TELLS_BARE && !(at->local & HEADER_SENT))
-		at->local |= HEADER_SENT;
+	if (at && o->tells != TELLS_BARE)
+		note_address_sent(at);
 }
 
 static __always_inline int was_sent(struct outgoing *o)
 {
 	struct local_port *at = AT(local_ports, o->place);
 
-	return at && at->local & HEADER_SENT;
+	return at && is_address_sent(at);
 }
 
 /* Bytes in the other order, as a sum has them that begins at an odd place. */

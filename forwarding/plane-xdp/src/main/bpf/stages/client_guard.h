@@ -38,7 +38,8 @@ static __always_inline int overlaps_tcp_header(HOOK_CTX *ctx, struct outgoing *o
  */
 static __always_inline int has_missed_answer(struct local_port *at, struct outgoing *o)
 {
-	return at->unanswered && at->header && !READ(at->phase) && o->event != EV_SYN && o->event != EV_RST;
+	return delivery_of(at) == DELIVERY_UNCONFIRMED && at->header && life_of(at) == LIFE_OPEN &&
+	       o->event != EV_SYN && o->event != EV_RST;
 }
 
 /*
@@ -47,7 +48,7 @@ static __always_inline int has_missed_answer(struct local_port *at, struct outgo
  */
 static __always_inline int is_early_for_toa(struct local_port *at, struct outgoing *o)
 {
-	return told_by(at) == TELLS_TOA && READ(at->phase) & PHASE_UNANSWERED && o->ip_bytes > o->headers &&
+	return told_by(at) == TELLS_TOA && life_of(at) == LIFE_UNANSWERED && o->ip_bytes > o->headers &&
 	       o->event != EV_SYN && o->event != EV_RST;
 }
 
@@ -61,11 +62,11 @@ static __always_inline __u32 choose_tells(struct local_port *at, struct outgoing
 		return bare;
 	if (o->event == EV_RST)
 		return TELLS_NOTHING;
-	if (!(at->local & HEADER_AWAITED))
-		return tells == TELLS_TOA && at->next_sequence && match_cookie(at, tcp) ? tells : TELLS_NOTHING;
+	if (!awaits_address(at))
+		return tells == TELLS_TOA && either_has_ended(at) && match_cookie(at, tcp) ? tells : TELLS_NOTHING;
 	if (tells == TELLS_TOA)
 		return tells;
-	if (at->unanswered)
+	if (delivery_of(at) == DELIVERY_UNCONFIRMED)
 		return bare;
 	if (!behind)
 		return tells;
@@ -96,7 +97,7 @@ __noinline int guard_segment(HOOK_CTX *ctx, struct outgoing *o)
 		count_event(EVENT_UNTOLD);
 		return VERDICT_UNSOLICITED;
 	}
-	if ((o->event == EV_SYN || at->local & HEADER_AWAITED) && is_in_fragments(ctx, o)) {
+	if ((o->event == EV_SYN || awaits_address(at)) && is_in_fragments(ctx, o)) {
 		count_event(EVENT_UNTOLD);
 		return VERDICT_TOO_BIG;
 	}

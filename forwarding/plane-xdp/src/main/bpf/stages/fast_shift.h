@@ -24,8 +24,8 @@ static __always_inline int needs_only_shift(struct packet *p, struct local_port 
 	struct source *source = AT(sources, at->real);
 	struct tcphdr *tcp = p->l4;
 
-	if (p->protocol != IPPROTO_TCP || at->local & (GIVEN_PROXIED | HEADER_AWAITED) || at->unanswered ||
-	    at->next_sequence || READ(at->phase) || !source || READ(source->tells) == TELLS_SOURCE)
+	if (p->protocol != IPPROTO_TCP || at->proxied || !is_delivery_over(at) || either_has_ended(at) ||
+	    life_of(at) != LIFE_OPEN || !source || READ(source->tells) == TELLS_SOURCE)
 		return 0;
 	return p->headers <= p->ip_bytes && has_usual_options(tcp, end) && (tcp->doff == 5 || p->l4 + 32 <= end);
 }
@@ -37,8 +37,8 @@ static __always_inline int is_plain_request(struct packet *p, struct local_port 
 	__u32 difference = bpf_ntohl(tcp->ack_seq) - at->answer - (bpf_ntohl(tcp->seq) + at->sequence);
 
 	if (at->header)
-		return difference - at->first + COOKIE_MARGIN > 2 * COOKIE_MARGIN;
-	return told_by(at) != TELLS_TOA || at->sequence | at->stamp | at->answer;
+		return difference - at->cookie + COOKIE_MARGIN > 2 * COOKIE_MARGIN;
+	return told_by(at) != TELLS_TOA || has_offsets(at);
 }
 
 static __always_inline __u64 shift_word(__u32 *number, __u32 by)

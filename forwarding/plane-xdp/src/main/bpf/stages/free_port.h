@@ -16,7 +16,7 @@
 
 #include "claim.h"
 #include "given_port.h"
-#include "port_phase.h"
+#include "port_life.h"
 #include "states.h"
 
 /* A connection, and the place of its port. */
@@ -81,13 +81,13 @@ __noinline int place_of_port(__u32 number, __u32 address, __u32 server_port, __u
 
 static __always_inline __u32 place_of_local_port(const struct local_port *at)
 {
-	return place_of_port(at->real, at->local, at->server_port, at->protocol, at->port);
+	return place_of_port(at->real, at->address, at->server_port, at->protocol, at->port);
 }
 
 /* What the SYN proxy knows of a port; 0: its client has answered no cookie. */
 static __always_inline struct proxied_port *proxied_of(const struct local_port *at)
 {
-	return at->local & GIVEN_PROXIED ? AT(proxied_ports, place_of_local_port(at)) : 0;
+	return at->proxied ? AT(proxied_ports, place_of_local_port(at)) : 0;
 }
 
 /* The search for a port. */
@@ -181,7 +181,7 @@ static __always_inline int has_port(struct flow *f, const struct local_port *at,
 	if (!find_holder(f, h))
 		return 0;
 	given = read_given(h->given);
-	return given.owner == h->owner && given.port == at->port && !((given.local ^ at->local) & (LOCALS - 1));
+	return given.owner == h->owner && given.port == at->port && (given.local & (LOCALS - 1)) == at->address;
 }
 
 /* The lower, the sooner a new connection gets the port. */
@@ -198,15 +198,17 @@ static __always_inline int use_by_datagram(const struct local_port *at, __s32 si
 {
 	if (silent > (__s32)SECONDS(30))
 		return PORT_FREE;
-	return silent > (__s32)SECONDS(READ(at->phase) & PHASE_UNANSWERED ? 5 : 1) ? PORT_IDLE : PORT_TAKEN;
+	return silent > (__s32)SECONDS(life_of(at) == LIFE_UNANSWERED ? 5 : 1) ? PORT_IDLE : PORT_TAKEN;
 }
 
 /* A connection of TCP that is not established. silent: jiffies since its last packet. */
 static __always_inline int use_by_closing(const struct local_port *at, __u32 state, __u32 table, __s32 silent)
 {
-	if (is_finished(at))
+	enum life life = life_of(at);
+
+	if (life == LIFE_FINISHED)
 		return PORT_IDLE;
-	if (READ(at->phase) & PHASE_UNANSWERED || (table == EMBRYONIC && is_active(state)))
+	if (life == LIFE_UNANSWERED || (table == EMBRYONIC && is_active(state)))
 		return PORT_HALF_OPEN;
 	if (state == ST_CLOSE_WAIT || state == ST_FIN_WAIT)
 		return PORT_TAKEN; /* half closed: the other side may send for as long as it likes */
@@ -440,8 +442,7 @@ __noinline int take_port(struct outgoing *o)
 		if (!lock)
 			return 0;
 	}
-	taken = use_by(o, at, o->held, &h) != PORT_TAKEN &&
-		__sync_val_compare_and_swap(&at->key, o->held, o->flow.key | KEY_LOCK) == o->held;
+	taken = use_by(o, at, o->held, &h) != PORT_TAKEN && lock_port(at, o->held, o->flow.key);
 	if (taken && h.given)
 		write_given(h.given, 0, 0, 0);
 	if (lock)

@@ -104,7 +104,7 @@ __noinline int find_owner_of_error(struct icmp_route *out)
 	at = BEHIND(at, key);
 	number = at->real;
 	real = AT(reals, number);
-	local = AT(local_addresses, at->local);
+	local = AT(local_addresses, at->address);
 	if (!key || key & KEY_LOCK || at->port != q->other.port || !real || !local ||
 	    !(real->flags & REAL_FULL) || !same_address(&real->address, &q->client) ||
 	    !same_address(local, &q->other.address))

@@ -24,46 +24,12 @@
 #include "segment.h"
 #include "trace.h"
 
-/* The SYN proxy tells clients this window scale, before it knows their server's. */
-#define PROXY_SCALE 7
-
-/* Has the server answered a SYN of ours? */
-static __always_inline int is_open(struct proxied_port *proxied)
-{
-	return (proxied->state & PROXIED_STATE) == PROXIED_OPEN;
-}
-
-/* By so many bits a client's window is shifted for its server. */
-static __always_inline __s32 widen_for_server(struct proxied_port *proxied)
-{
-	return proxied->state & PROXIED_UNSCALED ? proxied->state >> PROXIED_SCALE : 0;
-}
-
-/* And the server's for its client. */
-static __always_inline __s32 widen_for_client(struct proxied_port *proxied)
-{
-	return (proxied->state & PROXIED_UNSCALED ? 0 : proxied->state >> PROXIED_SCALE) - PROXY_SCALE;
-}
-
 /* Is the server's packet its answer to a SYN of the SYN proxy, and no refusal? */
 static __always_inline int answers_proxy(struct local_port *at, __u32 event)
 {
 	struct proxied_port *proxied = at && (event == EV_SYN || event == EV_ACK) ? proxied_of(at) : 0;
 
-	return proxied && !at->next_sequence && (event == EV_SYN || !is_open(proxied));
-}
-
-/* The server accepts a SYN that followed its client's reset: what was the old connection's begins anew. */
-static __always_inline void begin_by_server(struct local_port *at)
-{
-	struct proxied_port *proxied = proxied_of(at);
-
-	if (!at->header) /* else note_cookie() decides */
-		at->answer = 0;
-	if (proxied) {
-		proxied->answer_stamp = 0;
-		proxied->state = PROXIED_OPEN | PROXY_SCALE << PROXIED_SCALE;
-	}
+	return proxied && !either_has_ended(at) && (event == EV_SYN || proxy_state(proxied) != PROXY_OPEN);
 }
 
 /* Notes what the server's packet, that of head_space(), says of the connection's end. */
@@ -74,9 +40,9 @@ __noinline int note_end(struct local_port *at)
 	if (!at || !h || h->protocol != IPPROTO_TCP)
 		return 0;
 	if (h->event == EV_FIN || h->event == EV_RST)
-		at->next_sequence |= SERVER_ENDED;
-	if (h->event == EV_SYN && at->next_sequence)
-		begin_by_server(at);
+		note_server_end(at);
+	if (h->event == EV_SYN && either_has_ended(at))
+		begin_by_server(at, proxied_of(at));
 	return 0;
 }
 
@@ -259,11 +225,8 @@ static __always_inline __u32 count_for_server(HOOK_CTX *ctx, struct outgoing *g)
 	if (!shift_segment(ctx, g->l4))
 		return 0;
 	if (ends) {
-		at->next_sequence = ((s->first + g->ip_bytes - g->headers + 1) & ~SERVER_ENDED ?: 2) |
-				    (at->next_sequence & SERVER_ENDED);
-		if (!(at->local & HEADER_AWAITED)) /* else it holds the server's cookie */
-			at->next_stamp = s->stamped;
-		at->seen = port_time(g->flow.now);
+		note_client_end(at, s->first + g->ip_bytes - g->headers + 1, g->flow.now);
+		keep_last_stamp(at, s->stamped);
 	}
 	return s->change;
 }
@@ -276,7 +239,7 @@ static __always_inline __u32 count_for_client(HOOK_CTX *ctx, struct local_port *
 	struct proxied_port *proxied;
 	__u32 ahead;
 
-	if (!s || !h || h->protocol != IPPROTO_TCP || !(at->local & GIVEN_SLOW))
+	if (!s || !h || h->protocol != IPPROTO_TCP || !at->slow)
 		return 0;
 	if (!again && h->answers && h->event == EV_SYN)
 		note_cookie(ctx, at, h->l4);
@@ -288,10 +251,10 @@ static __always_inline __u32 count_for_client(HOOK_CTX *ctx, struct local_port *
 	s->echo = again ? at->stamp : -at->stamp;
 	if (!again) {
 		s->least = at->first;
-		s->bounded = at->local & HEADER_AWAITED && h->event != EV_SYN ? at->header : 0;
+		s->bounded = awaits_address(at) && h->event != EV_SYN ? at->header : 0;
 		s->shorter = h->event == EV_SYN ? room_for_header(at) : 0;
 	}
-	if (proxied && is_open(proxied)) {
+	if (proxy_state(proxied) == PROXY_OPEN) {
 		s->stamp = again ? -proxied->answer_stamp : proxied->answer_stamp;
 		s->widen = widen_for_client(proxied);
 	}
@@ -307,7 +270,7 @@ static __always_inline int awaits_answer(struct outgoing *g)
 {
 	struct proxied_port *proxied = g->local & GIVEN_PROXIED ? AT(proxied_ports, g->place) : 0;
 
-	return g->l4 && proxied && proxied->state == PROXIED_WAITS && g->event != EV_RST;
+	return g->l4 && proxy_state(proxied) == PROXY_WAITING && g->event != EV_RST;
 }
 
 /*
@@ -328,7 +291,7 @@ static __always_inline struct address *find_source(HOOK_CTX *ctx, struct outgoin
 	at = find_port(g) ? AT(local_ports, g->place) : 0;
 	if (at && g->event == EV_SYN)
 		note_client_syn(at, g->first + at->sequence);
-	else if (at && at->phase & PHASE_SERVER_FIN)
+	else if (at && has_server_fin(at))
 		note_client_ack(ctx, at, g->l4);
 	if (!at || !sees_client(g->real))
 		return at ? AT(local_addresses, g->local) : 0;
@@ -391,7 +354,7 @@ static __always_inline struct local_port *find_owner_of_port(struct packet *p)
 		return 0;
 	number = at->real;
 	real = AT(reals, number);
-	local = AT(local_addresses, at->local);
+	local = AT(local_addresses, at->address);
 	if (!real || !local || !(real->flags & REAL_FULL))
 		return 0;
 	if (is_ipv6(p))

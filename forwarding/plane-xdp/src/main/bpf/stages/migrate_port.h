@@ -23,8 +23,8 @@ struct migrated_port {
 	__u32 sequence;
 	__u32 stamp;
 	__u32 answer;
-	__u32 next_sequence;
-	__u32 next_stamp;
+	__u32 ends;
+	__u32 last_stamp;
 	__u16 port;
 	__u16 local; /* the address's number here */
 	__u16 server_port;
@@ -43,9 +43,6 @@ enum port_outcome {
 	OUTCOME_CLASHED = 2,
 	OUTCOME_RECYCLED = 3, /* entered, by ROOM_RECYCLED */
 };
-
-/* In `told`, where versions that do not know it ignore it. */
-#define TOLD_UNANSWERED 0x100
 
 #define PORTS_AT_ONCE 48
 
@@ -85,7 +82,7 @@ __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 s
 	if (held && (is_over(state) || !gives_port_up(h.conn, f))) {
 		if (at->port == port) /* else another server or address has the same slot */
 			outcome = OUTCOME_CLASHED;
-	} else if (__sync_val_compare_and_swap(&at->key, key, f->key | KEY_LOCK) == key) {
+	} else if (lock_port(at, key, f->key)) {
 		if (held)
 			write_given(h.given, 0, 0, 0);
 		outcome = OUTCOME_ENTERED;
@@ -98,14 +95,10 @@ __noinline int lock_unused_port(struct flow *f, __u32 place, __u32 port, __u32 s
 /* The port was copied before its server's SYN-ACK, and the other plane has seen that since. */
 static __always_inline void copy_confirmation(struct local_port *at, struct flow *f, struct migrated_port *m)
 {
-	__u16 progress = HEADER_AWAITED | HEADER_SENT;
-
-	if (READ(at->key) != f->key || !at->unanswered || READ(at->phase) || m->told & TOLD_UNANSWERED ||
-	    at->sequence != m->sequence || at->header != m->header)
+	if (READ(at->key) != f->key || delivery_of(at) != DELIVERY_UNCONFIRMED || life_of(at) != LIFE_OPEN ||
+	    m->told & TOLD_UNCONFIRMED || at->sequence != m->sequence || at->header != m->header)
 		return;
-	at->first = m->first;
-	at->local = (at->local & ~progress) | (m->told & progress);
-	at->unanswered = 0;
+	import_delivery(at, m->told, m->header, m->first, m->last_stamp);
 }
 
 /* Enters the port of a flow, which is locked, unless it has one here. An enum port_outcome. */
@@ -120,7 +113,7 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	if (!f || !m || !find_holder(f, &h))
 		return OUTCOME_NO_ROOM;
 	/* What waits for its server begins anew: the server refuses it, and so the client hears of it. */
-	if (m->proxied == PROXIED_WAITS)
+	if (m->proxied == PROXY_WAITING)
 		return OUTCOME_ENTERED;
 	place = place_of_port(m->conn.real, m->local, m->server_port, m->protocol, m->port);
 	at = AT(local_ports, place);
@@ -135,30 +128,14 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	if (outcome != OUTCOME_ENTERED)
 		return is_over(m->conn.state) ? OUTCOME_ENTERED : outcome;
 	LOOK_AGAIN(); /* as in take_port() */
-	at->client = m->conn.client;
-	at->real = m->conn.real;
-	at->seen = port_time(m->conn.seen);
-	at->phase = 0; /* the other plane may have seen the SYN-ACK */
-	at->port = m->port;
-	at->header = m->header;
-	at->unanswered = !!(m->told & TOLD_UNANSWERED);
-	at->first = m->first;
-	at->sequence = m->sequence;
-	at->stamp = m->stamp;
-	at->answer = m->answer;
-	at->local = m->local | pace_of(at, m->conn.real);
-	at->next_sequence = m->next_sequence;
-	at->next_stamp = m->next_stamp;
-	at->server_port = m->server_port;
-	at->protocol = m->protocol;
-	if (m->proxied) {
-		at->local |= GIVEN_SLOW | GIVEN_PROXIED;
-		proxied->answer_stamp = m->answer_stamp;
-		proxied->state = m->proxied;
-	}
-	write_given(h.given, m->port, at->local, h.owner);
-	at->local |= m->told & TOLD_ALL;
-	PUBLISH(at->key, f->key);
+	bind_port(at, m->conn.real, m->server_port, m->protocol, m->local, m->port);
+	import_life(at, &m->conn.client, m->conn.seen, m->ends);
+	set_offsets(at, m->sequence, m->stamp, m->answer);
+	import_delivery(at, m->told, m->header, m->first, m->last_stamp);
+	import_proxy(at, proxied, m->proxied, m->answer_stamp);
+	set_slow(at, at->proxied || pace_of(at, m->conn.real));
+	write_given(h.given, m->port, at->local & ~TOLD_ALL, h.owner);
+	publish_port(at, f->key);
 	return OUTCOME_ENTERED;
 }
 

@@ -83,7 +83,7 @@ static __always_inline struct local_port *find_noted_port(struct packet *p)
 /* The address that the server sees the connection come from. */
 static __always_inline struct address *seen_address(struct local_port *at)
 {
-	return sees_client(at->real) ? &at->client : AT(local_addresses, at->local);
+	return sees_client(at->real) ? &at->client : AT(local_addresses, at->address);
 }
 
 /* And the port. */

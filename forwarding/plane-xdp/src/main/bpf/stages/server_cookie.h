@@ -28,19 +28,6 @@
 /* Jiffies after a SYN-ACK for which its cookie is guarded: three minutes. */
 #define COOKIE_LIFETIME (3 * PORT_RESTS)
 
-/* A local_port has no room for it: it is in whichever field is unused. */
-static __always_inline __u32 cookie_of(struct local_port *at)
-{
-	return at->local & HEADER_AWAITED ? at->next_stamp : at->first;
-}
-
-/* The server has the client's address, so the place of the first byte is needed no more. */
-static __always_inline void stop_awaiting(struct local_port *at)
-{
-	at->local &= ~HEADER_AWAITED;
-	at->first = at->next_stamp;
-}
-
 /* A SYN-ACK, with the server's numbers; confirm_first() follows. */
 __noinline int note_cookie(HOOK_CTX *ctx, struct local_port *at, __u32 l4)
 {
@@ -50,15 +37,12 @@ __noinline int note_cookie(HOOK_CTX *ctx, struct local_port *at, __u32 l4)
 	if (!at || !tcp || !told_by(at))
 		return 0;
 	cookie = bpf_ntohl(tcp->seq) + 1 - bpf_ntohl(tcp->ack_seq);
-	if (at->header && (at->unanswered || cookie != cookie_of(at))) {
-		struct proxied_port *proxied = proxied_of(at);
-
-		/* The SYN proxy's own cookie is the offset of its first handshake. */
-		if (!proxied || proxied->state != PROXIED_WAITS)
-			at->answer = bpf_get_prandom_u32();
-	}
-	at->next_stamp = cookie;
-	at->seen = port_time(clock_now());
+	/* The SYN proxy's own cookie is the offset of its first handshake. */
+	if (at->header && (delivery_of(at) == DELIVERY_UNCONFIRMED || cookie != cookie_of(at)) &&
+	    proxy_state(proxied_of(at)) != PROXY_WAITING)
+		hide_server_numbers(at);
+	store_cookie(at, cookie);
+	touch_port(at, clock_now());
 	return 0;
 }
 
@@ -81,7 +65,7 @@ static __always_inline __u32 spoil_cookie(struct local_port *at, struct tcphdr *
 	__u32 by = match_cookie(at, tcp);
 
 	/* Any earlier cookie may be valid. The server answers a wrong number all the same. */
-	if (at->unanswered && tcp->ack && !tcp->syn && !tcp->rst)
+	if (delivery_of(at) == DELIVERY_UNCONFIRMED && tcp->ack && !tcp->syn && !tcp->rst)
 		return add_to(&tcp->seq, bpf_get_prandom_u32(), 0);
 	if (!by)
 		return 0;

@@ -50,14 +50,6 @@ static __always_inline struct draft *draft_space(void)
 	return bpf_map_lookup_elem(&drafts, &first);
 }
 
-/* What a client offers: the last bits of the timestamp that goes with the cookie, and the segment size. */
-#define OFFER_SCALE 0x0f
-#define OFFER_NO_SCALE 0x0f
-#define OFFER_SACK 0x10
-#define OFFER_STAMPS 0x20
-#define OFFER_IN_STAMP 0x3f
-#define OFFER_SIZE_SHIFT 6
-
 /* The segment sizes that the kernel's cookies tell apart. */
 #define SIZES 4
 const __u16 segment_sizes[2][SIZES] = { { 536, 1300, 1440, 1460 }, { 1220, 1420, 1440, 8940 } };
@@ -317,20 +309,6 @@ static __always_inline void end_old_connection(struct draft *d, struct segment *
 	d->tcp.doff = 5;
 }
 
-/* From now on both sides are one connection. */
-static __always_inline void connect_sides(struct local_port *at, struct proxied_port *proxied,
-					  struct segment *s)
-{
-	__u32 offered = proxied->offer & OFFER_SCALE, scales = PROXY_SCALE << PROXIED_SCALE;
-
-	if (offered != OFFER_NO_SCALE)
-		scales = s->scale ? (s->scale - 1) << PROXIED_SCALE : offered << PROXIED_SCALE | PROXIED_UNSCALED;
-	at->answer = at->answer - 1 - s->first;
-	proxied->answer_stamp = s->stamped ? proxied->answer_stamp - s->stamped : 0;
-	at->phase = 0;
-	proxied->state = PROXIED_OPEN | scales;
-}
-
 /* The end of the handshake, for the server. Its number is that of the client's data: a header goes in front. */
 static __always_inline void greet_server(struct draft *d, struct segment *s, __u32 family,
 					 struct local_port *at, struct proxied_port *proxied)
@@ -354,7 +332,7 @@ static __always_inline void open_window(struct draft *d, struct segment *s, stru
 	d->tcp.seq = bpf_htonl(s->first + 1);
 	d->tcp.ack_seq = bpf_htonl(s->acknowledges + told);
 	d->tcp.ack = 1;
-	d->tcp.window = bpf_htons(s->scale ? s->window >> (proxied->state >> PROXIED_SCALE) : s->window);
+	d->tcp.window = bpf_htons(s->scale ? s->window >> window_scale(proxied) : s->window);
 	write_stamps(d, s->stamped, s->echoed);
 }
 

@@ -63,7 +63,7 @@ final class SynRetransmitter {
     for (; scanned < ports && left > 0; scanned++) {
       int place = (next + scanned) & (ports - 1);
       long at = (long) place * Layout.PROXIED_PORT_BYTES;
-      if (proxied.get(JAVA_BYTE, at + Layout.PROXIED_PORT_STATE) == Layout.PROXIED_WAITS) {
+      if (proxied.get(JAVA_BYTE, at + Layout.PROXIED_PORT_STATE) == Layout.PROXY_WAITING) {
         int since = proxied.get(JAVA_INT, at + Layout.PROXIED_PORT_SINCE);
         if (isDue((lastTick - since) / jiffiesPerSecond, (now - since) / jiffiesPerSecond)) {
           send(place);

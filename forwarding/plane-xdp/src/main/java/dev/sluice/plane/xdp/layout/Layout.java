@@ -186,7 +186,7 @@ public final class Layout {
   public static final int LOCAL_PORT_HEADER = 59;
   public static final int LOCAL_PORT_FIRST = 60;
   public static final int TOLD_ALL = 0x3c00;
-  public static final int PROXIED_WAITS = 1;
+  public static final int PROXY_WAITING = 1;
   public static final int PROXIED_PORT_BYTES = 16;
   public static final int PROXIED_PORT_ANSWER_STAMP = 0;
   public static final int PROXIED_PORT_STATE = 7;

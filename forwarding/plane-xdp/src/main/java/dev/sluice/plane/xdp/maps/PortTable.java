@@ -167,8 +167,8 @@ public final class PortTable {
   }
 
   /**
-   * The header's length, and above its byte the bit {@code unanswered}: older directors take all of
-   * the low byte as the length.
+   * The header's length, and above its byte the bit {@code unconfirmed}: older directors take all
+   * of the low byte as the length.
    */
   private static int sharedHeader(byte header) {
     return (header & 0x7f) | (header & 0x80) << 1;

@@ -398,7 +398,7 @@ public final class SharedConnections implements ConnectionStore {
       SharedMemory.keepReadsInOrder();
       if (made != null
           && made.detail() instanceof LocalPort port
-          && port.numbers().proxied() == Layout.PROXIED_WAITS) {
+          && port.numbers().proxied() == Layout.PROXY_WAITING) {
         marks.again(way); // its numbers are not known yet, and its state will not say when
       } else if (made != null
           && SharedMemory.getLong(maps.connections, at + Layout.CONN_KEY) == key) {

@@ -128,8 +128,8 @@ class LayoutTest {
             "sequence", Layout.LOCAL_PORT_SEQUENCE,
             "stamp", Layout.LOCAL_PORT_STAMP,
             "answer", Layout.LOCAL_PORT_ANSWER,
-            "next_sequence", Layout.LOCAL_PORT_NEXT_SEQUENCE,
-            "next_stamp", Layout.LOCAL_PORT_NEXT_STAMP,
+            "ends", Layout.LOCAL_PORT_NEXT_SEQUENCE,
+            "last_stamp", Layout.LOCAL_PORT_NEXT_STAMP,
             "server_port", Layout.LOCAL_PORT_SERVER_PORT,
             "protocol", Layout.LOCAL_PORT_PROTOCOL));
     put(e, "offsetof(struct local_port, first)", Layout.LOCAL_PORT_FIRST);
@@ -153,7 +153,7 @@ class LayoutTest {
     put(e, "GIVEN_PROXIED", Layout.GIVEN_PROXIED);
     put(e, "SERVICE_PROXIED", Layout.SERVICE_PROXIED);
     put(e, "TOLD_ALL", Layout.TOLD_ALL);
-    put(e, "PROXIED_WAITS", Layout.PROXIED_WAITS);
+    put(e, "PROXY_WAITING", Layout.PROXY_WAITING);
     put(e, "SERVICE_CALM", Layout.SERVICE_CALM);
     put(e, "TELLS_SOURCE", Layout.TELLS_SOURCE);
     put(e, "REAL_FULL", Layout.REAL_FULL);
