@@ -98,6 +98,8 @@ static __always_inline void copy_confirmation(struct local_port *at, struct flow
 	if (READ(at->key) != f->key || delivery_of(at) != DELIVERY_UNCONFIRMED || life_of(at) != LIFE_OPEN ||
 	    m->told & TOLD_UNCONFIRMED || at->sequence != m->sequence || at->header != m->header)
 		return;
+	if (at->header) /* the client has got that SYN-ACK with a random offset: server_cookie.h */
+		set_offsets(at, at->sequence, at->stamp, m->answer);
 	import_delivery(at, m->told, m->header, m->first, m->last_stamp);
 }
 
@@ -112,9 +114,6 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 
 	if (!f || !m || !find_holder(f, &h))
 		return OUTCOME_NO_ROOM;
-	/* What waits for its server begins anew: the server refuses it, and so the client hears of it. */
-	if (m->proxied == PROXY_WAITING)
-		return OUTCOME_ENTERED;
 	place = place_of_port(m->conn.real, m->local, m->server_port, m->protocol, m->port);
 	at = AT(local_ports, place);
 	proxied = AT(proxied_ports, place);
@@ -158,6 +157,9 @@ __noinline int migrate_with_port(struct migrated_port *m)
 
 	if (!m || !make_migrated_flow(&f, &m->conn))
 		return OUTCOME_NO_ROOM;
+	/* Without an entry the client's next segment brings its cookie again, and the SYN proxy begins anew. */
+	if (m->proxied == PROXY_WAITING)
+		return OUTCOME_ENTERED;
 	lock = lock_key(&f);
 	if (!lock)
 		return OUTCOME_NO_ROOM;
