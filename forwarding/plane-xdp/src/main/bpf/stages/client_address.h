@@ -104,7 +104,7 @@ static __always_inline void note_progress(struct local_port *at, struct segment 
 {
 	if (h->answers && h->event == EV_SYN)
 		confirm_first(at, s->acknowledges);
-	if (h->event != EV_SYN && h->event != EV_RST)
+	if (awaits_address(at) && h->event != EV_SYN && h->event != EV_RST)
 		note_acknowledged(at, s->acknowledges, h->ip_bytes > h->above || h->event == EV_FIN);
 }
 

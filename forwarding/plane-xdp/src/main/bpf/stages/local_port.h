@@ -34,21 +34,26 @@ static __always_inline __u32 pace_of(struct local_port *at, __u32 real)
 /* A connection begins on the port: its numbers, delivery and proxy start over. */
 static __always_inline void begin_connection(struct local_port *at, struct outgoing *o)
 {
-	struct proxied_port *proxied = AT(proxied_ports, o->place);
-	struct proof *proof = proof_space();
+	struct proof *proof = is_proven(&o->flow) ? proof_space() : 0;
+	struct proxied_port *proxied = proof ? AT(proxied_ports, o->place) : 0;
+	int told = is_told(o->real);
+	__u32 flags;
 
-	restart_numbers(at, is_resting(at, o->flow.now) && o->event == EV_SYN && !sees_client(o->real), o->first,
-			o->stamped);
-	reset_delivery(at, is_told(o->real));
-	o->local = (o->local & (LOCALS - 1)) | pace_of(at, o->real);
-	if (proof && proxied && is_proven(&o->flow)) {
+	set_offsets(at, 0, 0, 0);
+	if (is_resting(at, o->flow.now) && o->event == EV_SYN && !sees_client(o->real))
+		continue_numbers(at, o->first, o->stamped);
+	forget_ends(at);
+	reset_delivery(at, told);
+	if (proof && proxied) {
 		await_server(at, proxied, proof, o->flow.now, o->stamped);
-		o->local |= GIVEN_SLOW | GIVEN_PROXIED;
 		proof->key = 0;
+		flags = GIVEN_SLOW | GIVEN_PROXIED;
 	} else {
 		bypass_proxy(at);
+		flags = told || has_offsets(at) ? GIVEN_SLOW : 0;
 	}
-	set_slow(at, o->local & GIVEN_SLOW);
+	set_slow(at, flags & GIVEN_SLOW);
+	o->local = (o->local & (LOCALS - 1)) | flags;
 }
 
 /* Gives the flow a port, and writes it beside its entry; 0: none is free. The flow is locked. */

@@ -139,10 +139,9 @@ static __always_inline void finish_delivery(struct local_port *at)
  */
 static __always_inline void note_acknowledged(struct local_port *at, __u32 next, int has_socket)
 {
-	enum delivery state = delivery_of(at);
 	__u32 missing = at->first - next;
 
-	if (state != DELIVERY_DUE && state != DELIVERY_SENT)
+	if (!at->awaited || at->unconfirmed)
 		return;
 	if (told_by(at) == TELLS_TOA) {
 		if (missing || has_socket)
@@ -154,7 +153,7 @@ static __always_inline void note_acknowledged(struct local_port *at, __u32 next,
 	}
 }
 
-/* Keeps the timestamp of the client's FIN or reset for restart_numbers(), unless the cookie needs its place. */
+/* Keeps the timestamp of the client's FIN or reset for continue_numbers(), unless the cookie needs its place. */
 static __always_inline void keep_last_stamp(struct local_port *at, __u32 stamp)
 {
 	if (!at->awaited)

@@ -121,7 +121,7 @@ static __always_inline void touch_port(struct local_port *at, __u32 now)
 	at->seen = port_time(now);
 }
 
-/* A locked port gets its client. restart_numbers() comes first, as it needs the last connection's age. */
+/* A locked port gets its client. is_resting() comes first, as it needs the last connection's age. */
 static __always_inline void assign_port(struct local_port *at, const struct flow *f)
 {
 	at->client = f->client;
@@ -178,14 +178,15 @@ static __always_inline int is_resting(const struct local_port *at, __u32 now)
  * A connection begins with this sequence number and timestamp. A server that remembers the last one takes it only if
  * it goes on above that one's numbers (RFC 6191).
  */
-static __always_inline void restart_numbers(struct local_port *at, int remembered, __u32 first, __u32 stamp)
+static __always_inline void continue_numbers(struct local_port *at, __u32 first, __u32 stamp)
 {
-	set_offsets(at, 0, 0, 0);
-	if (remembered) {
-		at->sequence = above(first, at->ends + 0x10000);
-		if (stamp && at->last_stamp)
-			at->stamp = above(stamp, at->last_stamp);
-	}
+	at->sequence = above(first, at->ends + 0x10000);
+	if (stamp && at->last_stamp)
+		at->stamp = above(stamp, at->last_stamp);
+}
+
+static __always_inline void forget_ends(struct local_port *at)
+{
 	at->ends = 0;
 }
 
