@@ -59,7 +59,7 @@ public final class DetachedPlane implements AutoCloseable {
     return open(options, new XdpPlane.Setting(true, false, false));
   }
 
-  private static DetachedPlane open(Options options, XdpPlane.Setting setting) {
+  static DetachedPlane open(Options options, XdpPlane.Setting setting) {
     XdpPlane plane = XdpPlane.open(options, setting);
     XdpDevices devices = new XdpDevices(plane.maps().devices);
     try (RouteNetlink netlink = RouteNetlink.open()) {

@@ -2,11 +2,18 @@ package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -71,9 +78,16 @@ final class PortRig {
 
   /** Serves with so many local addresses, and so many ports on each. */
   void serve(int addresses, int portsEach, Persistence persistence, Features features) {
-    String[] locals =
-        IntStream.rangeClosed(1, addresses).mapToObj(i -> family.locals + i).toArray(String[]::new);
-    var server = List.of(FullNatTest.real(Rig.ip(family.server), 8080, locals));
+    serve(addresses, portsEach, persistence, features, ClientAddress.HIDDEN);
+  }
+
+  void serve(
+      int addresses,
+      int portsEach,
+      Persistence persistence,
+      Features features,
+      ClientAddress tells) {
+    var server = List.of(server(family, 8080, addresses, tells));
     rig.apply(
         new ServiceTable(
             List.of(Protocol.TCP, Protocol.UDP).stream()
@@ -96,6 +110,19 @@ final class PortRig {
 
   void serve(int portsInAll) {
     serve(1, portsInAll, Persistence.NONE, Features.NONE);
+  }
+
+  static Real server(Family family, int port, int addresses, ClientAddress tells) {
+    var locals = IntStream.rangeClosed(1, addresses).mapToObj(i -> Rig.ip(family.locals + i));
+    return new Real(
+        new RealKey(Rig.ip(family.server), port),
+        1,
+        ForwardingMethod.FULLNAT,
+        0,
+        0,
+        Tunnel.ipip(),
+        new FullNat(locals.toList(), tells),
+        Lost.NO);
   }
 
   double seconds() {
@@ -147,7 +174,22 @@ final class PortRig {
     Outcome _ = rig.send(Hook.TC, frame(answer.packet()));
   }
 
-  private static byte[] frame(byte[] ip) {
+  /** Like {@link #send(Segment)}, but what XDP leaves to tc goes on there. */
+  @Nullable Segment sendOrHandUp(Segment segment) {
+    byte[] frame = frame(segment.packet());
+    Outcome out = rig.send(hook, frame);
+    return hook == Hook.XDP && out.passed(hook)
+        ? forwarded(Hook.TC, rig.send(Hook.TC, frame))
+        : forwarded(hook, out);
+  }
+
+  static @Nullable Segment forwarded(Hook hook, Outcome out) {
+    return out.forwarded(hook)
+        ? Segment.of(Arrays.copyOfRange(out.bytes(), 14, out.bytes().length))
+        : null;
+  }
+
+  static byte[] frame(byte[] ip) {
     short type = (short) (ip[0] >> 4 == 6 ? 0x86dd : 0x0800);
     return ByteBuffer.allocate(14 + ip.length).putShort(12, type).put(14, ip).array();
   }
