@@ -173,6 +173,7 @@ export type Real = {
   check: Check | null;
   checks: CheckDetail[];
   silent: boolean;
+  paused?: string;
   reserve?: boolean;
   name?: string | null;
   /** connections: of the whole cluster. */

@@ -119,7 +119,7 @@ function Server({ service, real, rate: speed, override }) {
       ${since && html`<span class="quiet since">for ${ago(since, now)}</span>`}
       ${drain && html`<div class="quiet small">${drainNote(real)}</div>`}
       ${override?.deadline && html`<div class="quiet small">${deadline(override, now)}</div>`}
-      ${real.silent && html`<div class="quiet small">gets no new clients</div>`}
+      ${(real.silent || real.paused) && html`<div class="quiet small">gets no new clients</div>`}
     </td>
     <td data-head="Last check" class="text">
       ${

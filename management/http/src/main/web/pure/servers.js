@@ -12,6 +12,7 @@ import { count } from "./words.js";
 export function ofReal(real) {
   if (real.drain) return ofServer(real.drain.state);
   if (real.silent) return { word: "not answering", tone: "warn" };
+  if (real.paused) return { word: "paused", tone: "warn" };
   if (real.reserve && real.state === "up") return { word: "reserve", tone: "off" };
   return ofServer(real.state);
 }

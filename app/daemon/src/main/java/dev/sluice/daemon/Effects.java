@@ -28,6 +28,8 @@ final class Effects {
       case Effect.ConfigurePlane e -> to.plane.configure(e.spec());
       case Effect.HoldResets e -> to.plane.holdResets(e.hold());
       case Effect.RunChecks e -> to.checks.apply(e.targets());
+      case Effect.ProbeChecks e -> to.checks.probe(e.checks());
+      case Effect.ExpediteChecks e -> to.checks.expedite(e.checks());
       case Effect.RetryChecks _ -> to.checks.tryDownAgain();
       case Effect.Recheck e when e.number() == 0 -> to.checks.verify(e.resumed());
       case Effect.Recheck e ->

@@ -6,6 +6,7 @@ import dev.sluice.api.token.Tokens;
 import dev.sluice.check.CheckEngine;
 import dev.sluice.check.CheckListener;
 import dev.sluice.check.CheckResult;
+import dev.sluice.check.ProbeReport;
 import dev.sluice.daemon.announce.AnnounceService;
 import dev.sluice.daemon.bfd.BfdService;
 import dev.sluice.daemon.discovery.DiscoveryService;
@@ -206,6 +207,11 @@ final class Subsystems {
     @Override
     public void result(CheckResult result) {
       director.postResult(new Input.Checked(result));
+    }
+
+    @Override
+    public void probed(ProbeReport report) {
+      director.postResult(new Input.Probed(report));
     }
 
     @Override

@@ -121,7 +121,7 @@ final class DirectorsDemo {
     output.traffic(probe);
     output.step(
         lab, "Distribution by weight 3:2:1, replies straight to the client", () -> traffic(probe));
-    output.step(lab, "web02 is killed: checked, taken out", () -> webDies(probe));
+    output.step(lab, "web02 is killed: paused, checked, taken out", () -> webDies(probe));
     output.step(lab, "web02 is back", () -> webReturns(probe));
     LastingConnection download = LastingConnection.open(network.client, VIP, 80);
     download.awaitMore(DEADLINE); // the other director hears of it within half a second
@@ -236,7 +236,7 @@ final class DirectorsDemo {
   private String webDies(Probe probe) {
     long start = System.nanoTime();
     webs.get(1).kill();
-    output.note("web02's server is killed");
+    output.note("web02's server is killed; failed handshakes trigger its check (redispatch)");
     Duration took =
         output.watch(
             "director1 to take web02 out",
@@ -251,7 +251,7 @@ final class DirectorsDemo {
     demand(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "out of the table after %s; %d requests failed meanwhile; now %s"
+    return "out of the table after %s; %d requests failed before it was paused; now %s"
         .formatted(
             DemoOutput.seconds(took), probe.summary(start).failed(), DemoNetwork.shares(after));
   }

@@ -77,7 +77,7 @@ final class ClusterTest {
               virtual_router_id 51  virtual_ipaddress { 192.0.2.10/24 }
             }
             virtual_server 192.0.2.10 80 {
-              protocol TCP  lb_algo wlc  delay_loop 2  connect_timeout 2  lb_kind DR
+              protocol TCP  lb_algo wlc  redispatch on  delay_loop 2  connect_timeout 2  lb_kind DR
               real_server 192.0.2.21 80 { TCP_CHECK { } }
             }
             connection_sync { key "/etc/sluice/sync.key"  peer 192.0.2.11  share_changes on }
@@ -205,5 +205,23 @@ final class ClusterTest {
     LoadResult loaded = ConfigLoader.parse("x", FILE, ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().directorName()).contains("lb2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, '', true",
+    "true, redispatch off, false",
+    "true, protocol UDP, false",
+    "false, protocol TCP, false",
+    "false, protocol TCP;redispatch, true",
+    "false, protocol UDP;redispatch, false"
+  })
+  void redispatchIsTheDefaultOnlyForTcpInACluster(boolean cluster, String lines, boolean on) {
+    LoadResult loaded =
+        load((cluster ? FILE : REST).replace("#service", lines.replace(';', '\n')), "192.0.2.11");
+    assertThat(loaded.configuration().virtualServers().getFirst().limits().redispatch())
+        .isEqualTo(on);
+    assertThat(loaded.onIpvs().stream().anyMatch(d -> d.message().contains("redispatch")))
+        .isEqualTo(on);
   }
 }

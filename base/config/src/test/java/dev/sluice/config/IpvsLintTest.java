@@ -41,6 +41,7 @@ class IpvsLintTest {
     "lost_server reset, lost_server, ipvs-ignored",
     "timeout_udp 5, timeouts of its own, ipvs-ignored",
     "max_new_connections 9, max_new_connections, ipvs-ignored",
+    "redispatch, redispatch, ipvs-ignored",
     "passive_check 5, passive_check, ipvs-ignored"
   })
   void aLineOfAService(String line, String words, String code) {

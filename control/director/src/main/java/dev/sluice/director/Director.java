@@ -73,6 +73,7 @@ public final class Director {
             _ -> parts.addresses().reconcile(),
             parts.services()::judgeServers,
             _ -> parts.services().readHandshakes(),
+            _ -> parts.pauses().reconcile(),
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
             parts.changes()::confirm,
@@ -135,6 +136,9 @@ public final class Director {
       case Input.NetworkChanged _ -> parts.addresses().reread();
       case Input.Looping found -> parts.services().on(found);
       case Input.Checked checked -> parts.services().on(checked.result());
+      case Input.HandshakesFailed failed -> parts.pauses().on(failed);
+      case Input.Probed probed -> parts.pauses().on(probed.report());
+      case Input.Redispatched moved -> parts.redispatches().on(moved, now);
       case Input.Rechecked done -> {
         parts.waits().on(done);
         parts.services().hurry();
@@ -264,6 +268,8 @@ public final class Director {
     if (now.nanos() >= tickAt) {
       tickAt = now.nanos() + Moment.SECOND;
       parts.services().tick(now);
+      parts.pauses().tick();
+      parts.redispatches().tick(now);
       parts.tables().tick();
       parts.drift().tick();
       parts.quorums().tick();
@@ -285,6 +291,7 @@ public final class Director {
       // A cluster's first Service shall not wait for the plane.
       parts.loader().need(sources.cluster().isConfigured() || !sources.isEmpty(), now);
       parts.services().planChanged(reloaded);
+      parts.redispatches().planChanged();
       parts.instances().servicesChanged();
       reloaded = false;
     }

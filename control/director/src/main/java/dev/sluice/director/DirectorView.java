@@ -145,6 +145,16 @@ public final class DirectorView {
     return parts.services().lostToBfd(service);
   }
 
+  /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
+  public Map<RealKey, String> paused(VirtualServer.Key pool) {
+    return parts.catalog().paused(pool);
+  }
+
+  /** The connections that {@code redispatch} has moved away from a server. */
+  public long redispatched(VirtualServer.Key service, RealKey server) {
+    return parts.redispatches().total(service, server);
+  }
+
   /** Whether {@code passive_check} keeps new clients of a service from this server. */
   public boolean silent(VirtualServer.Key service, RealKey server) {
     return parts.catalog().isSilent(service, server);

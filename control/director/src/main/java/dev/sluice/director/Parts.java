@@ -3,6 +3,8 @@ package dev.sluice.director;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.announce.Announcements;
+import dev.sluice.director.catalog.Pauses;
+import dev.sluice.director.catalog.Redispatches;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
@@ -46,6 +48,8 @@ record Parts(
     ServiceSources sources,
     ServiceCatalog catalog,
     ServiceFlow services,
+    Pauses pauses,
+    Redispatches redispatches,
     Peers peers,
     SharedOverrides shared,
     RuntimeChanges changes,
@@ -120,6 +124,8 @@ record Parts(
         sources,
         catalog,
         services,
+        new Pauses(catalog, services, addresses, out),
+        new Redispatches(catalog, out),
         peers,
         shared,
         new RuntimeChanges(options, sources, catalog, services, shared, out),

@@ -14,6 +14,11 @@ interface Attempt {
   /** Gives up without an outcome and releases everything. */
   void cancel();
 
+  /** Whether the server has accepted a TCP connection. */
+  default boolean isConnected() {
+    return false;
+  }
+
   /** The end of a try. */
   sealed interface End {
     /** The outcome says something about the server. */

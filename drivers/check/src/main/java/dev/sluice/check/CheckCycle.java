@@ -22,12 +22,18 @@ public final class CheckCycle {
   /** Tries in a row that may be discarded: a flapping link must not hide a dead server. */
   private static final int MOST_DISCARDED = 5;
 
+  /** TCP has repeated a lost SYN by this time. */
+  private static final long RETRANSMITTED_NANOS = 1_100_000_000;
+
+  /** Between the tries of a server that {@link #expedite} has brought down early. */
+  private static final long RECOVERY_NANOS = 2_000_000_000;
+
   /** The clock, the timer and the tries of one check. */
   public interface Driver {
     /** The time, on the director's clock. */
     long nowNanos();
 
-    /** Sets the only timer, which calls {@link CheckCycle#onDue}. */
+    /** Sets the timer that calls {@link CheckCycle#onDue}. */
     void wakeAt(long nanos);
 
     /** Makes a try, now or when there is room; {@link CheckCycle#onBegun} says when. */
@@ -35,6 +41,12 @@ public final class CheckCycle {
 
     /** Ends the try that has begun, without a result. */
     void abort();
+
+    /** Sets a second timer, which calls {@link CheckCycle#onAlarm}. */
+    void alarmAt(long nanos);
+
+    /** Whether the server has accepted the connection of the try under way. */
+    boolean isConnected();
   }
 
   private enum Stage {
@@ -85,6 +97,14 @@ public final class CheckCycle {
 
   /** Whether the URLs follow each other without a pause until then. */
   private boolean urgent;
+
+  private final ResponseTime responseTime = new ResponseTime();
+
+  /** Null: traffic has never triggered this check. */
+  private @Nullable Probe probe;
+
+  /** When the try was due that {@link #expedite} has brought forward. */
+  private long plannedNanos = CheckResult.NEVER;
 
   /**
    * Creates a check that has not begun.
@@ -186,6 +206,31 @@ public final class CheckCycle {
     restart();
   }
 
+  /** Has the listener hear soon whether the server responds; see {@link Probe}. */
+  public void probe() {
+    if (probe == null) {
+      probe = new Probe(this, checker, driver, listener);
+    }
+    probe.request();
+  }
+
+  /** Brings the next regular try forward. Retries keep their pace. */
+  public void expedite() {
+    if (stage == Stage.IDLE && state.failures() == 0 && !isDown()) {
+      plannedNanos = Math.max(plannedNanos, dueNanos);
+      wakeAt(driver.nowNanos());
+    }
+  }
+
+  /** Replaces a first try whose only SYN may have been lost. */
+  void replaceYoungTry() {
+    if (discarded == 0
+        && state.failures() == 0
+        && driver.nowNanos() - tryNanos < RETRANSMITTED_NANOS) {
+      restart();
+    }
+  }
+
   private void restart() {
     boolean trying = stage == Stage.TRYING || stage == Stage.REPEATING;
     if (trying && discarded < MOST_DISCARDED) {
@@ -204,11 +249,26 @@ public final class CheckCycle {
 
   /** The timer has expired. */
   public void onDue() {
-    step(new CheckerEvent.Due(), driver.nowNanos());
+    if (probe == null || probe.yieldToRegular()) {
+      step(new CheckerEvent.Due(), driver.nowNanos());
+    }
+  }
+
+  /** The second timer has expired. */
+  public void onAlarm() {
+    if (probe != null) {
+      probe.onAlarm();
+    }
   }
 
   /** The try has begun. */
   public void onBegun() {
+    if (probe != null) {
+      probe.onBegun(driver.nowNanos());
+    }
+    if (isExtraTry()) {
+      return;
+    }
     stage = Stage.TRYING;
     tryNanos = driver.nowNanos();
     if (state.url() == 0) {
@@ -218,23 +278,45 @@ public final class CheckCycle {
 
   /** The try has to wait for room after all; returns its URL. */
   int onRequeued() {
-    stage = Stage.QUEUED;
+    if (probe != null && probe.isExtra()) {
+      probe.onRequeued();
+    } else {
+      stage = Stage.QUEUED;
+    }
     return state.url();
   }
 
   /** The try says nothing about the server, because this machine lacked something. */
   void onInconclusive() {
+    if (endProbe(null)) {
+      return;
+    }
     wakeAt(driver.nowNanos() + Math.max(GRID_NANOS, checker.pace().delayBeforeRetry().toNanos()));
     endTry();
   }
 
   /** The try has a result. */
   public void onEnded(CheckOutcome outcome) {
-    if (outcome.passed() || stage != Stage.DISCARDING) {
+    CheckOutcome judged = checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome;
+    boolean valid = outcome.passed() || stage != Stage.DISCARDING;
+    responseTime.add(outcome);
+    if (endProbe(valid ? judged : null)) {
+      return;
+    }
+    if (valid) {
       discarded = 0;
-      count(checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome);
+      count(judged);
     }
     endTry();
+  }
+
+  /** Returns whether the try was an extra one. */
+  private boolean endProbe(@Nullable CheckOutcome outcome) {
+    boolean extra = isExtraTry();
+    if (probe != null) {
+      probe.onEnded(outcome);
+    }
+    return extra;
   }
 
   private void endTry() {
@@ -264,6 +346,10 @@ public final class CheckCycle {
     // The pause between the passes of 'rise' stays: they are to show that the server is stable.
     if (urgent && passed && state.passes() <= old.state.passes()) {
       wakeAt(now);
+    }
+    // A restart that the regular tries would have missed must not cost a whole delay_loop.
+    if (isDown() && now < plannedNanos && dueNanos > now + RECOVERY_NANOS) {
+      wakeAt(now + RECOVERY_NANOS);
     }
     CheckHistory history = old.history.tried(old.outcome != null && old.outcome.passed() == passed);
     if (changed) {
@@ -312,7 +398,31 @@ public final class CheckCycle {
     driver.wakeAt(nanos);
   }
 
-  private boolean isDown() {
+  boolean isExtraTry() {
+    return probe != null && probe.isExtra();
+  }
+
+  boolean isIdle() {
+    return stage == Stage.IDLE;
+  }
+
+  boolean isTrying() {
+    return stage != Stage.IDLE && stage != Stage.QUEUED;
+  }
+
+  long tryNanos() {
+    return tryNanos;
+  }
+
+  int url() {
+    return state.url();
+  }
+
+  ResponseTime responseTime() {
+    return responseTime;
+  }
+
+  boolean isDown() {
     return state.decided() && !state.up();
   }
 
@@ -352,7 +462,7 @@ public final class CheckCycle {
         at.decidedNanos,
         at.runs,
         at.failed,
-        stage != Stage.IDLE && stage != Stage.QUEUED, // a moment old, at worst
+        isTrying(), // a moment old, at worst
         at.history);
   }
 

@@ -146,6 +146,16 @@ public final class CheckEngine implements AutoCloseable {
     loop.execute(() -> checks.readBy(ids).forEach(RunningCheck::verify));
   }
 
+  /** Calls {@link CheckCycle#probe} of these checks. From any thread. */
+  public void probe(Set<CheckId> ids) {
+    loop.execute(() -> checks.readBy(ids).forEach(check -> check.cycle().probe()));
+  }
+
+  /** Calls {@link CheckCycle#expedite} of these checks. From any thread. */
+  public void expedite(Set<CheckId> ids) {
+    loop.execute(() -> checks.readBy(ids).forEach(check -> check.cycle().expedite()));
+  }
+
   /** Tries checks that are down at once, because a possible cause has changed. From any thread. */
   public void tryDownAgain() {
     // Once for all changes until then: there may be a thousand VRRP instances and a hundred

@@ -13,4 +13,7 @@ public interface CheckListener {
   default void routine(CheckResult result) {
     result(result);
   }
+
+  /** News after {@link CheckCycle#probe}. */
+  default void probed(ProbeReport report) {}
 }

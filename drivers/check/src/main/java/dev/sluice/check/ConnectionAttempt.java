@@ -364,6 +364,11 @@ final class ConnectionAttempt extends LoopAttempt {
   }
 
   @Override
+  public boolean isConnected() {
+    return connected;
+  }
+
+  @Override
   void release() {
     timer.cancel();
     if (conversation != null) {

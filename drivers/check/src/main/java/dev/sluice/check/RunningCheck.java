@@ -22,6 +22,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   private final Gate.Target target;
   private final EventLoop.Timer timer;
   private final CheckCycle cycle;
+  private EventLoop.@Nullable Timer alarm;
 
   /** Whether the last try said nothing about the server, because this machine lacked something. */
   private boolean inconclusive;
@@ -96,6 +97,9 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
       tools.files().remove(path(file), fileChanged);
     }
     timer.cancel();
+    if (alarm != null) {
+      alarm.cancel();
+    }
     cycle.stop();
     if (nextUrl >= 0) {
       nextUrl = -1;
@@ -122,6 +126,19 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
   @Override
   public void wakeAt(long nanos) {
     timer.at(nanos);
+  }
+
+  @Override
+  public void alarmAt(long nanos) {
+    if (alarm == null) {
+      alarm = tools.loop().timer(cycle::onAlarm);
+    }
+    alarm.at(nanos);
+  }
+
+  @Override
+  public boolean isConnected() {
+    return attempt != null && attempt.isConnected();
   }
 
   @Override
@@ -165,7 +182,7 @@ final class RunningCheck implements Gate.Waiter, CheckCycle.Driver {
     nextUrl = -1;
     inside = true;
     cycle.onBegun();
-    tools.began(System.nanoTime() - timer.deadlineNanos());
+    tools.began(cycle.isExtraTry() ? 0 : System.nanoTime() - timer.deadlineNanos());
     Attempt next;
     try {
       next = AttemptFactory.of(tools, definition, session, url, (int) cycle.runs());

@@ -94,6 +94,12 @@ final class SharedAnswers {
     }
 
     @Override
+    public boolean isConnected() {
+      Visit visit = visits.get(place);
+      return visit != null && visit.running != null && visit.running.isConnected();
+    }
+
+    @Override
     void release() {
       Visit visit = visits.get(place);
       if (visit != null && visit.visitors.remove(this) && visit.visitors.isEmpty()) {

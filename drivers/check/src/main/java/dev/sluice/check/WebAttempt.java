@@ -26,6 +26,7 @@ final class WebAttempt extends LoopAttempt {
   private final Checker.Url first;
   private final TlsSession session;
   private @Nullable Attempt current;
+  private boolean redirected;
 
   WebAttempt(
       EventLoop loop,
@@ -95,6 +96,7 @@ final class WebAttempt extends LoopAttempt {
         finish(failed(outcome, "redirected to " + where + ", which is not this service"));
         return;
       }
+      redirected = true;
       ask(next, left - 1);
       return;
     }
@@ -163,6 +165,11 @@ final class WebAttempt extends LoopAttempt {
 
   private static String shown(String text) {
     return text.length() > 80 ? text.substring(0, 79) + "…" : text;
+  }
+
+  @Override
+  public boolean isConnected() {
+    return redirected || (current != null && current.isConnected());
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.sluice.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.check.ProbeReport.Kind;
 import dev.sluice.config.model.check.Checker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +20,10 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
   private long now;
   private long due;
   private boolean trying;
+  private final List<Kind> probed = new ArrayList<>();
+  private long alarm;
+  private boolean connected;
+  private int started;
 
   @Override
   public long nowNanos() {
@@ -32,8 +37,25 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
 
   @Override
   public void run(int url) {
+    assertThat(trying).as("two tries at once").isFalse();
+    started++;
     trying = true;
     cycle.onBegun();
+  }
+
+  @Override
+  public void alarmAt(long nanos) {
+    alarm = nanos;
+  }
+
+  @Override
+  public void probed(ProbeReport report) {
+    probed.add(report.kind());
+  }
+
+  @Override
+  public boolean isConnected() {
+    return connected;
   }
 
   @Override
@@ -55,6 +77,7 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
     cycle.start(new Random(1));
     tries(true, true, true);
     reported.clear();
+    started = 0;
     return cycle;
   }
 
@@ -136,5 +159,105 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
     assertThat(reported).map(r -> r.verifiedNanos() >= asked).containsExactly(false, false, true);
     assertThat(now).isEqualTo(asked + 3);
     assertThat(due - now).isGreaterThan(HOUR.toNanos() / 2);
+  }
+
+  private void ring() {
+    now = Math.max(now, alarm);
+    cycle.onAlarm();
+  }
+
+  @Test
+  void aProbeChangesNeitherTheVerdictNorTheSchedule() {
+    long planned = due;
+    cycle.probe();
+    end(false);
+    assertThat(probed).containsExactly(Kind.FAILED);
+    assertThat(reported).isEmpty();
+    assertThat(due).isEqualTo(planned);
+  }
+
+  @Test
+  void probesAreLimitedToOneASecondAfterABurst() {
+    long first = now;
+    while (started < 13) {
+      cycle.probe();
+      if (!trying) {
+        ring();
+      }
+      end(true);
+    }
+    assertThat(Duration.ofNanos(now - first)).hasSeconds(10);
+  }
+
+  @Test
+  void itTakesTwoSilentTriesToBeOverdue() {
+    long first = now;
+    cycle.probe();
+    ring();
+    assertThat(started).isEqualTo(2);
+    assertThat(probed).isEmpty();
+    ring();
+    assertThat(Duration.ofNanos(now - first)).hasMillis(100);
+    end(false);
+    assertThat(probed).containsExactly(Kind.OVERDUE, Kind.FAILED_LATE);
+  }
+
+  @Test
+  void aSilentRegularTryIsReplacedToo() {
+    begin();
+    cycle.probe();
+    ring();
+    tries(true);
+    assertThat(probed).containsExactly(Kind.PASSED);
+  }
+
+  @Test
+  void aServerThatHasAcceptedTheConnectionIsNotOverdue() {
+    cycle.probe();
+    connected = true;
+    ring();
+    ring();
+    assertThat(started).isOne();
+    assertThat(probed).isEmpty();
+  }
+
+  @Test
+  void aSilentProbeDoesNotDelayTheRegularTry() {
+    cycle.probe();
+    tries(false);
+    assertThat(reported).map(CheckResult::up).containsExactly(false);
+  }
+
+  @Test
+  void aScriptIsNeitherKilledNorRunTwiceForAProbe() {
+    passing(Checks.misc(NO_RETRY, false, HOUR, "/check"));
+    cycle.probe();
+    ring();
+    begin();
+    assertThat(started).isOne();
+    end(false);
+    assertThat(reported).isEmpty();
+    assertThat(due).isEqualTo(now);
+  }
+
+  @Test
+  void aServerThatWasRemovedEarlyIsTriedSoonUntilItsRegularTry() {
+    long planned = due;
+    cycle.expedite();
+    assertThat(due).isEqualTo(now);
+    tries(false);
+    assertThat(Duration.ofNanos(due - now)).hasSeconds(2);
+    now = planned;
+    tries(false);
+    assertThat(due - now).isGreaterThanOrEqualTo(HOUR.toNanos());
+  }
+
+  @Test
+  void retriesAreNotExpedited() {
+    passing(Checks.tcp(80, Checks.pace(HOUR, 1, HOUR, false)));
+    tries(false);
+    long planned = due;
+    cycle.expedite();
+    assertThat(due).isEqualTo(planned);
   }
 }

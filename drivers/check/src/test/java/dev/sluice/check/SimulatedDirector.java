@@ -75,6 +75,16 @@ final class SimulatedDirector {
     }
 
     @Override
+    public void alarmAt(long nanos) {
+      throw new AssertionError("nothing triggers these checks");
+    }
+
+    @Override
+    public boolean isConnected() {
+      return false;
+    }
+
+    @Override
     public void abort() {
       turn++;
     }

@@ -486,7 +486,20 @@ public final class StatusText {
         + (s.persistence() == 0 ? "" : "  persistent " + persistence(s))
         + seen(s)
         + (s.synProxy() ? "  SYN proxy on" : "")
+        + (report.plane().kind().equals("ipvs")
+                && s.reals().stream().anyMatch(r -> r.redispatched() != null)
+            ? "  no redispatch with IPVS"
+            : "")
         + (s.byHand() ? "  added with ipvsadm" : "");
+  }
+
+  /** Why a server is paused, before the last result of its check; empty if that says it. */
+  public static String pause(Real r) {
+    String reason = r.pauseReason();
+    if (reason == null || (r.check() != null && reason.equals(r.check().evidence()))) {
+      return "";
+    }
+    return reason + (r.silent() ? "; " : "; before: ");
   }
 
   /** What the servers see with full NAT; of many addresses the first. */
@@ -545,13 +558,15 @@ public final class StatusText {
             ? "weight " + r.weight()
             : "weight " + r.weight() + " of " + r.configuredWeight();
     String since = age(s, r);
-    String state = r.shownState().toUpperCase(Locale.ROOT) + (since.isEmpty() ? "" : " " + since);
+    String state =
+        r.shownState().toUpperCase(Locale.ROOT)
+            + (since.isEmpty() || r.paused() != null ? "" : " " + since);
     String active = "active " + HumanUnits.amount(r.active());
     String notes =
         TroubleText.ofReal(signs, endpoint(r.address(), r.port()))
             + (ServerTrouble.awaitsFirstCheck(r) ? "waits for a check to pass; " : "")
             + (r.reserve() ? "at another site, in reserve; " : "")
-            + (r.silent() ? "not answering clients (passive_check); " : "");
+            + pause(r);
     String seen = check == null ? "not checked" : evidence(check);
     if (wide) {
       table.row(

@@ -100,7 +100,9 @@ final class Columns {
         spans.add(Span.of(PlainText.left(PlainText.cut(text, name), name) + " "));
         spans.add(
             new Span(
-                cell(r.shownState().toUpperCase(Locale.ROOT), howLong(service, r)),
+                cell(
+                    r.shownState().toUpperCase(Locale.ROOT),
+                    r.paused() == null ? howLong(service, r) : ""),
                 style(r.state())));
       }
     }
@@ -193,8 +195,7 @@ final class Columns {
       case Row.OfService(ServiceLine s) -> s.trouble();
       case Row.OfServer(String _, Real r) -> {
         Check check = r.check();
-        yield (r.silent() ? "not answering clients (passive_check); " : "")
-            + (check == null ? "not checked" : StatusText.evidence(check));
+        yield StatusText.pause(r) + (check == null ? "not checked" : StatusText.evidence(check));
       }
     };
   }

@@ -49,7 +49,7 @@ final class WhyRealText {
             ObjectNames.label(
                 p.serviceName(), p.protocol() + " " + Addresses.endpoint(p.vip(), p.port())))
         .append(" is ")
-        .append(r.state())
+        .append(r.paused() == null ? r.state() : r.shownState())
         .append(", weight ")
         .append(r.weight())
         .append(" of ")
@@ -65,6 +65,15 @@ final class WhyRealText {
     }
     if (r.silent()) {
       text.append("    passive_check stopped new connections to it: it did not answer clients\n");
+    } else if (r.paused() != null) {
+      text.append("    it gets no new clients until its checks have a verdict (redispatch): ")
+          .append(r.paused())
+          .append('\n');
+    }
+    if (r.redispatched() != null && r.redispatched() > 0) {
+      text.append("    new connections redispatched from it to other servers so far: ")
+          .append(r.redispatched())
+          .append('\n');
     }
     // Kubernetes drains, too, and has its own sentence.
     boolean draining = r.state().equals("draining") && why.kubernetes() == null;

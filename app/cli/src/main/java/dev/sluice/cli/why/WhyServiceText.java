@@ -33,6 +33,7 @@ final class WhyServiceText {
           .append(whatServersSee(s))
           .append(portDrops(s))
           .append(serverDrops(s))
+          .append(redispatch(s))
           .append(
               s.synProxy()
                   ? "  its SYN proxy is on: servers only see clients that have completed the"
@@ -76,6 +77,22 @@ final class WhyServiceText {
             + dropped
             + "; if that grows, each server is down, has weight 0, or is at its uthreshold,"
             + " which counts closed connections too\n";
+  }
+
+  /** The paused servers, and those whose clients went to others. */
+  private static String redispatch(Service s) {
+    var text = new StringBuilder();
+    for (var r : s.reals()) {
+      if (r.pauseReason() != null) {
+        text.append("  %s is paused: %s\n".formatted(r.label(), r.pauseReason()));
+      }
+      if (r.redispatched() != null && r.redispatched() > 0) {
+        text.append(
+            "  new connections redispatched from %s so far: %d\n"
+                .formatted(r.label(), r.redispatched()));
+      }
+    }
+    return text.toString();
   }
 
   private static long dropped(Service s, String verdict) {
@@ -145,7 +162,10 @@ final class WhyServiceText {
   /** Checks speak for a service that is down; its clients are not looked at. */
   private static String withoutSign(Service s, WhyService why) {
     // What follows may contradict "no sign of trouble", as a Service without pods does.
-    boolean moreFollows = why.kubernetes() != null || dropped(s, "no_server") > 0;
+    boolean moreFollows =
+        why.kubernetes() != null
+            || dropped(s, "no_server") > 0
+            || s.reals().stream().anyMatch(r -> r.paused() != null);
     return switch (s.state()) {
       case "down", "below_quorum", "degraded" -> whichServers(s);
       case "never_reached" -> ": it receives no packets\n";

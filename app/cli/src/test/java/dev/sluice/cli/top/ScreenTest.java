@@ -114,6 +114,8 @@ class ScreenTest {
             false,
             false,
             "web1",
+            null,
+            null,
             null);
     List<Service> services =
         List.of(

@@ -155,7 +155,10 @@ public final class PlaneAdapter {
       case PlaneEvent.Repaired(String text) -> journal.accept(new JournalEvent.PlaneRepaired(text));
       case PlaneEvent.Flood(VirtualServer.Key service, boolean over) ->
           journal.accept(new JournalEvent.Flood(service, over, names(service)));
-      case PlaneEvent.HandshakesFailed _, PlaneEvent.Redispatched _ -> {}
+      case PlaneEvent.HandshakesFailed e ->
+          director.post(new Input.HandshakesFailed(e.service(), e.server()));
+      case PlaneEvent.Redispatched e ->
+          director.post(new Input.Redispatched(e.service(), e.server(), e.connections()));
       case PlaneEvent.SynProxySwitched e ->
           journal.accept(
               new JournalEvent.SynProxy(e.service(), e.on(), e.halfOpen(), names(e.service())));

@@ -13,6 +13,8 @@ enum EventClass {
   SERVICES,
   /** A problem begins, changes its severity or ends. */
   PROBLEMS,
+  /** Moved connections, which clients can cause. */
+  REDISPATCHES,
   OTHER;
 
   /** The most events of one class that the daemon answers with. */
@@ -22,6 +24,7 @@ enum EventClass {
     return switch (event.type()) {
       case "vrrp_state_changed", "vrrp_resumed", "vrrp_instance_stopped" ->
           "MASTER".equals(event.before()) || "MASTER".equals(event.after()) ? FAILOVERS : OTHER;
+      case "redispatched" -> REDISPATCHES;
       case "announce_changed" -> ROUTES;
       case "problem_began", "problem_changed", "problem_ended" -> PROBLEMS;
       case Event.PLANE_CHANGED -> SERVICES;

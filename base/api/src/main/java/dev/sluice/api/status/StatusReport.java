@@ -603,6 +603,10 @@ public record StatusReport(
    * @param reserve it is another site's, and gets no new clients while this one has enough servers
    * @param name from the configuration; null: it has none
    * @param drain null: no operator has taken it out
+   * @param paused why redispatch or {@code passive_check} keeps new clients from it; null: neither
+   *     does
+   * @param redispatched connections that were moved from it to other servers since the daemon
+   *     started; null: the service has no redispatch
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Real(
@@ -621,7 +625,17 @@ public record StatusReport(
       boolean silent,
       boolean reserve,
       @Nullable String name,
-      @Nullable ServerDrain drain) {
+      @Nullable ServerDrain drain,
+      @Nullable String paused,
+      @Nullable Long redispatched) {
+
+    /** The reason of a pause by {@code passive_check}. */
+    public static final String SILENT = "not answering clients (passive_check)";
+
+    /** Why it is paused, also from a daemon that reports only {@code silent}; null: it is not. */
+    public @Nullable String pauseReason() {
+      return silent ? SILENT : paused;
+    }
 
     /** Its {@code state} as a value. */
     public ServerCondition condition() {
@@ -631,7 +645,7 @@ public record StatusReport(
     /** Its state for people: that of an operator's drain, and whether it is down besides. */
     public String shownState() {
       if (drain == null) {
-        return state;
+        return paused == null || !carriesTraffic() ? state : "paused";
       }
       return state.equals("down") ? "down, " + drain.state() : drain.state();
     }
@@ -667,6 +681,8 @@ public record StatusReport(
           checks,
           silent,
           reserve,
+          null,
+          null,
           null,
           null);
     }
@@ -713,9 +729,7 @@ public record StatusReport(
           check,
           checks,
           silent,
-          false,
-          null,
-          null);
+          false);
     }
 
     /** Whether new clients come to it, as far as its state decides that. */

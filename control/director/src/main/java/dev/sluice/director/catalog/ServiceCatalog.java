@@ -6,6 +6,7 @@ import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
+import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
@@ -14,6 +15,7 @@ import dev.sluice.lvs.pool.PoolInput;
 import dev.sluice.lvs.pool.ServicePool;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,6 +38,8 @@ public final class ServiceCatalog {
 
   private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
+  private final Map<VirtualServer.Key, Map<RealKey, String>> paused = new HashMap<>();
+  private long withholdings;
   private long changes;
   private long tableChanges;
 
@@ -110,6 +114,47 @@ public final class ServiceCatalog {
   /** Takes the servers that send their packets back. */
   void looping(Map<VirtualServer.Key, Set<RealKey>> servers) {
     looping = servers;
+    withholdings++;
+  }
+
+  /** Takes the counters of {@code passive_check}; returns whether the table changes. */
+  boolean onHandshakes(Input.Handshakes counted, long now) {
+    boolean changed = passive.look(counted.services(), names(), now);
+    withholdings += changed ? 1 : 0;
+    return changed;
+  }
+
+  /** Grows when {@link #isSilent} or {@link #isLooping} may have changed. */
+  long withholdings() {
+    return withholdings;
+  }
+
+  /** Takes the servers of a pool that {@code redispatch} has paused, with the reasons. */
+  void pause(VirtualServer.Key pool, Map<RealKey, String> servers) {
+    tableChanges += servers.keySet().equals(paused(pool).keySet()) ? 0 : 1;
+    paused.compute(pool, (_, _) -> servers.isEmpty() ? null : servers);
+  }
+
+  /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
+  public Map<RealKey, String> paused(VirtualServer.Key pool) {
+    return paused.getOrDefault(pool, Map.of());
+  }
+
+  /** Whether {@code redispatch} has paused any server. */
+  public boolean hasPaused() {
+    return !paused.isEmpty();
+  }
+
+  private ServiceTable.Service withPauses(ServiceTable.Service s) {
+    Map<RealKey, String> servers = paused(s.key());
+    if (servers.isEmpty()) {
+      return s;
+    }
+    List<ServiceTable.Real> reals =
+        s.reals().stream()
+            .map(r -> servers.containsKey(r.key()) ? r.as(ServiceTable.Lost.PAUSED) : r)
+            .toList();
+    return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
   }
 
   /** Grows when a pool changes in a way that the table does not show. */
@@ -129,7 +174,7 @@ public final class ServiceCatalog {
     pools
         .all()
         .forEach(pool -> {
-          List<ServiceTable.Service> services = plan.services(pool.desired());
+          List<ServiceTable.Service> services = plan.services(withPauses(pool.desired()));
           for (ServiceTable.Service s : services) {
             // An entry of a group may also be a service of its own, which then wins.
             if (services.size() == 1

@@ -5,7 +5,6 @@ import dev.sluice.check.CheckResult;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
-import dev.sluice.director.plan.NameLookup;
 import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.plane.PlaneLoader;
@@ -188,8 +187,7 @@ public final class ServiceFlow {
 
   /** Takes the counters of {@code passive_check}. */
   public void on(Input.Handshakes counted, Moment now) {
-    tableDue |=
-        catalog.passive().look(counted.services(), new NameLookup(catalog.plan()), now.nanos());
+    tableDue |= catalog.onHandshakes(counted, now.nanos());
   }
 
   /** Takes the servers that send their packets back. */

@@ -91,6 +91,8 @@ public final class MaglevTables {
 
   /** Compares, if that is due. */
   public void reconcile(Moment now) {
+    // Only this director knows of a pause, so its table leads elsewhere than those of its peers.
+    due |= catalog.hasPaused() && !sufficient.isEmpty() && version != services.version();
     if (!due) {
       return;
     }

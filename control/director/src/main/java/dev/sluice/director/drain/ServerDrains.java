@@ -261,6 +261,7 @@ public final class ServerDrains {
           states.computeIfAbsent(id.service(), this::states).get(id.server()),
           isSuspended(id),
           catalog.isSilent(id.service(), id.server())
+              || catalog.paused(id.service()).containsKey(id.server())
               || catalog.isLooping(id.service(), id.server()),
           !plane.refusal().isEmpty());
       Row row = server.row(drained.contains(id) || leases.containsKey(id));

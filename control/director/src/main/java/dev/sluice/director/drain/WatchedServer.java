@@ -94,7 +94,7 @@ final class WatchedServer {
    * Finds out whether it gets clients.
    *
    * @param state null: it has no pool here
-   * @param silent {@code passive_check} keeps new clients from it
+   * @param silent it is paused, or sends packets back
    * @param refused the plane still uses an older table
    */
   void judge(PoolStatus.@Nullable Real state, boolean suspended, boolean silent, boolean refused) {

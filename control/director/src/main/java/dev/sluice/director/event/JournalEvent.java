@@ -107,6 +107,20 @@ public sealed interface JournalEvent {
   record Passive(VirtualServer.Key service, PassiveCheck.Finding finding, ServerNames names)
       implements JournalEvent {}
 
+  /** {@code redispatch} keeps new clients from a server until its checks have a verdict. */
+  record RealPaused(VirtualServer.Key service, RealKey real, String cause, ServerNames names)
+      implements JournalEvent {}
+
+  /** A paused server gets new clients again. */
+  record RealResumed(VirtualServer.Key service, RealKey real, String cause, ServerNames names)
+      implements JournalEvent {}
+
+  /**
+   * Connections whose handshake failed at this server went to others, since the last such event.
+   */
+  record Redispatched(VirtualServer.Key service, RealKey real, long connections, ServerNames names)
+      implements JournalEvent {}
+
   /** A sign that clients are not served, or will not be; logged once while it lasts. */
   record SignSeen(Explanation sign) implements JournalEvent {}
 

@@ -81,6 +81,12 @@ public sealed interface Effect {
   /** All checks that are to run. */
   record RunChecks(List<CheckTarget> targets) implements Effect {}
 
+  /** Tries these checks at once, without a verdict; {@link Input.Probed} follows. */
+  record ProbeChecks(Set<CheckId> checks) implements Effect {}
+
+  /** Starts these checks at once, whatever {@code delay_loop} is. */
+  record ExpediteChecks(Set<CheckId> checks) implements Effect {}
+
   /** Tries the checks that are down again at once. */
   record RetryChecks() implements Effect {}
 

@@ -6,6 +6,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.check.CheckResult;
+import dev.sluice.check.ProbeReport;
 import dev.sluice.config.ServiceBlock;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
@@ -213,6 +214,13 @@ public sealed interface Input {
   /** All services for which this machine lacks something. */
   record Obstacles(Map<VirtualServer.Key, MachineFault> services) implements Input {}
 
+  /** A few handshakes in a row have failed at a server of a service with {@code redispatch}. */
+  record HandshakesFailed(VirtualServer.Key service, RealKey server) implements Input {}
+
+  /** The plane has moved so many more connections away from a server. */
+  record Redispatched(VirtualServer.Key service, RealKey server, long connections)
+      implements Input {}
+
   /** Links, addresses or routes have changed. */
   record NetworkChanged() implements Input {}
 
@@ -224,6 +232,9 @@ public sealed interface Input {
 
   /** A check's state has changed, or a check has begun. */
   record Checked(CheckResult result) implements Input {}
+
+  /** News of a check after {@link Effect.ProbeChecks}. */
+  record Probed(ProbeReport report) implements Input {}
 
   /** The {@link Effect.Recheck} with this number is over; comes after its results. */
   record Rechecked(long number) implements Input {}

@@ -9,6 +9,7 @@ import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
 import dev.sluice.check.Doubts;
+import dev.sluice.check.ProbeReport;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.director.port.Input;
 import java.net.InetAddress;
@@ -17,13 +18,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the real {@link CheckCycle}s. A try passes if the server answers, or else times out. */
+/**
+ * Runs the real {@link CheckCycle}s. A try passes if the server answers, or else is refused or
+ * times out.
+ */
 final class CheckThread implements CheckListener {
 
   private static final CheckOutcome PASSED = new CheckOutcome(true, null, "answers", -1, -1, 0);
-  private static final CheckOutcome FAILED = new CheckOutcome(false, null, "timed out", -1, -1, 0);
+  private static final CheckOutcome REFUSED =
+      new CheckOutcome(false, null, "connection refused", -1, -1, 0);
 
   final SimulatedThread thread;
   private final Daemon daemon;
@@ -72,6 +78,18 @@ final class CheckThread implements CheckListener {
     });
   }
 
+  void each(Set<CheckId> ids, Consumer<CheckCycle> action) {
+    thread.post(() ->
+        checks.stream()
+            .filter(Set.copyOf(assigned.readBy(ids))::contains)
+            .forEach(check -> action.accept(check.cycle)));
+  }
+
+  @Override
+  public void probed(ProbeReport report) {
+    daemon.director.send(new Input.Probed(report));
+  }
+
   @Override
   public void result(CheckResult result) {
     daemon.director.send(new Input.Checked(result));
@@ -106,7 +124,10 @@ final class CheckThread implements CheckListener {
     /** The result of the try that is under way; null: there is none. */
     private @Nullable CheckOutcome attempt;
 
-    private long due;
+    private boolean connected;
+    private long endsAt = Scheduler.NEVER;
+    private long dueAt = Scheduler.NEVER;
+    private long alarmAt = Scheduler.NEVER;
 
     Check(CheckDefinition definition, @Nullable Check before) {
       checker = definition.checker();
@@ -122,7 +143,19 @@ final class CheckThread implements CheckListener {
 
     @Override
     public void wakeAt(long nanos) {
-      setTimer(Math.max(machine.cluster.now(), machine.clock.when(nanos)));
+      dueAt = Math.max(machine.cluster.now(), machine.clock.when(nanos));
+      setTimer();
+    }
+
+    @Override
+    public void alarmAt(long nanos) {
+      alarmAt = Math.max(machine.cluster.now() + 1, machine.clock.when(nanos));
+      setTimer();
+    }
+
+    @Override
+    public boolean isConnected() {
+      return attempt != null && connected;
     }
 
     @Override
@@ -131,31 +164,50 @@ final class CheckThread implements CheckListener {
       Cluster cluster = machine.cluster;
       InetAddress server = cycle.readers().getFirst().address();
       boolean passes = checker instanceof Checker.FileValue || cluster.answers(machine, server);
-      attempt = passes ? PASSED : FAILED;
-      setTimer(cluster.now() + (passes ? cluster.answerNanos(server) : timeoutNanos(checker)));
+      connected = passes;
+      if (passes) {
+        endWith(PASSED, cluster.answerNanos(server));
+      } else if (cluster.refuses(machine, server)) {
+        endWith(REFUSED, cluster.physics.wireNanos());
+      } else {
+        long timeout = timeoutNanos(checker);
+        endWith(new CheckOutcome(false, null, "timed out", -1, -1, timeout), timeout);
+      }
+    }
+
+    private void endWith(CheckOutcome outcome, long nanos) {
+      attempt = outcome;
+      endsAt = machine.cluster.now() + nanos;
+      setTimer();
     }
 
     @Override
     public void abort() {
+      endsAt = Scheduler.NEVER;
       attempt = null;
     }
 
-    private void setTimer(long trueNanos) {
-      due = trueNanos;
-      timer.set(trueNanos);
+    private void setTimer() {
+      timer.set(Math.min(endsAt, Math.min(dueAt, alarmAt)));
     }
 
     private void onTimer() {
-      if (!checks.contains(this) || machine.cluster.now() < due) {
+      if (!checks.contains(this)) {
         return;
       }
       CheckOutcome outcome = attempt;
-      attempt = null;
-      if (outcome == null) {
-        cycle.onDue();
-      } else {
+      long now = machine.cluster.now();
+      if (outcome != null && endsAt <= now) {
+        abort();
         cycle.onEnded(outcome);
+      } else if (dueAt <= now) {
+        dueAt = Scheduler.NEVER;
+        cycle.onDue();
+      } else if (alarmAt <= now) {
+        alarmAt = Scheduler.NEVER;
+        cycle.onAlarm();
       }
+      setTimer();
     }
   }
 }

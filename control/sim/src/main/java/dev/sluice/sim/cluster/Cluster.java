@@ -87,6 +87,10 @@ public final class Cluster {
     return from.linked() && reach.server(from, server) && reach.isHealthy(server);
   }
 
+  boolean refuses(Machine from, InetAddress server) {
+    return from.linked() && reach.refuses(from, server);
+  }
+
   long answerNanos(InetAddress server) {
     return physics.wireNanos() + reach.answerNanos(server);
   }

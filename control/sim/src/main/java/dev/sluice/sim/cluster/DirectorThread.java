@@ -6,6 +6,7 @@ import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.check.CheckCycle;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
@@ -237,6 +238,8 @@ final class DirectorThread {
       case Effect.FindUnusable _ -> answer(new Input.Unusable(Map.of()));
       case Effect.ReadAddresses _ -> answer(new Input.LocalAddresses(machine.kernel.addresses()));
       case Effect.RunChecks e -> daemon.checks.apply(e.targets());
+      case Effect.ProbeChecks e -> daemon.checks.each(e.checks(), CheckCycle::probe);
+      case Effect.ExpediteChecks e -> daemon.checks.each(e.checks(), CheckCycle::expedite);
       case Effect.RetryChecks _ -> daemon.checks.retry();
       case Effect.Recheck e -> daemon.checks.recheck(e.number(), e.resumed());
       case Effect.HoldVrrp e -> daemon.vrrp.hold(e.holds());

@@ -6,6 +6,7 @@ import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.ResetHold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
@@ -50,10 +51,19 @@ final class PlaneAdapter {
     plane = machine.kernel.openPlane();
     routes = machine.routes();
     plane.configure(spec);
+    plane.listen(this::onEvent);
     holdResets(hold);
     director.give(new Input.PlaneOpened(false));
     Objects.requireNonNull(machine.daemon()).sync.storeChanged();
     tickLater();
+  }
+
+  private void onEvent(PlaneEvent event) {
+    if (event instanceof PlaneEvent.HandshakesFailed e) {
+      director.send(new Input.HandshakesFailed(e.service(), e.server()));
+    } else if (event instanceof PlaneEvent.Redispatched e) {
+      director.send(new Input.Redispatched(e.service(), e.server(), e.connections()));
+    }
   }
 
   private void tickLater() {

@@ -25,4 +25,9 @@ public interface Reach {
   default long answerNanos(InetAddress server) {
     return 0;
   }
+
+  /** Whether a server that does not answer resets connections instead of being silent. */
+  default boolean refuses(Machine from, InetAddress server) {
+    return false;
+  }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.sim.plane;
 
 import dev.sluice.lvs.connection.ConnectionState;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A connection, or a persistence template. */
@@ -14,6 +15,9 @@ final class Entry {
 
   /** The time of its last packet. */
   long seen;
+
+  /** The server of each of its SYNs with {@code redispatch}; empty once one has answered. */
+  List<Server> tried = List.of();
 
   /** What the peers have been told of it; null: no look has found it yet. */
   MemoryConnections.@Nullable Mark mark;
@@ -37,6 +41,7 @@ final class Entry {
     }
     if (state.begins() && next == ConnectionState.ESTABLISHED_NEW) {
       server.established++;
+      server.unanswered = 0;
     }
     state = next;
     seen = now;

@@ -6,6 +6,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.LostServer;
 import dev.sluice.lvs.connection.ConnectionState;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ final class Forwarder {
 
   private final ConnectionTable table;
   private final Consumer<Entry> onPacket;
+  final Redispatcher redispatcher;
   private boolean sloppy;
   private boolean expireNodest = true;
   private boolean expireQuiescent;
@@ -33,6 +35,7 @@ final class Forwarder {
   Forwarder(ConnectionTable table, Consumer<Entry> onPacket) {
     this.table = table;
     this.onPacket = onPacket;
+    this.redispatcher = new Redispatcher(table, onPacket);
   }
 
   void configure(PlaneSpec spec) {
@@ -44,6 +47,24 @@ final class Forwarder {
   }
 
   Verdict packet(Service service, Flow flow, Segment segment, long now) {
+    if (segment != Segment.SYN || !service.applied.features().redispatch()) {
+      return dispatch(service, flow, segment, now);
+    }
+    Entry before = table.find(flow, now);
+    Verdict moved =
+        before != null && before.isHalfOpen() ? redispatcher.onRepeatedSyn(before, now) : null;
+    if (moved != null) {
+      return moved;
+    }
+    Verdict verdict = dispatch(service, flow, segment, now);
+    Entry entry = table.find(flow, now);
+    if (entry != null && verdict instanceof Verdict.Forwarded) {
+      redispatcher.onSyn(entry, before == null ? List.of() : before.tried);
+    }
+    return verdict;
+  }
+
+  private Verdict dispatch(Service service, Flow flow, Segment segment, long now) {
     boolean datagram = service.key.protocol() == Protocol.UDP;
     boolean opens = datagram || segment == Segment.SYN;
     boolean moved = false;

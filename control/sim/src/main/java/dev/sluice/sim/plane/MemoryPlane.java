@@ -107,7 +107,21 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
 
   /** Whether a server's reply with NAT or full NAT is translated for its client. */
   public boolean reply(VirtualServer.Key key, InetAddress client, int port, RealKey from) {
-    return !refusesHooks && from.equals(serverOf(key, client, port));
+    Entry entry = connections.find(Flow.of(key, client, port), clock.getAsLong());
+    if (refusesHooks || entry == null || !from.equals(entry.server.real.key())) {
+      return false;
+    }
+    entry.tried = List.of();
+    entry.server.unanswered = 0;
+    return true;
+  }
+
+  /** Takes a server's reset of a SYN; {@link Verdict.Forwarded}: the SYN goes to another one. */
+  public Verdict refusal(VirtualServer.Key key, InetAddress client, int port) {
+    Entry entry = connections.find(Flow.of(key, client, port), clock.getAsLong());
+    return entry == null || entry.tried.isEmpty()
+        ? new Verdict.Reset()
+        : forwarder.redispatcher.onRefusal(entry, clock.getAsLong());
   }
 
   /** Whether the connection has an entry. */
@@ -199,7 +213,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
 
   @Override
   public void listen(Consumer<PlaneEvent> listener) {
-    // It has no network to watch, and knows no floods.
+    forwarder.redispatcher.listener = listener;
   }
 
   @Override

@@ -18,6 +18,10 @@ final class Server {
   long opened;
   long established;
   long packets;
+
+  /** SYNs since a handshake last succeeded. */
+  int unanswered;
+
   private boolean overloaded;
 
   Server(Service service, Real real) {

@@ -76,16 +76,22 @@ final class ServerPicker {
 
   /** The server of a new connection; null: none takes it. */
   @Nullable Server pick(Flow flow, ConnectionTable table) {
+    return pick(flow, table, List.of());
+  }
+
+  /** The same, but none of these. */
+  @Nullable Server pick(Flow flow, ConnectionTable table, List<Server> except) {
     Predicate<Server> usable =
         server ->
-            server.takesClients(
-                server.real.upperThreshold() == 0 ? 0 : table.count(server, _ -> true));
+            !except.contains(server)
+                && server.takesClients(
+                    server.real.upperThreshold() == 0 ? 0 : table.count(server, _ -> true));
     if (order.servers().stream().map(this::server).noneMatch(usable)) {
       return null;
     }
     return switch (kind.family()) {
       case TURN -> inTurn(usable);
-      case HASH -> byHash(flow, usable);
+      case HASH -> byHash(flow, usable, !except.isEmpty());
       case LEAST, DRAW ->
           order.servers().stream()
               .map(this::server)
@@ -109,14 +115,15 @@ final class ServerPicker {
     return null;
   }
 
-  private @Nullable Server byHash(Flow flow, Predicate<Server> usable) {
+  private @Nullable Server byHash(Flow flow, Predicate<Server> usable, boolean moves) {
     int[] table = slots();
     int first = slot(flow, 0);
     Server server = server(hashed.get(table[first]));
     if (usable.test(server)) {
       return server;
     }
-    if (!scheduling.fallback()
+    if (!moves
+        && !scheduling.fallback()
         && kind != SchedulerKind.MAGLEV
         && server.real.lost() == ServiceTable.Lost.NO) {
       return null;

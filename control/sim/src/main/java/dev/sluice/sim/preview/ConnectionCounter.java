@@ -69,7 +69,13 @@ final class ConnectionCounter implements Watcher {
       case NOT_FORWARDED, NO_SERVER, RESET, OTHER_SERVER ->
           count.broke(world.now(), Fate.RESET, why);
       case SERVER_STOPPED -> count.broke(world.now(), Fate.LOST, why);
-      case NO_DIRECTOR, DIRECTOR_UNREACHABLE, DROPPED, NOT_ROUTED, SERVER_UNREACHABLE, REPLY_LOST ->
+      case NO_DIRECTOR,
+          DIRECTOR_UNREACHABLE,
+          DROPPED,
+          NOT_ROUTED,
+          SERVER_UNREACHABLE,
+          SERVER_REFUSES,
+          REPLY_LOST ->
           count.broke(
               world.now(),
               Fate.LOST,
@@ -91,7 +97,7 @@ final class ConnectionCounter implements Watcher {
       case NO_SERVER, RESET, DROPPED ->
           withoutServer(Objects.requireNonNull(to), before, loss.connection().entry());
       case OTHER_SERVER -> to + " sends them to another server";
-      case SERVER_UNREACHABLE -> to + " does not reach " + server;
+      case SERVER_UNREACHABLE, SERVER_REFUSES -> to + " does not reach " + server;
       case SERVER_STOPPED -> "their server " + server + " lost power";
       case NOT_ROUTED, REPLY_LOST -> loss.cause().text();
     };

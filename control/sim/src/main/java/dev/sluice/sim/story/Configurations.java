@@ -261,6 +261,7 @@ public final class Configurations {
         "lb_kind " + method(layout),
         "protocol " + layout.protocol().name(),
         "delay_loop 2",
+        layout.has(Option.REDISPATCH) ? "redispatch" : "",
         layout.has(Option.HA_SUSPEND) ? "ha_suspend" : "",
         layout.has(Option.HA_SUSPEND) || layout.has(Option.ALPHA) ? "alpha" : "",
         layout.has(Option.PERSISTENCE) ? "persistence_timeout 10" : "",

@@ -29,6 +29,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
   /** The name of the script behind a {@link Kind#TRACKER}. */
   public static final String SCRIPT = "simulated";
 
+  /** The subject of a {@link Kind#SERVER_DIES} whose machine goes on, and refuses connections. */
+  private static final String PROGRAM = "program";
+
   /** What happens. In the words, D is the director and X the detail. */
   public enum Kind {
     POWER_CUT("D loses powerX", "D has power again"),
@@ -182,6 +185,17 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     return kind == Kind.SERVER_REMOVED && layout.has(Layout.Option.DISCOVERY);
   }
 
+  /** The same, but if a server dies, only its program ends. */
+  public Fault refusing() {
+    return kind == Kind.SERVER_DIES
+        ? new Fault(kind, director, detail, from, until, PROGRAM)
+        : this;
+  }
+
+  public boolean refuses() {
+    return kind == Kind.SERVER_DIES && subject.equals(PROGRAM);
+  }
+
   public boolean isUpgrade() {
     return kind == Kind.KILL && detail == UPGRADE;
   }
@@ -252,7 +266,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
         };
     return (begins ? kind.begins : kind.ends)
         .replaceAll("\\bD\\b", Layout.name(director))
-        .replace("X", x)
+        .replace("X", refuses() ? "the program on " + x : x)
         .replace("a reload", isDiscovered(layout) ? "discovery" : "a reload");
   }
 }

@@ -92,7 +92,8 @@ public record Layout(Kind kind, int directors, Set<Option> options, @Nullable In
     SHORT_DRAIN_IDLE,
     /** Servers come and go without a reload. */
     DISCOVERY,
-    QUORUM_OF_TWO
+    QUORUM_OF_TWO,
+    REDISPATCH
   }
 
   public Layout {

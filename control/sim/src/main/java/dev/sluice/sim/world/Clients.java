@@ -34,6 +34,9 @@ public abstract sealed class Clients implements Watcher permits RandomClients, S
   /** A packet was not answered; returns whether the client will send it again. */
   abstract boolean retries(Connection connection);
 
+  /** A server has not answered a SYN; returns whether the client repeats it from the same port. */
+  abstract boolean repeatsSyn(Connection connection);
+
   /** Its packets go to another director from now on. */
   void onMove(Connection connection) {}
 
@@ -134,10 +137,14 @@ public abstract sealed class Clients implements Watcher permits RandomClients, S
             ? Segment.SYN
             : world.now() >= connection.closesAt ? Segment.FIN : Segment.DATA;
     connection.closing = segment == Segment.FIN;
+    deliver(connection, via, segment, connection.send(via, segment));
+  }
+
+  private void deliver(Connection connection, Machine via, Segment segment, Verdict verdict) {
     InetAddress address = connection.address();
     boolean opens = connection.isNew() || connection.isUdp();
 
-    switch (connection.send(via, segment)) {
+    switch (verdict) {
       case Verdict.Forwarded(var server)
           when !via.routes() && method(connection, via, server).translates() -> {
         if (opens) {
@@ -162,6 +169,12 @@ public abstract sealed class Clients implements Watcher permits RandomClients, S
           unanswered(connection, Cause.REPLY_LOST, server);
         }
       }
+      case Verdict.Forwarded(var server)
+          when opens && world.network().refuses(via, server.address()) ->
+          refused(connection, via, server);
+      case Verdict.Forwarded(var server)
+          when opens && redispatches(connection, via) && repeatsSyn(connection) ->
+          world.watchers.lost(new Loss(connection, Cause.SERVER_UNREACHABLE, via, server, false));
       // The client tries again from another port, so no plane has two servers for one flow.
       case Verdict.Forwarded(var server) when opens ->
           fail(connection, Cause.SERVER_UNREACHABLE, server);
@@ -173,6 +186,25 @@ public abstract sealed class Clients implements Watcher permits RandomClients, S
           fail(connection, Cause.NOT_FORWARDED, connection.server);
       case Verdict.Passed _ -> unanswered(connection, Cause.NO_DIRECTOR, connection.server);
       case Verdict.Dropped _ -> unanswered(connection, Cause.DROPPED, connection.server);
+    }
+  }
+
+  private static boolean redispatches(Connection connection, Machine via) {
+    ServiceTable.Service service =
+        Objects.requireNonNull(via.plane()).service(connection.service());
+    return service != null && service.features().redispatch();
+  }
+
+  private void refused(Connection connection, Machine via, ServiceTable.RealKey server) {
+    boolean passes =
+        method(connection, via, server).translates() && world.paths().back(connection) == via;
+    Verdict verdict = passes ? connection.refusal(via) : new Verdict.Reset();
+    if (verdict instanceof Verdict.Forwarded) {
+      deliver(connection, via, Segment.SYN, verdict);
+    } else if (verdict instanceof Verdict.Dropped && repeatsSyn(connection)) {
+      world.watchers.lost(new Loss(connection, Cause.SERVER_REFUSES, via, server, false));
+    } else {
+      fail(connection, Cause.SERVER_REFUSES, server);
     }
   }
 

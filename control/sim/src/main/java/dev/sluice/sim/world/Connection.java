@@ -11,6 +11,7 @@ import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
+import java.util.Objects;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +41,7 @@ public final class Connection {
   long closesAt;
   long sendsAt;
   boolean closing;
+  int repeatedSyns;
 
   /** The pause before the next retransmission; 0: the last packet was answered. */
   long backoffNanos;
@@ -145,6 +147,11 @@ public final class Connection {
     MemoryPlane plane = to.plane();
     entry = plane == null ? null : plane.serverOf(service, client, port);
     return plane == null ? new Verdict.Passed() : plane.packet(service, client, port, segment);
+  }
+
+  /** What a machine does with a server's reset of its SYN. */
+  Verdict refusal(Machine to) {
+    return Objects.requireNonNull(to.plane()).refusal(service, client, port);
   }
 
   /** Whether a machine passes a server's reply on to the client. */

@@ -29,6 +29,7 @@ public record Loss(
     OTHER_SERVER("the director chooses another server"),
     NOT_ROUTED("the director's machine does not route it"),
     SERVER_UNREACHABLE("the server does not answer"),
+    SERVER_REFUSES("the server refuses it"),
     SERVER_STOPPED("the server has stopped"),
     REPLY_LOST("the server's reply is lost");
 

@@ -79,6 +79,15 @@ public final class Network implements Reach {
             new Way(from, server), _ -> reaches(from, story.layout().servers().indexOf(server)));
   }
 
+  @Override
+  public boolean refuses(Machine from, InetAddress address) {
+    int server = story.layout().servers().indexOf(address);
+    return !server(from, address)
+        && active.stream()
+            .filter(fault -> cutsOff(fault, from) || fault.hides(server, from.index()))
+            .allMatch(Fault::refuses);
+  }
+
   private boolean reaches(Machine from, int server) {
     for (Fault fault : active) {
       if (cutsOff(fault, from) || fault.hides(server, from.index())) {

@@ -4,6 +4,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.Segment;
 import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
 import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
@@ -21,6 +22,11 @@ final class RandomClients extends Clients {
 
   /** A client gives up instead of waiting for longer than this once more. */
   private static final long LAST_RETRANSMISSION = 13 * Time.SECOND;
+
+  /** After 1, 3 and 7 seconds. */
+  private static final int MOST_REPEATED_SYNS = 3;
+
+  private static final int RUSH = 12;
 
   private final SplittableRandom random;
   private final List<VirtualServer.Key> services;
@@ -61,6 +67,11 @@ final class RandomClients extends Clients {
   public void fault(Fault fault, boolean begins) {
     crowd();
     super.fault(fault, begins);
+    if (begins
+        && fault.kind() == Fault.Kind.SERVER_DIES
+        && world.layout().has(Layout.Option.REDISPATCH)) {
+      random.longs(RUSH, 0, 2 * Time.SECOND).forEach(nanos -> world.after(nanos, this::connect));
+    }
     if (begins && fault.kind().drainsServer() && random.nextInt(3) > 0) {
       download(world.layout().servers().get(fault.detail()));
     }
@@ -130,6 +141,15 @@ final class RandomClients extends Clients {
           sendIn(connection, random.nextLong(connection.pauseNanos / 4, connection.pauseNanos));
       case FIN, RST -> {}
     }
+  }
+
+  @Override
+  boolean repeatsSyn(Connection connection) {
+    if (connection.repeatedSyns == MOST_REPEATED_SYNS) {
+      return false;
+    }
+    sendIn(connection, Time.SECOND << connection.repeatedSyns++);
+    return true;
   }
 
   @Override

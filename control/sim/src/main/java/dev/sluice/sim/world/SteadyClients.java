@@ -20,6 +20,7 @@ public final class SteadyClients extends Clients {
   public static final long PATIENCE = 30 * Time.SECOND;
 
   private static final long LIFE = 20 * Time.SECOND;
+  private static final int MOST_REPEATED_SYNS = 4;
   private static final int FIRST_PORT = 32768;
 
   private final List<Client> clients = new ArrayList<>();
@@ -52,6 +53,11 @@ public final class SteadyClients extends Clients {
   }
 
   @Override
+  boolean repeatsSyn(Connection connection) {
+    return connection.repeatedSyns++ < MOST_REPEATED_SYNS;
+  }
+
+  @Override
   boolean retries(Connection connection) {
     return !connection.isNew() && world.now() - connection.answeredAt < PATIENCE;
   }
@@ -61,7 +67,7 @@ public final class SteadyClients extends Clients {
     private final int number;
     private int port = FIRST_PORT;
 
-    /** The last one that a server answered. */
+    /** The last one that a server answered, or whose SYN is being repeated. */
     private @Nullable Connection last;
 
     Client(Installation.Target target, int number) {
@@ -86,7 +92,7 @@ public final class SteadyClients extends Clients {
       next.closesAt = world.now() + (last == null ? LIFE * (number + 1) / EACH : LIFE);
       begin(next);
       port = next.via == null ? port : nextPort;
-      last = next.isNew() ? last : next;
+      last = next.isNew() && !open().contains(next) ? last : next;
     }
   }
 }

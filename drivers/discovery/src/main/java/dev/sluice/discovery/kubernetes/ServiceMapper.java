@@ -139,7 +139,8 @@ final class ServiceMapper {
         deny,
         0,
         ConnectionLimits.SynProxy.OFF,
-        ConnectionLimits.none().drain());
+        ConnectionLimits.none().drain(),
+        false);
   }
 
   /** The nodes or pods that a Service is forwarded to, with those that are left out. */

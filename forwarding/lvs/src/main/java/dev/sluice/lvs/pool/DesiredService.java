@@ -184,7 +184,8 @@ final class DesiredService {
             new ServiceTable.Access(prefixes(own.allow()), prefixes(own.deny())),
             own.newConnections(),
             own.synProxy(),
-            ServiceTable.Force.ALWAYS);
+            ServiceTable.Force.ALWAYS,
+            own.redispatch());
     return features.equals(ServiceTable.Features.NONE) ? ServiceTable.Features.NONE : features;
   }
 

@@ -128,6 +128,12 @@ public final class EventRecord {
       case JournalEvent.Pool(PoolEvent e, var _) -> about(e);
       case JournalEvent.CheckFailed e ->
           new About(e.real().toString(), e.service(), null, null, e.evidence());
+      case JournalEvent.RealPaused e ->
+          new About(e.real().toString(), e.service(), "up", "paused", e.cause());
+      case JournalEvent.RealResumed e ->
+          new About(e.real().toString(), e.service(), "paused", "up", e.cause());
+      case JournalEvent.Redispatched e ->
+          new About(e.real().toString(), e.service(), null, null, null);
       case JournalEvent.Passive(var service, PassiveCheck.Finding finding, var _) ->
           new About(
               switch (finding) {

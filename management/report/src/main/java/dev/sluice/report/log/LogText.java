@@ -147,6 +147,20 @@ public final class LogText {
                   + e.evidence());
       case JournalEvent.Pool(PoolEvent pool, var names) -> pool(pool, names);
       case JournalEvent.Passive e -> passive(e);
+      case JournalEvent.RealPaused e ->
+          say(Level.WARNING, server(e.service(), e.real(), e.names()) + " is paused: " + e.cause());
+      case JournalEvent.RealResumed e ->
+          say(
+              Level.INFO,
+              server(e.service(), e.real(), e.names()) + " is no longer paused: " + e.cause());
+      case JournalEvent.Redispatched e ->
+          say(
+              Level.INFO,
+              "%s: %d new connection%s redispatched to other servers"
+                  .formatted(
+                      server(e.service(), e.real(), e.names()),
+                      e.connections(),
+                      e.connections() == 1 ? "" : "s"));
       case JournalEvent.ProblemBegan(Problem p) -> problem(p, " began (");
       case JournalEvent.ProblemChanged(var _, Problem p) -> problem(p, " changed (now ");
       case JournalEvent.ProblemEnded(Problem p) ->
@@ -172,6 +186,10 @@ public final class LogText {
           case NOTICE -> Level.INFO;
         };
     return say(level, "problem " + p.code() + verb + p.severity().word() + "): " + p.summary());
+  }
+
+  private static String server(VirtualServer.Key service, RealKey real, ServerNames names) {
+    return service(service, names) + ": real server " + real(real, names);
   }
 
   private static List<Sentence> passive(JournalEvent.Passive event) {

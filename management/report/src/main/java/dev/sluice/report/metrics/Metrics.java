@@ -285,6 +285,7 @@ public final class Metrics {
       var ofDrops = new SampleTable(arena, 1);
       var ofReals = new SampleTable(arena, 6);
       var ofChecks = new SampleTable(arena, 5);
+      var ofPauses = new SampleTable(arena, 2);
       var names = new NameMetrics(arena);
       var forwarding = new ForwardingMetrics(arena);
       var labels = new Labels();
@@ -308,7 +309,7 @@ public final class Metrics {
         }
         for (ServiceSnapshot.Real r : s.reals()) {
           labels.back(service);
-          real(labels, r, ofReals, ofChecks);
+          real(labels, r, ofReals, ofPauses, ofChecks);
           drains.add(s, r);
         }
       }
@@ -316,6 +317,10 @@ public final class Metrics {
       counter("service_dropped_packets", "Dropped packets to the service, by verdict.")
           .add(ofDrops, 0);
       reals(ofReals);
+      gauge("real_paused", "1 if redispatch or passive_check keeps new clients from the server.")
+          .add(ofPauses, 0);
+      counter("real_redispatched", "New connections that were moved from this server to another.")
+          .add(ofPauses, 1);
       drains.write(out);
       checks(ofChecks);
       names.write(out);
@@ -324,7 +329,11 @@ public final class Metrics {
   }
 
   private static void real(
-      Labels labels, ServiceSnapshot.Real r, SampleTable ofReals, SampleTable ofChecks) {
+      Labels labels,
+      ServiceSnapshot.Real r,
+      SampleTable ofReals,
+      SampleTable ofPauses,
+      SampleTable ofChecks) {
     labels.add("real", Addresses.endpoint(Addresses.text(r.place().address()), r.place().port()));
     ofReals.add(
         labels,
@@ -334,6 +343,10 @@ public final class Metrics {
         r.counted().inactive(),
         r.counted().counters().connections(),
         r.counted().counters().inBytes());
+    if (r.redispatched() != null || r.paused() != null) {
+      ofPauses.add(
+          labels, r.paused() == null ? 0 : 1, r.redispatched() == null ? 0 : r.redispatched());
+    }
     int real = labels.length();
     for (int i = 0; i < r.checks().size(); i++) {
       CheckSnapshot c = r.checks().get(i);

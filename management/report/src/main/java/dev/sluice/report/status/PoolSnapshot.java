@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.override.ServerDrain;
+import dev.sluice.api.status.StatusReport;
 import dev.sluice.check.CheckId;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
@@ -48,7 +49,9 @@ record PoolSnapshot(
       boolean silent,
       boolean returning,
       @Nullable ServerDrain drain,
-      @Nullable Diagnosis bfdDown) {}
+      @Nullable Diagnosis bfdDown,
+      @Nullable String paused,
+      long redispatched) {}
 
   /** With the pool's checks, as they were written. */
   ServiceSnapshot of(List<CheckSnapshot> checks) {
@@ -65,7 +68,7 @@ record PoolSnapshot(
           new ServiceSnapshot.Real(
               place.key,
               real.state().word(),
-              place.silent || place.returning ? 0 : real.weight(),
+              place.silent || place.paused != null || place.returning ? 0 : real.weight(),
               real.configuredWeight(),
               own.of(place.key),
               real.sinceNanos(),
@@ -77,7 +80,9 @@ record PoolSnapshot(
               place.silent,
               real.reserve(),
               config.realServers().get(i).name(),
-              place.drain));
+              place.drain,
+              place.silent ? StatusReport.Real.SILENT : place.paused,
+              config.limits().redispatch() ? place.redispatched : null));
     }
     return new ServiceSnapshot(
         service,

@@ -72,7 +72,9 @@ final class ServiceReports {
         r.silent(),
         r.reserve(),
         r.name(),
-        r.drain());
+        r.drain(),
+        r.paused(),
+        r.redispatched());
   }
 
   private StatusReport.@Nullable Check decisive(ServiceSnapshot.Real r) {

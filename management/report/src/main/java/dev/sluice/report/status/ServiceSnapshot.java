@@ -62,6 +62,8 @@ public record ServiceSnapshot(
    * @param session what its {@code BFD_CHECK} says as long as it passes; null: it has none, or the
    *     plane cannot use the server
    * @param name null: it has none
+   * @param paused why; null: it is not
+   * @param redispatched null: the service has no redispatch
    */
   public record Real(
       RealKey place,
@@ -76,7 +78,9 @@ public record ServiceSnapshot(
       boolean silent,
       boolean reserve,
       @Nullable String name,
-      @Nullable ServerDrain drain) {}
+      @Nullable ServerDrain drain,
+      @Nullable String paused,
+      @Nullable Long redispatched) {}
 
   /** The virtual address, or {@code fwmark 7}. */
   public String vip() {

@@ -154,7 +154,9 @@ public final class ServiceSnapshots {
                 },
                 services.view().serving(key),
                 services.reached(key),
-                services.view().keepsClients(key)));
+                services.view().keepsClients(key)
+                    || (subject instanceof Configured of
+                        && !services.view().paused(of.pool()).isEmpty())));
       }
     }
     return bases;
@@ -343,6 +345,7 @@ public final class ServiceSnapshots {
     List<RealKey> servers = pool.servers();
     var places = new ArrayList<PoolSnapshot.Place>(servers.size());
     Map<RealKey, Diagnosis> bfdDown = services.view().lostToBfd(pool.config());
+    Map<RealKey, String> paused = services.view().paused(pool.key());
     boolean keepsClients = services.view().keepsClients(service);
     for (RealKey server : servers) {
       RealKey place = services.view().place(pool.key(), service, server);
@@ -352,7 +355,9 @@ public final class ServiceSnapshots {
               keepsClients && services.view().silent(service, place),
               keepsClients && services.view().returning(service, place),
               services.view().drain(pool.key(), server),
-              bfdDown.get(server)));
+              bfdDown.get(server),
+              paused.get(server),
+              services.view().redispatched(service, place)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;
     Plane plane = services.plane();
@@ -391,6 +396,8 @@ public final class ServiceSnapshots {
               List.of(),
               false,
               false,
+              null,
+              null,
               null,
               null));
     }

@@ -76,7 +76,7 @@ class PoolSnapshotTest {
       List<CheckSnapshot> checks, List<Plane.RealCounters> counted) {
     var places = new ArrayList<PoolSnapshot.Place>();
     for (RealKey server : POOL.servers()) {
-      places.add(new PoolSnapshot.Place(server, false, false, null, null));
+      places.add(new PoolSnapshot.Place(server, false, false, null, null, null, 0));
     }
     var counters = new Plane.ServiceCounters(SERVICE.key(), Plane.Counters.NONE, counted);
     return new PoolSnapshot(

@@ -116,7 +116,7 @@ final class ClientInvariant implements Watcher {
       case RESET -> ofBroken(client, at);
       case DROPPED -> either(ofBroken(client, at), () -> servers.ofStalledHandshake(client, at));
       case OTHER_SERVER -> either(rescheduled.get(client), () -> ofBroken(client, at));
-      case SERVER_UNREACHABLE, SERVER_STOPPED ->
+      case SERVER_UNREACHABLE, SERVER_REFUSES, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
       case REPLY_LOST -> placement.ofReply(client, at);
     };

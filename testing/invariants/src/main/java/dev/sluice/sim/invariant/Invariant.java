@@ -5,6 +5,8 @@ public enum Invariant {
   CLIENTS("no client fails, except in the window of a fault that makes it unavoidable"),
   SERVERS(
       "a server gets new clients if it is healthy and no order takes it out, and none otherwise"),
+  REDISPATCH(
+      "only failing servers are paused, at most half, and one that dies alone costs no new connection"),
   HANDOVER("a planned handover goes only to a director that can serve the connections"),
   READINESS("no director preempts a living master, or begins to announce, before it is ready"),
   RECOVERY("once the faults have stopped, each address is served and the cluster comes to rest"),

@@ -3,6 +3,7 @@ package dev.sluice.sim.invariant;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.World;
@@ -62,6 +63,9 @@ public final class Judge {
     world.watch(drift);
     world.watch(new SenderInvariant(world, findings));
     world.watch(drains);
+    if (world.layout().has(Layout.Option.REDISPATCH)) {
+      world.watch(new RedispatchInvariant(world, windows, findings));
+    }
     if (SiteInvariant.judges(world.layout())) {
       world.watch(new SiteInvariant(world, findings));
     }

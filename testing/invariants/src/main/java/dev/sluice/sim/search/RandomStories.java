@@ -66,7 +66,25 @@ public final class RandomStories {
 
   /** Always the same story for a seed. */
   public static Story of(long seed) {
-    return new RandomStories(seed).story(seed);
+    return withRedispatch(new RandomStories(seed).story(seed));
+  }
+
+  /** Draws from a stream of its own, so the other stories do not depend on it. */
+  private static Story withRedispatch(Story story) {
+    var random = new SplittableRandom(story.seed()).split();
+    Layout plain = story.layout();
+    boolean deaths = story.faults().stream().anyMatch(f -> f.kind() == Fault.Kind.SERVER_DIES);
+    if (plain.has(Option.UDP) || random.nextInt(100) >= (deaths ? 50 : 15)) {
+      return story;
+    }
+    Set<Option> options = EnumSet.of(Option.REDISPATCH);
+    options.addAll(plain.options());
+    return new Story(
+        story.seed(),
+        new Layout(plain.kind(), plain.directors(), options),
+        story.physics(),
+        story.answerNanos(),
+        story.faults().stream().map(f -> random.nextBoolean() ? f.refusing() : f).toList());
   }
 
   private Story story(long seed) {

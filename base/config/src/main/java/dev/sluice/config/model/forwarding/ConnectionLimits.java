@@ -16,6 +16,7 @@ import java.util.List;
  * @param newConnections the most in a second, further ones are dropped; 0: no limit
  * @param synProxy whether clients answer the director before their server hears of them
  * @param drain which connections a drain waits for
+ * @param redispatch whether failed handshakes go to another server, and trigger checks
  */
 public record ConnectionLimits(
     int tcpSeconds,
@@ -26,10 +27,20 @@ public record ConnectionLimits(
     List<Net> deny,
     int newConnections,
     SynProxy synProxy,
-    Drain drain) {
+    Drain drain,
+    boolean redispatch) {
   private static final ConnectionLimits NONE =
       new ConnectionLimits(
-          0, 0, 0, LostServer.STANDARD, List.of(), List.of(), 0, SynProxy.OFF, Drain.STANDARD);
+          0,
+          0,
+          0,
+          LostServer.STANDARD,
+          List.of(),
+          List.of(),
+          0,
+          SynProxy.OFF,
+          Drain.STANDARD,
+          false);
 
   public ConnectionLimits {
     allow = List.copyOf(allow);

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class IpvsLint {
   private static final String OR_XDP = "; or 'lvs_plane xdp'";
 
+  private static final String NO_REDISPATCH =
+      "no connection moves and no server is paused: clients fail until a regular check notices";
+
   private final Diagnostics found = new Diagnostics();
 
   private IpvsLint() {}
@@ -47,6 +50,7 @@ public final class IpvsLint {
       lint.cluster(config.kubernetes.at, built.kubernetes());
     }
     lint.settings(config, built);
+    lint.defaultRedispatch(config);
     return lint.found.list();
   }
 
@@ -129,6 +133,15 @@ public final class IpvsLint {
     if (limits.synProxy().wanted()) {
       ignored(b, "syn_proxy", "SYN cookies on the servers");
     }
+    if (limits.redispatch() && b.isRedispatchWritten()) {
+      ignored(
+          b.at,
+          "virtual_server "
+              + b.label()
+              + " has redispatch, which the kernel's IPVS does not support",
+          NO_REDISPATCH,
+          "'redispatch off' and a short delay_loop" + OR_XDP);
+    }
     PoolPolicy policy = server.pool().policy();
     if (policy != null && policy.passive() > 0) {
       ignored(b, "passive_check", "a check in each real_server");
@@ -148,6 +161,22 @@ public final class IpvsLint {
             + ", which the kernel's IPVS does not support",
         "the service runs without it",
         remedy + OR_XDP);
+  }
+
+  /** Nobody has asked for it, so it is said once, and is no problem of the daemon. */
+  private void defaultRedispatch(ConfigurationBuilder config) {
+    config.virtualServers.stream()
+        .filter(b -> b.server != null && b.server.limits().redispatch() && !b.isRedispatchWritten())
+        .findFirst()
+        .ifPresent(b ->
+            found.add(
+                Diagnostic.Severity.INFO,
+                Diagnostics.Effect.NONE,
+                "ipvs-redispatch",
+                b.at,
+                "the kernel's IPVS does not support redispatch, which is the default in a cluster",
+                NO_REDISPATCH,
+                "'redispatch off' in each virtual_server" + OR_XDP));
   }
 
   private void settings(ConfigurationBuilder config, Configuration built) {

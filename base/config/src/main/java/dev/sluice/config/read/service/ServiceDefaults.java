@@ -23,6 +23,9 @@ final class ServiceDefaults {
       if (b.scheduler == null && context.useDefault(b, "lb_algo", SCHEDULER)) {
         b.scheduler = SCHEDULER;
       }
+      if (b.redispatchAt == null && (b.protocol != null || !front.addresses()) && b.carriesTcp()) {
+        b.redispatch = context.useDefault(b, "redispatch", "on");
+      }
       b.checkSettings().applyClusterDefaults(b, context);
     }
     boolean wanted = b.autoCheck != null ? b.autoCheck : inCluster;

@@ -50,7 +50,12 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
    * @param unchecked it has no health check
    * @param other one with the same address and port, of another protocol
    */
-  record Known(VirtualServer server, boolean unchecked, BlockLines lines, @Nullable Known other) {}
+  record Known(
+      VirtualServer server,
+      boolean unchecked,
+      boolean redispatchWritten,
+      BlockLines lines,
+      @Nullable Known other) {}
 
   private UnchangedServices(
       Map<VirtualServerBuilder.Head, Known> services, @Nullable Defaults defaults) {
@@ -69,7 +74,10 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
         HashMap.newHashMap(config.virtualServers.size());
     for (VirtualServerBuilder b : config.virtualServers) {
       if (b.lines != null && b.completed != null && b.unremarkable) {
-        services.put(b.head, new Known(b.completed, b.unchecked, b.lines, services.get(b.head)));
+        services.put(
+            b.head,
+            new Known(
+                b.completed, b.unchecked, b.isRedispatchWritten(), b.lines, services.get(b.head)));
       }
     }
     return new UnchangedServices(services, Defaults.of(config));

@@ -89,6 +89,8 @@ public final class VirtualServerBuilder {
   Duration slowStart = Duration.ZERO;
   PoolPolicy.@Nullable FailOpen failOpen;
   int passive;
+  boolean redispatch;
+  @Nullable TextSpan redispatchAt;
   int timeoutTcp;
   int timeoutTcpFin;
   int timeoutUdp;
@@ -147,6 +149,15 @@ public final class VirtualServerBuilder {
       }
     }
     return true;
+  }
+
+  boolean isRedispatchWritten() {
+    return known != null ? known.redispatchWritten() : redispatchAt != null;
+  }
+
+  /** A service by firewall mark needs no protocol. */
+  boolean carriesTcp() {
+    return protocol == null || protocol == Protocol.TCP;
   }
 
   /** keepalived's way to name it in messages. */

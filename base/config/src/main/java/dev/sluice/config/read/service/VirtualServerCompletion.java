@@ -408,8 +408,22 @@ public final class VirtualServerCompletion {
             lists.deny(),
             b.newConnections,
             synProxy,
-            new ConnectionLimits.Drain(b.drainIdle, b.drainUdp));
+            new ConnectionLimits.Drain(b.drainIdle, b.drainUdp),
+            redispatches(b));
     return limits.equals(ConnectionLimits.none()) ? ConnectionLimits.none() : limits;
+  }
+
+  private boolean redispatches(VirtualServerBuilder b) {
+    if (b.redispatch && !b.carriesTcp()) {
+      diagnostics.lint(
+          b.redispatchAt,
+          "redispatch",
+          "redispatch is for TCP, and virtual_server " + b.label() + " is not",
+          "it stays off",
+          "remove the line, or add 'protocol TCP'");
+      return false;
+    }
+    return b.redispatch;
   }
 
   /** Clients have the family of the service's address. */

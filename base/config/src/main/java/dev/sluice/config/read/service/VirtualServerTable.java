@@ -435,12 +435,26 @@ public final class VirtualServerTable {
             "If fewer servers than this are up, all servers get traffic until the second"
                 + " number is reached.");
     TABLE
+        .rowAt(
+            "redispatch",
+            Types.optionalBool(),
+            (b, v, a) -> {
+              b.redispatch = v;
+              b.redispatchAt = a.at();
+            })
+        .since("sluice")
+        .standard("on in a cluster")
+        .fromOutside()
+        .meaning(
+            "TCP: a failed handshake goes to another server and triggers the checks. A server"
+                + " that fails them is paused until their verdict.");
+    TABLE
         .row("passive_check", Types.integer(0, 1_000_000), (b, v) -> b.passive = v.intValue())
         .since("sluice")
         .standard("0")
         .fromOutside()
         .meaning(
-            "Temporarily stop new connections to a server that establishes none while the"
+            "Pause a server, whatever its checks say, if it establishes no connection while the"
                 + " others would have established this many; 0: never.");
   }
 

@@ -1,0 +1,255 @@
+package dev.sluice.director.catalog;
+
+import dev.sluice.check.CheckId;
+import dev.sluice.check.ProbeReport;
+import dev.sluice.check.ProbeReport.Kind;
+import dev.sluice.config.model.check.Checker;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.event.ServerNames;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Outbox;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.PoolStatus;
+import dev.sluice.lvs.pool.ServicePool;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The probed and paused servers of one pool. A suspected server is paused if its probe fails
+ * promptly. If it is only slow, another server has to pass a later probe first. That is also what
+ * it takes to bring the verdict forward, so a fault that all servers share removes none early.
+ */
+final class PoolPauses {
+  private static final int MOST_COMPARED = 3;
+
+  private final Outbox out;
+  private final Map<RealKey, ProbedServer> probed = new LinkedHashMap<>();
+  private final Set<CheckId> toProbe = new LinkedHashSet<>();
+  private ServicePool pool;
+
+  /** The servers that would get new clients without a pause, with their checkers. */
+  private final Map<RealKey, List<Checker>> serving = new LinkedHashMap<>();
+
+  private int mostPaused;
+
+  /** A server has passed all its checks in time, by tries that began then or later. */
+  private long answeredNanos = Long.MIN_VALUE;
+
+  private boolean comparisonDue;
+  private boolean due;
+
+  PoolPauses(ServicePool pool, Predicate<RealKey> withheld, Outbox out) {
+    this.out = out;
+    this.pool = pool;
+    follow(pool, withheld);
+  }
+
+  ServicePool pool() {
+    return pool;
+  }
+
+  /**
+   * Takes the pool's present state.
+   *
+   * @param withheld servers that get no clients although the pool has them; they count as paused
+   */
+  void follow(ServicePool next, Predicate<RealKey> withheld) {
+    pool = next;
+    serving.clear();
+    int others = 0;
+    List<PoolStatus.Real> reals = next.status().reals();
+    for (int i = 0; i < reals.size(); i++) {
+      PoolStatus.Real real = reals.get(i);
+      if (real.alive() && real.weight() > 0) {
+        if (withheld.test(real.key())) {
+          others++;
+        } else {
+          serving.put(real.key(), next.config().realServers().get(i).checkers());
+        }
+      }
+    }
+    mostPaused = next.failsOpen() ? 0 : (serving.size() + others) / 2 - others;
+    probed.keySet().retainAll(serving.keySet());
+    forget(server -> !server.checkers.equals(serving.get(server.key)), "its checks were changed");
+    due = true;
+  }
+
+  /** Returns whether that starts a probe. */
+  boolean suspect(RealKey key) {
+    boolean fresh = !probed.containsKey(key);
+    if (!isChecked(key) || mostPaused <= 0) {
+      return false;
+    }
+    ProbedServer server = probe(key);
+    due |= !server.suspected;
+    comparisonDue |= !server.suspected && server.isFailing();
+    server.suspected = true;
+    return fresh;
+  }
+
+  private boolean isChecked(RealKey key) {
+    return serving.getOrDefault(key, List.of()).stream().anyMatch(ProbedServer::asksServer);
+  }
+
+  private ProbedServer probe(RealKey key) {
+    return probed.computeIfAbsent(
+        key,
+        _ -> {
+          var server = new ProbedServer(key, serving.getOrDefault(key, List.of()));
+          toProbe.addAll(server.openChecks(pool.key()));
+          return server;
+        });
+  }
+
+  void on(ProbeReport report) {
+    ProbedServer server = probed.get(new RealKey(report.id().address(), report.id().port()));
+    if (server == null) {
+      return;
+    }
+    boolean wasFailing = server.isFailing();
+    server.on(report);
+    comparisonDue |= server.suspected && server.isFailing() && !wasFailing;
+    if (!server.isFailing()) {
+      resume(server, "its check has passed");
+    }
+    if (server.hasPassed()) {
+      probed.remove(server.key);
+      if (!server.hasEverFailed()) {
+        answeredNanos = Math.max(answeredNanos, server.firstTry());
+        comparisonDue = true; // its try may have begun too early
+      }
+    }
+    due = true;
+  }
+
+  /** Once a second: a paused server has no clients that would trigger another probe. */
+  void tick() {
+    if (probed.values().stream().noneMatch(server -> server.suspected)) {
+      probed.clear();
+    }
+    probed.values().forEach(server -> toProbe.addAll(server.openChecks(pool.key())));
+    comparisonDue = true;
+    due = true;
+  }
+
+  /** This director may have been cut off, so failures that have paused nobody prove nothing. */
+  void forgetFailures() {
+    probed.values().removeIf(server -> server.isFailing() && !server.paused);
+  }
+
+  void forget(Predicate<ProbedServer> which, String cause) {
+    probed.values().stream().filter(which).forEach(server -> resume(server, cause));
+    probed.values().removeIf(which);
+    due = true;
+  }
+
+  /** Returns whether {@link #paused} may have changed. */
+  boolean reconcile() {
+    if (!due) {
+      return false;
+    }
+    due = false;
+    List<ProbedServer> failing =
+        probed.values().stream()
+            .filter(server -> server.suspected && server.isFailing())
+            .sorted(Comparator.comparing(server -> !server.paused))
+            .toList();
+    int room = mostPaused;
+    for (ProbedServer server : failing) {
+      if (room > 0 && (server.paused || deservesPause(server))) {
+        room--;
+        pause(server);
+      } else {
+        resume(server, "too few other servers are left");
+      }
+    }
+    failing.forEach(this::expedite);
+    if (comparisonDue && !failing.stream().allMatch(this::othersAnswer)) {
+      probeOthers();
+    }
+    comparisonDue = false;
+    if (!toProbe.isEmpty()) {
+      out.add(new Effect.ProbeChecks(Set.copyOf(toProbe)));
+      toProbe.clear();
+    }
+    return true;
+  }
+
+  private boolean deservesPause(ProbedServer server) {
+    return server.has(Kind.FAILED)
+        || othersAnswer(server)
+        || (server.has(Kind.FAILED_LATE) && isOnlyChecked(server));
+  }
+
+  private boolean othersAnswer(ProbedServer server) {
+    return answeredNanos >= server.failingSince();
+  }
+
+  private boolean isOnlyChecked(ProbedServer server) {
+    return serving.keySet().stream().filter(this::isChecked).allMatch(server.key::equals);
+  }
+
+  private void expedite(ProbedServer server) {
+    // Under overload a probe passes now and then: most servers have to be well.
+    boolean certain =
+        server.has(Kind.FAILED)
+            || probed.values().stream().filter(ProbedServer::isFailing).count() <= mostPaused;
+    if (server.paused
+        && !server.expedited
+        && certain
+        && (othersAnswer(server) || isOnlyChecked(server))) {
+      server.expedited = true;
+      out.add(new Effect.ExpediteChecks(Set.copyOf(server.openChecks(pool.key()))));
+    }
+  }
+
+  /** Spread over the list, because neighbours tend to fail together. */
+  private void probeOthers() {
+    List<RealKey> others =
+        serving.keySet().stream()
+            .filter(key -> isChecked(key) && !probed.containsKey(key))
+            .toList();
+    int count = Math.min(MOST_COMPARED, others.size());
+    for (int i = 0; i < count; i++) {
+      probe(others.get(i * others.size() / count));
+    }
+  }
+
+  private void pause(ProbedServer server) {
+    if (!server.paused) {
+      server.paused = true;
+      out.event(
+          new JournalEvent.RealPaused(
+              pool.key(),
+              server.key,
+              server.evidence(),
+              ServerNames.of(pool.config(), server.key)));
+    }
+  }
+
+  private void resume(ProbedServer server, String cause) {
+    if (server.paused) {
+      server.paused = false;
+      out.event(
+          new JournalEvent.RealResumed(
+              pool.key(), server.key, cause, ServerNames.of(pool.config(), server.key)));
+    }
+  }
+
+  /** The paused servers, with the evidence of their checks. */
+  Map<RealKey, String> paused() {
+    return probed.values().stream()
+        .filter(server -> server.paused)
+        .collect(Collectors.toMap(server -> server.key, ProbedServer::evidence));
+  }
+
+  boolean isIdle() {
+    return probed.isEmpty();
+  }
+}

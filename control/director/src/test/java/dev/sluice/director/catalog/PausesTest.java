@@ -1,0 +1,172 @@
+package dev.sluice.director.catalog;
+
+import static dev.sluice.director.testing.Blocks.ONE;
+import static dev.sluice.director.testing.Blocks.TWO;
+import static dev.sluice.director.testing.Blocks.WEB;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.check.ProbeReport;
+import dev.sluice.check.ProbeReport.Kind;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.Plane;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Which servers {@code redispatch} probes, pauses and has checked early. */
+class PausesTest {
+  private static final RealKey THREE = new RealKey(Blocks.ip("192.0.2.23"), 80);
+  private static final String FILE = Blocks.service("192.0.2.10", "redispatch", ONE, TWO, THREE);
+
+  private final TestDirector director = TestDirector.of(FILE);
+  private long began = Moment.SECOND;
+
+  private void suspect(RealKey... servers) {
+    List.of(servers).forEach(server -> director.give(new Input.HandshakesFailed(WEB, server)));
+  }
+
+  private void report(Kind kind, RealKey... servers) {
+    director.last(Effect.RunChecks.class).targets().stream()
+        .filter(t -> List.of(servers).contains(new RealKey(t.id().address(), 80)))
+        .forEach(t ->
+            director.give(
+                new Input.Probed(new ProbeReport(t.id(), t.checker(), kind, "why", ++began))));
+  }
+
+  private void refuse(RealKey... servers) {
+    suspect(servers);
+    report(Kind.FAILED, servers);
+  }
+
+  private List<RealKey> paused() {
+    return director.view().inForce().services().getFirst().reals().stream()
+        .filter(real -> real.lost() == Lost.PAUSED)
+        .map(ServiceTable.Real::key)
+        .toList();
+  }
+
+  @Test
+  void trafficAloneOnlyStartsOneProbe() {
+    suspect(ONE, ONE, ONE);
+    report(Kind.PASSED, ONE);
+    director.pass(5_000);
+    assertThat(director.all(Effect.ProbeChecks.class)).hasSize(1);
+    assertThat(paused()).isEmpty();
+  }
+
+  @Test
+  void aServerThatRefusesIsPausedAtOnceAndUntilItPasses() {
+    refuse(ONE);
+    assertThat(paused()).containsExactly(ONE);
+    assertThat(director.all(Effect.ExpediteChecks.class)).isEmpty();
+    report(Kind.PASSED, TWO, THREE);
+    assertThat(director.all(Effect.ExpediteChecks.class)).hasSize(1);
+    report(Kind.PASSED, ONE);
+    assertThat(paused()).isEmpty();
+  }
+
+  @Test
+  void aVerdictEndsThePause() {
+    refuse(ONE);
+    director.check(false, ONE);
+    director.check(true, ONE);
+    assertThat(paused()).isEmpty();
+  }
+
+  @Test
+  void aSilentServerIsPausedOnceAnotherHasAnsweredLater() {
+    suspect(ONE, TWO);
+    report(Kind.PASSED, TWO);
+    report(Kind.OVERDUE, ONE);
+    assertThat(paused()).isEmpty();
+    report(Kind.PASSED, TWO);
+    assertThat(paused()).containsExactly(ONE);
+  }
+
+  @Test
+  void whenAllAreSlowNoneIsPausedOrCheckedEarly() {
+    suspect(ONE, TWO, THREE);
+    report(Kind.OVERDUE, ONE, TWO, THREE);
+    report(Kind.FAILED_LATE, ONE, TWO);
+    report(Kind.PASSED, THREE);
+    assertThat(paused()).isEmpty();
+    assertThat(director.all(Effect.ExpediteChecks.class)).isEmpty();
+  }
+
+  @Test
+  void atMostHalfArePausedAlsoWhenOthersFailLater() {
+    refuse(ONE, TWO, THREE);
+    assertThat(paused()).containsExactly(ONE);
+    director.check(false, TWO, THREE);
+    assertThat(paused()).isEmpty();
+  }
+
+  @Test
+  void aPauseByPassiveCheckCountsTowardsTheHalf() {
+    director.configure(FILE.replace("redispatch", "redispatch\npassive_check 5"));
+    refuse(ONE);
+    for (int n = 0; n < 60; n += 10) {
+      director.give(
+          new Input.Handshakes(
+              Map.of(
+                  WEB,
+                  List.of(new Plane.Handshakes(TWO, n, 0), new Plane.Handshakes(THREE, n, n)))));
+      director.pass(1_000);
+    }
+    assertThat(director.view().silent(WEB, TWO)).isTrue();
+    assertThat(paused()).isEmpty();
+  }
+
+  @Test
+  void aReloadEndsAPauseOnlyIfItTakesTheLineOrTheCheck() {
+    for (String without : List.of("redispatch", "TCP_CHECK {\n}")) {
+      director.configure(FILE);
+      refuse(ONE);
+      director.configure(FILE.replace("lb_algo rr", "lb_algo wlc"));
+      assertThat(paused()).containsExactly(ONE);
+      director.configure(FILE.replace(without, "")).forget();
+      refuse(ONE);
+      assertThat(paused()).isEmpty();
+      assertThat(director.all(Effect.ProbeChecks.class)).isEmpty();
+    }
+  }
+
+  @Test
+  void aFloodOnManyServersTriggersALimitedNumberOfProbes() {
+    RealKey[] many =
+        IntStream.range(1, 250)
+            .mapToObj(i -> new RealKey(Blocks.ip("198.51.100." + i), 80))
+            .toArray(RealKey[]::new);
+    director.configure(Blocks.service("192.0.2.10", "redispatch", many));
+    suspect(many);
+    assertThat(director.all(Effect.ProbeChecks.class)).hasSize(200);
+  }
+
+  @Test
+  void fewEventsAddUpToAllMoves() {
+    for (int second = 0; second < 100; second++) {
+      director.give(new Input.Redispatched(WEB, ONE, 2));
+      director.pass(1_000);
+    }
+    director.pass(60_000);
+    List<Long> counts =
+        director.all(Effect.Event.class).stream()
+            .map(Effect.Event::event)
+            .filter(JournalEvent.Redispatched.class::isInstance)
+            .map(e -> ((JournalEvent.Redispatched) e).connections())
+            .toList();
+    assertThat(counts).hasSizeLessThan(10);
+    assertThat(counts.stream().mapToLong(Long::longValue).sum())
+        .isEqualTo(200)
+        .isEqualTo(director.view().redispatched(WEB, ONE));
+  }
+}
