@@ -142,6 +142,9 @@ static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *p)
 
 	if (config.features & FEATURE_FULL)
 		verdict = full_error(skb, &out, verdict, p->family);
+	if (config.features & FEATURE_REDISPATCH && out.back &&
+	    (verdict == VERDICT_REPLY || verdict == VERDICT_NEIGHBOUR) && screen_error(skb, out.l3, out.real_number))
+		verdict = VERDICT_WITHHELD;
 	if (verdict == VERDICT_ICMP && !is_ipv6(p)) {
 		action = tc_tunnel_error(skb);
 		if (action != TC_ACT_UNSPEC) {
@@ -181,6 +184,19 @@ __noinline int tc_end(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 #include "hooks/tc_tell.h"
 #include "hooks/tc_syn_proxy.h"
 #include "hooks/tc_syn_resend.h"
+#include "hooks/replay.h"
+
+SEC("tc")
+int sluice_tc_replay4(struct __sk_buff *skb)
+{
+	return hook_replay(skb, FAMILY_IPV4);
+}
+
+SEC("tc")
+int sluice_tc_replay6(struct __sk_buff *skb)
+{
+	return hook_replay(skb, FAMILY_IPV6);
+}
 
 /* Processes a packet in the full program; the family is a constant. */
 static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
@@ -213,6 +229,8 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 	if (config.features & FEATURE_FULL && (verdict == VERDICT_NO_SERVICE || IS_PROXIED(verdict)))
 		bpf_tail_call(skb, &families_tc, (IS_PROXIED(verdict) ? PROGRAM_COOKIE : PROGRAM_RETURN) +
 						(family == FAMILY_IPV6));
+	if (verdict == VERDICT_WITHHELD)
+		bpf_tail_call(skb, &families_tc, PROGRAM_REPLAY + (family == FAMILY_IPV6));
 	if (verdict == VERDICT_ICMP) {
 		bpf_tail_call(skb, &families_tc, family == FAMILY_IPV6 ? PROGRAM_ICMP6 : PROGRAM_ICMP);
 		return TC_ACT_UNSPEC;

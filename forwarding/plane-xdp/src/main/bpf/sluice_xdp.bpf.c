@@ -114,6 +114,9 @@ static __always_inline int xdp_icmp(struct xdp_md *ctx, struct device *device, s
 
 	if (config.features & FEATURE_FULL)
 		verdict = full_error(ctx, &out, verdict, p->family);
+	if (config.features & FEATURE_REDISPATCH && out.back &&
+	    (verdict == VERDICT_REPLY || verdict == VERDICT_NEIGHBOUR) && screen_error(ctx, out.l3, out.real_number))
+		verdict = VERDICT_WITHHELD;
 	if (verdict == VERDICT_ICMP && !is_ipv6(p)) {
 		action = xdp_tunnel_error(ctx);
 		if (action) {
@@ -150,6 +153,19 @@ __noinline int xdp_end(struct xdp_md *ctx, __u32 verdict, __u32 detail)
 #include "hooks/xdp_full_nat.h"
 #include "hooks/xdp_tell.h"
 #include "hooks/xdp_syn_proxy.h"
+#include "hooks/replay.h"
+
+SEC("xdp")
+int sluice_xdp_replay4(struct xdp_md *ctx)
+{
+	return hook_replay(ctx, FAMILY_IPV4);
+}
+
+SEC("xdp")
+int sluice_xdp_replay6(struct xdp_md *ctx)
+{
+	return hook_replay(ctx, FAMILY_IPV6);
+}
 
 /* Processes a packet in the full program; the family is a constant. */
 static __always_inline int xdp_serve(struct xdp_md *ctx, __u32 family)
@@ -189,6 +205,8 @@ static __always_inline int xdp_serve(struct xdp_md *ctx, __u32 family)
 	if (config.features & FEATURE_FULL && (verdict == VERDICT_NO_SERVICE || IS_PROXIED(verdict)))
 		bpf_tail_call(ctx, &families_xdp, (IS_PROXIED(verdict) ? PROGRAM_COOKIE : PROGRAM_RETURN) +
 						(family == FAMILY_IPV6));
+	if (verdict == VERDICT_WITHHELD)
+		bpf_tail_call(ctx, &families_xdp, PROGRAM_REPLAY + (family == FAMILY_IPV6));
 	if (verdict == VERDICT_ICMP) {
 		bpf_tail_call(ctx, &families_xdp, family == FAMILY_IPV6 ? PROGRAM_ICMP6 : PROGRAM_ICMP);
 		return XDP_PASS;

@@ -18,7 +18,7 @@ static __always_inline __u32 hook_read(void *ctx, __u32 at, __u8 *to, __u32 most
 	return 0;
 }
 
-#include "stages/connection.h"
+#include "stages/open.h"
 #include "stages/service.h"
 #include "stages/table.h"
 

@@ -187,6 +187,7 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 			return TO_STAGES;
 		return hook_pass(ctx, VERDICT_NO_SERVICE);
 	}
+	p.ctx = ctx;
 	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
 	if (real && has_full_nat(real))
 		return family == FAMILY_IPV6 ? hook_full_syn6(ctx, data, real) : hook_full_syn4(ctx, data, real);

@@ -214,6 +214,8 @@ static __always_inline int tc_return(struct __sk_buff *skb, __u32 family)
 	if (verdict != STAGE_OK) {
 		trace(&p);
 		trace_end(verdict);
+		if (verdict == VERDICT_WITHHELD)
+			bpf_tail_call(skb, &families_tc, PROGRAM_REPLAY + (family == FAMILY_IPV6));
 		return tc_end(skb, verdict, 0);
 	}
 	if (family_of_service(p.service) != family) {

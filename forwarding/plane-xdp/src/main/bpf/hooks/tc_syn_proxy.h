@@ -3,6 +3,7 @@
 #ifndef SLUICE_TC_SYN_PROXY_H
 #define SLUICE_TC_SYN_PROXY_H
 
+#include "../stages/redispatch_proxy.h"
 #include "../stages/syn_proxy.h"
 #include "tc_tell.h"
 
@@ -165,6 +166,10 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 		end_old_connection(d, s, family);
 		return hook_put(skb, d, family, h->l3, complete) && swap_macs(skb) ? bpf_redirect(skb->ifindex, 0) :
 										     TC_ACT_SHOT;
+	}
+	if (screen_proxied_answer(skb, at)) {
+		conclude(VERDICT_WITHHELD);
+		return TC_ACT_SHOT;
 	}
 	note_cookie(skb, at, h->l4);
 	if (proxy_state(proxied) == PROXY_WAITING) {

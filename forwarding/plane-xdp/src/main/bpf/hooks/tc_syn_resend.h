@@ -56,6 +56,7 @@ static __always_inline int tc_resend(struct __sk_buff *skb, __u32 family)
 
 	if (bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &place, sizeof(place)))
 		return 0;
+	place = redispatch_proxied(place, family);
 	at = AT(local_ports, place);
 	proxied = AT(proxied_ports, place);
 	key = at ? READ(at->key) : 0;

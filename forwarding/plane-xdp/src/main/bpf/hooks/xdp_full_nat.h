@@ -237,6 +237,8 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 	if (verdict != STAGE_OK) {
 		trace(&p);
 		trace_end(verdict);
+		if (verdict == VERDICT_WITHHELD)
+			bpf_tail_call(ctx, &families_xdp, PROGRAM_REPLAY + (family == FAMILY_IPV6));
 		return xdp_end(ctx, verdict, 0);
 	}
 	/* Only now, or they would have kept places on the stack: see StackTest. */

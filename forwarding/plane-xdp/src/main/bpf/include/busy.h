@@ -153,10 +153,10 @@ __noinline int count_for_service(__u32 service, __u32 which, int by)
 	return 0;
 }
 
-/* Counts a dropped packet for its service. */
+/* Counts a dropped packet for its service. No client misses one that is withheld. */
 static __always_inline void count_drop(__u32 verdict, __u32 service)
 {
-	if (service && verdict < VERDICT_COUNT && !ASKS)
+	if (service && verdict < VERDICT_COUNT && verdict != VERDICT_WITHHELD && !ASKS)
 		count_for_service(service, verdict, 1);
 }
 

@@ -26,7 +26,8 @@
 #define PROGRAM_COOKIE 11 /* SYN proxy, of a client's SYN and first ACK: stages/syn_proxy.h; likewise */
 #define PROGRAM_CALL 13 /* and of what goes to a server that has not answered; likewise */
 #define PROGRAM_ANSWER 15 /* only at tc: and of its answer; likewise */
-#define PROGRAMS 17
+#define PROGRAM_REPLAY 17 /* redispatch, of a withheld answer: hooks/replay.h; likewise */
+#define PROGRAMS 19
 
 /* Is PROGRAM_COOKIE next? Before Linux 6.0 there are no cookies for it. */
 #ifdef SMALL_VALUES

@@ -139,6 +139,8 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 #define CUT_TO_reals(n) CUT(n, REALS_MASK)
 #define CUT_TO_tunnels(n) CUT(n, REALS_MASK)
 #define CUT_TO_loads(n) CUT(n, REALS_MASK)
+#define CUT_TO_streaks(n) CUT(n, REALS_MASK)
+#define CUT_TO_handshakes(n) CUT(n, HANDSHAKES - 1)
 #define CUT_TO_conns(n) CUT(n, CONN_MASK)
 #define CUT_TO_clients6(n) CUT(n, CONN_MASK)
 #define CUT_TO_presence(n) CUT(n, PRESENCE_MASK)
@@ -191,6 +193,18 @@ TABLE(tunnels, struct tunnel);
 
 /* real number -> connections now; programs and Java's sweep, by atomics. */
 TABLE(loads, struct load);
+
+/* real number -> how its handshakes go; programs, and Java takes `moved`. */
+TABLE(streaks, struct streak);
+
+/* hash of a flow -> its handshake; programs. */
+TABLE_OF(handshakes, struct handshake, HANDSHAKES);
+
+/* Words that wake Java: enum signal. One page of the largest size. */
+struct {
+	__uint(type, BPF_MAP_TYPE_RINGBUF);
+	__uint(max_entries, 65536);
+} signals SEC(".maps");
 
 /*
  * processor * (real_mask + 1) + real number -> totals; programs, each on its own processor. No

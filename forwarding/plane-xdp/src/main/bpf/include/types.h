@@ -151,6 +151,7 @@ struct ring {
 #define SERVICE_BY_ROUTE 1024
 #define SERVICE_PROXIED 2048 /* its clients first answer a cookie: stages/syn_proxy.h */
 #define SERVICE_CALM 4096    /* with it: for now they need not; cookies that are under way still count */
+#define SERVICE_REDISPATCH 8192 /* a handshake that fails goes to another server: stages/redispatch.h */
 
 /*
  * First line: what a new connection needs. Second line: for Java. Third line: who it is, and what
@@ -272,7 +273,8 @@ struct real {
 	__u32 service;
 	__u32 weight;
 	__u8 family;
-	__u8 spare[3];
+	__u8 paused; /* with REAL_DRAINED: not by an operator, but because its check is failing */
+	__u8 spare[2];
 };
 
 /* The hop that counts, by the server's flags. */
@@ -546,7 +548,8 @@ struct trace_record {
 	__u8 protocol;
 	__u8 verdict;
 	__u8 family;
-	__u8 spare[5];
+	__u8 spare;
+	__u32 moved; /* 1: a SYN that goes to another server than before */
 	__u64 nanos; /* CLOCK_MONOTONIC */
 	__u32 frame_bytes;
 	__u32 captured; /* bytes in frame */
@@ -589,6 +592,73 @@ struct nat_client {
 struct virtual_endpoint {
 	struct address address;
 	__u32 port;
+};
+
+#define HANDSHAKES 16384
+#define SERVERS_TRIED 3
+#define OPTION_WORDS 6 /* enough for the SYNs of Linux, Windows and macOS */
+
+enum handshake_state {
+	HANDSHAKE_UNANSWERED,
+	HANDSHAKE_REFUSED,
+	HANDSHAKE_ANSWERED,
+};
+
+enum handshake_kind {
+	HANDSHAKE_NEW,
+	HANDSHAKE_REUSED, /* its entry is older, and may be a live connection's: anybody can forge a reset and a SYN */
+	HANDSHAKE_PROXIED,
+};
+
+/* One word, so that a compare-and-swap takes a slot. */
+union progress {
+	__u64 all;
+	struct {
+		__u32 since; /* jiffies: when the SYN first went to its present server */
+		__u8 state;
+		__u8 kind;
+		__u8 tried; /* servers; 0: the slot was never used */
+		__u8 refusals;
+	};
+};
+
+/* A SYN and the servers that got it, in one cache line: stages/handshake.h */
+struct handshake {
+	__u64 key; /* of its flow */
+	union progress progress;
+	__u32 first; /* the sequence number, in host order */
+	__u32 server[SERVERS_TRIED];
+	__u32 refusers; /* a bit for each of them */
+	__u32 flags;	/* the header's fourth word; 0: the options did not fit */
+	union {
+		__u32 option[OPTION_WORDS];
+		__u32 place[SERVERS_TRIED]; /* HANDSHAKE_PROXIED: of the ports that it has left, plus 1 */
+	};
+};
+
+/* A refused SYN that is to be sent again, unless its flags are 0: hooks/replay.h */
+struct replay {
+	struct handshake syn;
+	struct address client;
+	struct virtual_endpoint vip;
+};
+
+/* How the handshakes of a server go; times in jiffies: stages/server_watch.h */
+struct streak {
+	__u32 moved;   /* connections that have left it; Java takes them */
+	__u32 pending; /* sampled SYNs since the last completed handshake */
+	__u32 slack;   /* so many more of them are usual */
+	__u32 retries; /* since the last signal */
+	__u32 sampled;
+	__u32 completed;
+	__u32 adjusted; /* the slack */
+	__u32 signalled;
+};
+
+/* The upper half of a word in `signals`. */
+enum signal {
+	SIGNAL_FAILURES = 0,	  /* below it the server */
+	SIGNAL_REFUSED_PROXY = 1, /* below it the place of a port whose SYN is due now */
 };
 
 #define DEVICE_TX 1   /* send out of the same device with XDP_TX */
@@ -670,6 +740,7 @@ struct access_key {
 #define FEATURE_TRACKED 128 /* answers to the servers' own calls come to virtual addresses */
 #define FEATURE_PUBLISHED 256 /* the firewall may send packets for a server here on to another */
 #define FEATURE_FULL 512 /* there are servers with REAL_FULL */
+#define FEATURE_REDISPATCH 1024 /* there are services with SERVICE_REDISPATCH */
 
 /* These have to be checked before a packet's exact service, so there is no fast path. */
 #define NO_FAST_PATH (FEATURE_RULES | FEATURE_TRACE)

@@ -38,7 +38,8 @@ enum verdict {
 	VERDICT_TRACKED = 31,
 	VERDICT_NO_PORT = 32,
 	VERDICT_PROXIED = 33,
-	VERDICT_COUNT = 34,
+	VERDICT_WITHHELD = 34,
+	VERDICT_COUNT = 35,
 };
 
 enum event {
@@ -52,7 +53,7 @@ enum event {
 
 #define VERDICTS_PASS 0xa00007ffULL
 #define VERDICT_PASSES(v) ((VERDICTS_PASS >> (v)) & 1)
-#define VERDICTS_DROP 0x15fff8000ULL
+#define VERDICTS_DROP 0x55fff8000ULL
 #define VERDICT_DROPS(v) ((VERDICTS_DROP >> (v)) & 1)
 
 #endif

@@ -15,6 +15,7 @@
 #include "../include/cursor.h"
 #include "../include/maps.h"
 #include "open.h"
+#include "redispatch.h"
 
 /*
  * The flow was in neither table, but another processor may have moved its entry from the embryonic to
@@ -128,8 +129,7 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 	       (__s32)(o->flow.now - READ(c->seen)) > (__s32)config.settle;
 }
 
-/* Results of find_flow() in addition to the real's number and -verdict. */
-#define FLOW_OPENS -100
+/* Results of find_flow() in addition to the real's number, -verdict and FLOW_OPENS. */
 #define FLOW_MOVED -101
 #define FLOW_WITHOUT_SERVER -102
 
@@ -162,6 +162,8 @@ __noinline int find_flow(struct opening *o)
 		o->ripe = table == EMBRYONIC && is_young(next);
 		if (!o->ripe)
 			follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);
+		if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK)
+			watch_completion(number, o->flow.now);
 		return number;
 	}
 	if (!has_states(o->protocol) || opens(o->event))
@@ -211,14 +213,18 @@ static __always_inline int connect_flow(HOOK_CTX *ctx, struct opening *o, __u32 
 		real = open_conn(o);
 		o->unseen = 0;
 	}
-	if (real != FLOW_THERE)
-		return real;
-	real = follow_flow(ctx, message);
-	if (real == FLOW_OPENS)
-		return open_conn(o);
-	if (o->ripe)
-		promote(o);
-	return real;
+	if (real == FLOW_THERE) {
+		if (config.features & FEATURE_REDISPATCH)
+			real = redispatch_syn(ctx, o);
+		if (real == FLOW_THERE)
+			real = follow_flow(ctx, message);
+		if (o->ripe)
+			promote(o);
+		if (real != FLOW_OPENS)
+			return real;
+		real = open_conn(o);
+	}
+	return !ASKS && config.features & FEATURE_REDISPATCH ? note_opened(ctx, o, real) : real;
 }
 
 /* The virtual address for the schedulers. */

@@ -65,6 +65,8 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	if (!service || !o || service->flags & (SERVICE_BY_ROUTE | SERVICE_REMOVED | SERVICE_PROXIED) ||
 	    config.features & NO_FAST_PATH || service->guard || READ(config.drop_rate))
 		return 0;
+	if (service->flags & SERVICE_REDISPATCH && p->ip_bytes > p->headers)
+		return 0;
 	o->flow.key = client_key(p, sender_of(p), p->source_port);
 	set_endpoint(&o->flow, number, endpoint);
 	o->flow.now = clock_now();
@@ -90,7 +92,15 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	o->answers = 0;
 	o->call = 0;
 	real = open_conn(o);
-	return real > 0 ? real : 0;
+	if (real <= 0)
+		return 0;
+	if (service->flags & SERVICE_REDISPATCH) {
+		o->has_data = 0;
+		if (unlikely(config.knobs & KNOB_SECURE_TCP))
+			set_half_open(o);
+		begin_handshake(p->ctx, &o->flow, real, sizeof(struct ethhdr) + plain_ip_bytes(p), HANDSHAKE_NEW);
+	}
+	return real;
 }
 
 #endif

@@ -402,6 +402,24 @@ static __always_inline __u32 without_port(struct packet *p)
 										   VERDICT_NO_SERVICE;
 }
 
+__noinline int is_awaited_at(HOOK_CTX *ctx, struct opening *o, struct local_port *at)
+{
+	if (!o || !at || sees_client(at->real))
+		return 0;
+	read_answer(ctx, o, at);
+	if (!o->answer)
+		return 0;
+	o->answer = ANSWER_NONE;
+	set_service(&o->flow, service_of(at->real));
+	return is_awaited(o, at->real) && find_vip(at->real);
+}
+
+/* Is the packet to this port an answer that redispatch withholds? NAT's was screened by find_reply(). */
+static __always_inline int screen_return(HOOK_CTX *ctx, struct opening *o, struct local_port *at)
+{
+	return is_awaited_at(ctx, o, at) && screen_answer(o, at->real);
+}
+
 /* Finds the client's connection: STAGE_OK or the verdict. The client is in nat_lookup_space(). */
 static __always_inline __u32 find_return(struct packet *p, struct local_port *at)
 {
@@ -429,6 +447,8 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	};
 	service = service_of(number);
 	make_flow(&o->flow, family_of_service(service), &a->key.client, a->key.client_port, 0, clock_now());
+	if (config.features & FEATURE_REDISPATCH && screen_return(p->ctx, o, at))
+		return withhold(p, o, number);
 	if (!is_reply_of(o, number, service))
 		return is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
 	if (o->ripe)

@@ -150,7 +150,9 @@ __noinline int find_port(struct outgoing *o)
 	}
 	if (find_holder(&o->flow, &h)) {
 		given = read_given(h.given);
-		if (given.owner == h.owner && is_port_at(o, &given)) {
+		if (unlikely((READ(h.conn->meta) & REAL_MASK) != o->real)) {
+			o->refusal = VERDICT_CONTENDED; /* another processor has moved it: redispatch_answer.h */
+		} else if (given.owner == h.owner && is_port_at(o, &given)) {
 			o->port = given.port;
 			o->local = given.local;
 			begin_again(o, &h);

@@ -5,7 +5,7 @@
  * in:       source address and port, destination address and port
  * out:      real, service, the virtual address and port; the entry's state and time
  * maps:     nat_table, reals, loads, services, askers (read), conns, embryos, hints (read, write)
- * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error
+ * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error; withheld
  *
  * Connections are found by client and service only. The server's address and port lead to the services it
  * belongs to, and the reply is of the one in which this client has an entry with this server.
@@ -18,8 +18,9 @@
 #include "nat_service.h"
 #include "connection.h"
 #include "fragment.h"
+#include "redispatch_answer.h"
 
-/* Does the client have an entry with this server? Sets the flow to the server's service. */
+/* Does the client have an entry with this server, or await its answer? Sets the flow to the server's service. */
 __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 {
 	struct conn *c;
@@ -28,6 +29,8 @@ __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 	if (!o || !find_vip(number))
 		return 0;
 	set_service(&o->flow, service);
+	if (!ASKS && o->answer && is_awaited(o, number))
+		return 1;
 	now = o->flow.now;
 	c = find_conn(MAIN, &o->flow, &meta);
 	if (c && (meta & REAL_MASK) == number && !is_expired(meta, now - READ(c->seen))) {
@@ -229,6 +232,14 @@ static __always_inline void describe_nat_reply(struct packet *p, struct opening 
 	make_flow(&o->flow, p->family, &a->key.client, p->destination_port, 0, clock_now());
 }
 
+/* Names service and server for the trace. */
+static __always_inline __u32 withhold(struct packet *p, struct opening *o, __u32 number)
+{
+	p->real_number = number;
+	p->service = o->flow.service;
+	return VERDICT_WITHHELD;
+}
+
 static __always_inline __u32 find_reply(struct packet *p)
 {
 	struct endpoint *e = source_endpoint(p);
@@ -243,11 +254,19 @@ static __always_inline __u32 find_reply(struct packet *p)
 	if (!first && !(config.features & WILDCARDS))
 		return VERDICT_NO_SERVICE;
 	describe_nat_reply(p, o, a);
+	if (!ASKS && config.features & FEATURE_REDISPATCH)
+		read_answer(p->ctx, o, 0);
 	number = first ? find_reply_server(o, first) : 0;
 	if (!number && config.features & WILDCARDS)
 		number = find_wildcard_reply(o, &first);
 	if (!first)
 		return VERDICT_NO_SERVICE;
+	if (!ASKS && o->answer == ANSWER_AWAITED) {
+		if (screen_answer(o, number))
+			return withhold(p, o, number);
+		if (!is_reply_of(o, number, o->flow.service))
+			number = 0;
+	}
 	if (number && o->ripe)
 		promote(o);
 	if (!number && config.features & FEATURE_CALLS)

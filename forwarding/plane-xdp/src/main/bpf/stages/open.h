@@ -253,7 +253,8 @@ static __always_inline int entrance(struct opening *o, struct service *service)
 	return 0;
 }
 
-/* In addition to the verdicts: the flow has an entry after all. */
+/* In addition to the verdicts: the flow needs an entry; it has one after all. */
+#define FLOW_OPENS -100
 #define FLOW_THERE -103
 
 /* A new connection: the real's number, or -verdict. */

@@ -20,6 +20,17 @@
 #include "schedule.h"
 #include "sip.h"
 
+/* The search for another server: handshake.h */
+struct server_search {
+	__u64 merit; /* of the best so far */
+	__u32 found;
+	__u32 base; /* as in the ring */
+	__u32 count;
+	__u32 policy;
+	__u32 at;
+	__u32 left;
+};
+
 struct opening {
 	struct flow flow;
 	struct flow template; /* of a persistent service */
@@ -35,6 +46,16 @@ struct opening {
 	__u8 leaving; /* its server is lost, and it ends there */
 	__u64 call;  /* a hash of its Call-ID; 0: it has none, or is not asked for one */
 	__u64 ripe;  /* established now: for promote(), which the stack has no room for everywhere */
+	/* For redispatch.h and redispatch_answer.h: */
+	__u32 first; /* the SYN's sequence number */
+	__u32 meta;  /* of the flow's entry */
+	__u32 from;  /* the server that the handshake has left; 0: none */
+	__u32 place; /* of the local port that an answer goes to, plus 1; 0: none */
+	__u16 l4;    /* as in struct headers */
+	__u8 has_data;
+	__u8 answer;
+	__u8 at_once; /* another server may be tried without waiting for the client */
+	struct server_search search;
 };
 
 _Static_assert(sizeof(((struct opening *)0)->held) * 8 > LOCK_BITS, "many processors have many locks");

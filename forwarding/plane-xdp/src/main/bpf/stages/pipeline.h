@@ -88,7 +88,7 @@ static __always_inline __u32 find_owner(struct packet *p)
 			return VERDICT_REPLY;
 		if (reply == VERDICT_UNSOLICITED && !is_refused(p, reply))
 			reply = VERDICT_NO_SERVICE;
-		if (verdict == VERDICT_NO_SERVICE)
+		if (verdict == VERDICT_NO_SERVICE || reply == VERDICT_WITHHELD)
 			return reply;
 	}
 	if (verdict != STAGE_OK)

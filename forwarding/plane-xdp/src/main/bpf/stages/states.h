@@ -160,6 +160,18 @@ static __always_inline __u32 grown_up(__u32 state)
 	return state == ST_UDP_NEW ? ST_UDP : ST_ESTABLISHED;
 }
 
+static __always_inline int is_half_open(__u32 state)
+{
+	return state == ST_SYN_RECV || state == ST_SYNACK;
+}
+
+static __always_inline int redispatches(__u32 number)
+{
+	struct service *service = AT(services, number);
+
+	return service && service->flags & SERVICE_REDISPATCH;
+}
+
 /* A packet of an existing connection: updates its state and time. */
 static __always_inline void follow(struct conn *c, __u32 meta, __u32 event, __u32 now, int states,
 				   __u32 side)
@@ -168,6 +180,9 @@ static __always_inline void follow(struct conn *c, __u32 meta, __u32 event, __u3
 	__u32 next = states ? state_after(side, state, event) : state;
 	__u32 seen = READ(c->seen);
 
+	/* Its SYN had data: redispatch.h */
+	if (unlikely(state == ST_SYNACK) && next == ST_SYN_RECV && redispatches(READ(c->key) >> SERVICE_SHIFT))
+		next = state;
 	if (next == ST_UDP_NEW || is_young(next)) {
 		if (state == next && now - seen < config.settle)
 			return;

@@ -37,7 +37,7 @@ struct draft {
 		};
 	};
 	struct tcphdr tcp;
-	__u32 option[5];
+	__u32 option[OPTION_WORDS];
 };
 
 /* 0 -> a processor has one packet at a time. */
@@ -179,7 +179,7 @@ static __always_inline __u32 end_draft(struct draft *d, __u32 family, int comple
 	d->tcp.check = 0;
 	if (complete) {
 #pragma unroll
-		for (int i = 0; i < 10; i++)
+		for (int i = 0; i < sizeof(d->tcp) / 4 + OPTION_WORDS; i++)
 			sum += word[i];
 	}
 	d->tcp.check = csum_change(0xffff, sum);

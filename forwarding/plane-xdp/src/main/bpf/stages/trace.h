@@ -70,6 +70,7 @@ __noinline int copy_frame(HOOK_CTX *ctx)
 
 	if (!w || !s)
 		return 0;
+	s->moved = 0;
 	s->frame_bytes = HOOK_FRAME_BYTES(ctx);
 	s->captured = w->frames ? hook_read(ctx, 0, s->frame, TRACE_FRAME) : 0;
 	return 1;
@@ -81,6 +82,16 @@ static __always_inline void trace_frame(HOOK_CTX *ctx)
 		copy_frame(ctx);
 }
 #endif
+
+/* The packet is a SYN that goes to another server than before. */
+static __always_inline void trace_move(void)
+{
+	__u32 first = 0;
+	struct trace_record *s = bpf_map_lookup_elem(&trace_records, &first);
+
+	if (s)
+		WRITE(s->moved, 1);
+}
 
 /* Describes the packet for trace_end(). */
 static __always_inline void trace(struct packet *p)
@@ -95,7 +106,7 @@ static __always_inline void trace(struct packet *p)
 	s = bpf_map_lookup_elem(&trace_records, &number);
 	if (!s)
 		return;
-	__builtin_memset(s, 0, __builtin_offsetof(struct trace_record, nanos));
+	__builtin_memset(s, 0, __builtin_offsetof(struct trace_record, moved));
 	if (is_ipv6(p)) {
 		s->source = *address_of(&p->ip6->saddr);
 		s->destination = *address_of(&p->ip6->daddr);

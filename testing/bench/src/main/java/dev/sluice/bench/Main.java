@@ -18,6 +18,7 @@ import dev.sluice.bench.packet.FloodBench;
 import dev.sluice.bench.packet.FullNatBench;
 import dev.sluice.bench.packet.HooksBench;
 import dev.sluice.bench.packet.PacketBench;
+import dev.sluice.bench.redispatch.RedispatchBench;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.RestartBench;
@@ -96,6 +97,9 @@ public final class Main {
     ALL.put("checks-many", CheckBench::many);
     ALL.put("checks-tls", CheckBench::tls);
     ALL.put("checks-removal", RemovalBench::run);
+    ALL.put("redispatch-deaths", RedispatchBench::deaths);
+    ALL.put("redispatch-lossy", RedispatchBench::lossy);
+    ALL.put("redispatch-packets", FullNatBench::redispatch);
   }
 
   private Main() {}

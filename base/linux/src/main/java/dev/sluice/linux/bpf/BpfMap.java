@@ -101,6 +101,11 @@ public final class BpfMap implements AutoCloseable {
     return MemoryMapping.of(fd, stride() * info.maxEntries, arena, "the BPF map " + info.name);
   }
 
+  /** The reading end of a ring buffer, until {@link #close}. */
+  public RingBuffer ring() {
+    return new RingBuffer(fd, info.maxEntries, arena, "the BPF map " + info.name);
+  }
+
   /**
    * The value of an array's element.
    *

@@ -30,6 +30,7 @@ import dev.sluice.plane.xdp.connection.EvictionWatch;
 import dev.sluice.plane.xdp.flood.FloodMonitor;
 import dev.sluice.plane.xdp.flood.SynProxies;
 import dev.sluice.plane.xdp.flood.SynProxySwitch;
+import dev.sluice.plane.xdp.inspect.Redispatches;
 import dev.sluice.plane.xdp.inspect.ServerQuestion;
 import dev.sluice.plane.xdp.inspect.TableReader;
 import dev.sluice.plane.xdp.inspect.Tracer;
@@ -106,6 +107,7 @@ public final class XdpPlane implements Plane {
   private final SynProxySwitch synProxySwitch;
   private final SharedConnections shared;
   private final Tracer tracer;
+  private final Redispatches redispatches;
   private final ServerQuestion question;
   private final PlaneClock clock;
   private final PlaneSettings settings;
@@ -162,6 +164,9 @@ public final class XdpPlane implements Plane {
     synProxies = new SynProxies(maps, tables, counting);
     synProxySwitch = new SynProxySwitch(new ServiceRecords(maps.services, maps.serviceLimit()));
     tracer = new Tracer(maps, tables::trace);
+    redispatches =
+        new Redispatches(
+            maps, readings, place -> synProxies.retry(place, clock.now(), clock.perSecond()));
     question = new ServerQuestion(maps);
     readings.publish(tables.services());
     shared =
@@ -296,6 +301,7 @@ public final class XdpPlane implements Plane {
   public void configureLike(XdpPlane before) {
     hops.virtualAddresses(before.hops.virtualAddresses());
     main.countLike(before.main);
+    redispatches.takeOver(before.redispatches);
     set(before.knobs());
     timeouts(before.timeouts());
     if (devices != null && before.devices != null) {
@@ -421,6 +427,7 @@ public final class XdpPlane implements Plane {
             ? desired.services()
             : desired.services().stream().filter(s -> UnsupportedServices.of(s).isEmpty()).toList();
     carried = synProxies.possible(carried);
+    redispatches.prepare(carried);
     if (maps.hasFullNat() && carried.stream().anyMatch(ServiceTables::hasFullNat)) {
       maps.programs().needFullNat();
     }
@@ -557,6 +564,7 @@ public final class XdpPlane implements Plane {
     sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
     tracer.tick();
+    redispatches.tick();
     if (synProxies.isUsed()) {
       synProxySwitch.tick(tables.services(), clock.now(), clock.perSecond());
     }
@@ -622,11 +630,22 @@ public final class XdpPlane implements Plane {
     return policies == null ? List.of(hops.fd()) : List.of(hops.fd(), policies.fd());
   }
 
+  /** A descriptor that becomes readable when handshakes fail; then call {@link #onSignals}. */
+  public int signalFd() {
+    return redispatches.fd();
+  }
+
+  /** Tells the listener at which servers handshakes fail. */
+  public void onSignals() {
+    redispatches.onSignals();
+  }
+
   @Override
   public void listen(Consumer<PlaneEvent> listener) {
     hops.onRepaired(text -> listener.accept(new PlaneEvent.Repaired(text)));
     floods.listener((service, on) -> listener.accept(new PlaneEvent.Flood(service, !on)));
     synProxySwitch.listener(listener);
+    redispatches.listener(listener);
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -100,6 +101,11 @@ final class LoadedPrograms implements AutoCloseable {
     return XdpPlane.with(fresh, options, setting);
   }
 
+  /** Loads more programs, which later planes find ready. */
+  void keep(Set<Part> parts) {
+    loaded.programs().need(parts);
+  }
+
   private void empty(BpfMap map) {
     int number = map.info().type();
     MapType type =
@@ -115,7 +121,7 @@ final class LoadedPrograms implements AutoCloseable {
       case PERCPU_ARRAY -> zero(map, map.perCpuBytes());
       case HASH, LRU_HASH, LPM_TRIE -> removeKeys(map);
       case PROG_ARRAY -> {} // The loader entered the programs.
-      case RINGBUF -> throw new AssertionError("nobody yet had to empty " + map.info());
+      case RINGBUF -> {} // A new plane discards what is there.
     }
   }
 

@@ -16,6 +16,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.layout.XdpDevices;
 import dev.sluice.plane.xdp.maps.Machine;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.XdpMode;
@@ -29,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Assumptions;
 
 /**
@@ -134,6 +136,11 @@ final class Rig implements AutoCloseable {
     rig.plane.setClock(1000);
     rig.writeDevices();
     return rig;
+  }
+
+  /** Spares later rigs of this kind the loading of these programs. */
+  void keep(Part... parts) {
+    programs.keep(Set.of(parts));
   }
 
   static boolean isRoot() {

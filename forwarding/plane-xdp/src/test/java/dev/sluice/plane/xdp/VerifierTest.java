@@ -31,7 +31,9 @@ class VerifierTest {
                   Part.FULL_XDP,
                   Part.FULL_TC,
                   Part.PROXY_XDP,
-                  Part.PROXY_TC));
+                  Part.PROXY_TC,
+                  Part.REPLAY_XDP,
+                  Part.REPLAY_TC));
       assertThat(rig.plane.programs())
           .extracting(ProgramInfo::name)
           .contains("sluice_xdp4", "sluice_tc4", "sluice_send", "sluice_move", "sluice_which4");

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import java.util.function.DoubleSupplier;
 
 /**
@@ -41,6 +42,56 @@ public final class FullNatBench {
         established(run, rows);
       }
     });
+  }
+
+  /**
+   * Prints what {@code redispatch} adds. The rows are {@code DR}, {@code NAT} and {@code FULLNAT}.
+   */
+  public static void redispatch(Run run) {
+    TestRunNetwork.around(() -> {
+      try (Table table = run.table("method", "packet", "ns without", "ns with", "ratio")) {
+        for (var service :
+            List.of(
+                Frames.direct("wrr", 4), Frames.service(ForwardingMethod.NAT, false), plain())) {
+          String method = service.reals().getFirst().method().name();
+          if (run.includes(method)) {
+            redispatch(run, table, method, service);
+          }
+        }
+      }
+    });
+  }
+
+  private static void redispatch(
+      Run run, Table table, String method, ServiceTable.Service service) {
+    // One plane for both, as its place in memory changes the figures by more than the line does.
+    try (Variant variant = new Variant(service)) {
+      BiConsumer<String, DoubleSupplier> row =
+          (packet, block) -> {
+            Map<String, DoubleSupplier> blocks = new LinkedHashMap<>();
+            for (boolean on : List.of(false, true)) {
+              blocks.put(
+                  on ? "with" : "without",
+                  () -> {
+                    variant.plane.apply(
+                        new ServiceTable(
+                            List.of(service.with(service.features().withRedispatch(on)))));
+                    return block.getAsDouble();
+                  });
+            }
+            Figures net = Figures.inTurn(2, run.number(61, 21), blocks);
+            table.row(
+                method,
+                packet,
+                net.inner("without"),
+                net.inner("with"),
+                net.ratio("with", "without"));
+          };
+      variant.establish(1 << 14, false);
+      row.accept("established", variant::requests);
+      row.accept("SYN", variant::answeredSyns);
+      row.accept("SYN in a flood", variant.flooded());
+    }
   }
 
   private static ServiceTable.Service plain() {
@@ -96,7 +147,7 @@ public final class FullNatBench {
 
   /** A plane with one service, and its clients and servers. */
   private static final class Variant implements AutoCloseable {
-    private final boolean fullNat;
+    private final boolean translates;
     private final DetachedPlane plane;
     private final PacketSender sender;
     private final Rounds rounds;
@@ -106,7 +157,8 @@ public final class FullNatBench {
 
     Variant(ServiceTable.Service service) {
       ForwardingMethod method = service.reals().getFirst().method();
-      fullNat = method == ForwardingMethod.FULLNAT;
+      translates = method.translates();
+      boolean fullNat = method == ForwardingMethod.FULLNAT;
       plane = DetachedPlane.open(Frames.PLANE.withTables(ROOM, ROOM / 4).withFullNat(fullNat));
       plane.apply(new ServiceTable(List.of(service)));
       sender = PacketSender.recording(plane.plane(), CONNECTIONS.getLast());
@@ -121,6 +173,19 @@ public final class FullNatBench {
     DoubleSupplier flooded() {
       rounds.fill(List.of(request), ROOM);
       return () -> rounds.blockOfNew(request);
+    }
+
+    /** A block of SYNs, whose handshakes are then completed. */
+    double answeredSyns() {
+      int count = 2048;
+      sender.requests(Frames.syn(Frames.numbered(request.frame(), FIRST, 0)));
+      sender.clients(1 << 30, true, clients);
+      double own = sender.send(sender.reference("r0_nothing"), count);
+      sender.clients(1 << 30, true, clients);
+      double all = sender.send(plane.xdp(), count);
+      handshake(clients, count);
+      clients += count;
+      return all - own;
     }
 
     double requests() {
@@ -160,7 +225,7 @@ public final class FullNatBench {
       sender.requests(syn);
       sender.clients(1 << 30, true, first);
       sender.record(plane.xdp(), count);
-      if (fullNat) {
+      if (translates) {
         send(
             new Candidate("SYN-ACK", plane.xdp(), Kind.REPLIES, Frames.numbered(syn, 5000, 1)),
             Frames.SYN | Frames.ACK,
@@ -172,7 +237,7 @@ public final class FullNatBench {
           Frames.ACK,
           first,
           count);
-      if (fullNat) {
+      if (translates) {
         send(reply, Frames.ACK, first, count);
       }
     }

@@ -66,12 +66,23 @@ public final class SynProxies {
    * @param now jiffies
    */
   public void tick(int now, int jiffiesPerSecond) {
-    if (used && retransmitter == null) {
+    if (used) {
+      retransmitter(now, jiffiesPerSecond).tick(now, jiffiesPerSecond);
+    }
+  }
+
+  /** Calls another server for the client of a port whose server has refused. */
+  public void retry(int place, int now, int jiffiesPerSecond) {
+    if (used) {
+      retransmitter(now, jiffiesPerSecond).send(place);
+    }
+  }
+
+  private synchronized SynRetransmitter retransmitter(int now, int jiffiesPerSecond) {
+    if (retransmitter == null) {
       retransmitter = new SynRetransmitter(maps, now - jiffiesPerSecond);
     }
-    if (retransmitter != null) {
-      retransmitter.tick(now, jiffiesPerSecond);
-    }
+    return retransmitter;
   }
 
   /** Whether a service has had a SYN proxy. */

@@ -75,8 +75,8 @@ final class SynRetransmitter {
     lastTick = now;
   }
 
-  /** Each program ignores ports of the other IP version. */
-  private void send(int place) {
+  /** Each program ignores ports of the other IP version. They share their working memory. */
+  synchronized void send(int place) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment frame = arena.allocate(FRAME_BYTES, Long.BYTES);
       frame.set(JAVA_INT_UNALIGNED, PLACE, place);

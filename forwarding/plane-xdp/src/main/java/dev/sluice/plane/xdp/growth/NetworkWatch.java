@@ -7,8 +7,9 @@ import java.util.concurrent.Executor;
 
 /**
  * Tells the plane at once that a neighbour, a route or a link changed: a real server's new frame
- * address must not wait for the next housekeeping. Only waits for the kernel; what came is read on
- * the thread that owns the plane, and until it has been read nothing more is waited for.
+ * address must not wait for the next housekeeping. Nor must handshakes that fail. Only waits for
+ * the kernel; what came is read on the thread that owns the plane, and until it has been read
+ * nothing more is waited for.
  */
 final class NetworkWatch implements AutoCloseable {
   private static final long END_MILLIS = 5_000;
@@ -32,12 +33,19 @@ final class NetworkWatch implements AutoCloseable {
   static NetworkWatch start(XdpPlane plane, Executor owner, Runnable then) {
     EventLoop loop = EventLoop.open("netlink");
     var watch = new NetworkWatch(loop);
-    plane.networkFds().forEach(fd -> watch.wait(fd, plane, owner, then));
+    Runnable changed =
+        () -> {
+          if (plane.onNetworkChange()) {
+            then.run();
+          }
+        };
+    plane.networkFds().forEach(fd -> watch.wait(fd, owner, changed));
+    watch.wait(plane.signalFd(), owner, plane::onSignals);
     watch.thread.start();
     return watch;
   }
 
-  private void wait(int fd, XdpPlane plane, Executor owner, Runnable then) {
+  private void wait(int fd, Executor owner, Runnable read) {
     var waiting = new EventLoop.Watch[1];
     waiting[0] =
         loop.watch(
@@ -50,9 +58,7 @@ final class NetworkWatch implements AutoCloseable {
                   return;
                 }
                 try {
-                  if (plane.onNetworkChange()) {
-                    then.run();
-                  }
+                  read.run();
                 } finally {
                   loop.execute(() -> waiting[0].interest(EventLoop.READ));
                 }

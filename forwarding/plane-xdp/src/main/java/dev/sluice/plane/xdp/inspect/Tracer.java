@@ -145,11 +145,18 @@ public final class Tracer {
         records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_PROTOCOL) & 0xff,
         records.get(JAVA_INT, at + Layout.TRACE_RECORD_LENGTH),
         records.get(JAVA_INT, at + Layout.TRACE_RECORD_IFINDEX),
-        Verdict.of(records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_VERDICT)).label(),
+        verdict(at),
         names.service(records.get(JAVA_INT, at + Layout.TRACE_RECORD_SERVICE)),
         names.real(records.get(JAVA_INT, at + Layout.TRACE_RECORD_REAL)),
         records.get(JAVA_LONG, at + Layout.TRACE_RECORD_NANOS),
         withFrame ? frame(at) : null);
+  }
+
+  /** A SYN that has moved is counted like any other, so only the trace has a word for it. */
+  private String verdict(long at) {
+    Verdict verdict = Verdict.of(records.get(JAVA_BYTE, at + Layout.TRACE_RECORD_VERDICT));
+    boolean moved = records.get(JAVA_INT, at + Layout.TRACE_RECORD_MOVED) != 0;
+    return moved && verdict.action() != Verdict.Action.DROP ? "redispatched" : verdict.label();
   }
 
   private Trace.@Nullable Frame frame(long at) {

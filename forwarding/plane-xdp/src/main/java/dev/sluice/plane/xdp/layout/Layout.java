@@ -66,10 +66,11 @@ public final class Layout {
   public static final int SERVICE_BY_ROUTE = 1024;
   public static final int SERVICE_PROXIED = 2048;
   public static final int SERVICE_CALM = 4096;
+  public static final int SERVICE_REDISPATCH = 8192;
   public static final int TELLS_SOURCE = 4;
 
   /** A counter for each verdict. */
-  public static final int DROPS_BYTES = 272;
+  public static final int DROPS_BYTES = 280;
 
   public static final int RULE_BYTES = 96;
   public static final int RULE_SERVICE = 0;
@@ -118,6 +119,7 @@ public final class Layout {
   public static final int REAL_SERVICE = 116;
   public static final int REAL_WEIGHT = 120;
   public static final int REAL_FAMILY = 124;
+  public static final int REAL_PAUSED = 125;
   public static final int METHOD_DR = 0;
   public static final int METHOD_NAT = 1;
   public static final int METHOD_TUN = 2;
@@ -203,6 +205,13 @@ public final class Layout {
   public static final int LOAD_OVERLOADED = 24;
   public static final int LOAD_SAME = 28;
 
+  public static final int STREAK_BYTES = 32;
+  public static final int STREAK_MOVED = 0;
+  public static final int HANDSHAKES = 16384;
+  public static final int HANDSHAKE_BYTES = 64;
+  public static final int REPLAY_BYTES = 104;
+  public static final int SIGNAL_REFUSED_PROXY = 1;
+
   public static final int TRAFFIC_BYTES = 48;
   public static final int TRAFFIC_CONNECTIONS = 0;
   public static final int TRAFFIC_PACKETS = 8;
@@ -273,6 +282,7 @@ public final class Layout {
   public static final int TRACE_RECORD_PROTOCOL = 56;
   public static final int TRACE_RECORD_VERDICT = 57;
   public static final int TRACE_RECORD_FAMILY = 58;
+  public static final int TRACE_RECORD_MOVED = 60;
   public static final int TRACE_RECORD_NANOS = 64;
   public static final int TRACE_RECORD_FRAME_BYTES = 72;
   public static final int TRACE_RECORD_CAPTURED = 76;
@@ -348,6 +358,7 @@ public final class Layout {
   public static final int FEATURE_TRACKED = 128;
   public static final int FEATURE_PUBLISHED = 256;
   public static final int FEATURE_FULL = 512;
+  public static final int FEATURE_REDISPATCH = 1024;
   public static final int QUESTION_BYTES = 56;
 
   /** The place of {@code sluice_tracked} among the stages' programs. */
@@ -358,6 +369,9 @@ public final class Layout {
 
   /** The place of the first program of the SYN proxy. */
   public static final int PROGRAM_COOKIE = 11;
+
+  /** The place of the first program that sends a refused SYN again. */
+  public static final int PROGRAM_REPLAY = 17;
 
   public static final int FEATURE_CALLS = 32;
   public static final int NO_FAST_PATH = FEATURE_RULES | FEATURE_TRACE;
@@ -430,6 +444,10 @@ public final class Layout {
           table("reals", REAL_BYTES),
           table("tunnels", TUNNEL_BYTES),
           table("loads", LOAD_BYTES),
+          table("streaks", STREAK_BYTES),
+          table("handshakes", HANDSHAKE_BYTES),
+          new MapShape("signals", "signals", MapType.RINGBUF, 0, 0, 0),
+          new MapShape("replays", "replays", MapType.PERCPU_ARRAY, 4, REPLAY_BYTES, 0),
           table("traffic", TRAFFIC_BYTES),
           new MapShape("counters", "counters", MapType.PERCPU_ARRAY, 4, 8, 0),
           table("conns", SET_BYTES),

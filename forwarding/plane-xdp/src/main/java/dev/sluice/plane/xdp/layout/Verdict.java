@@ -96,7 +96,9 @@ public enum Verdict {
    * A SYN that the SYN proxy answered with a cookie; its server hears of it when the client has
    * answered.
    */
-  PROXIED(33, Action.FORWARD);
+  PROXIED(33, Action.FORWARD),
+  /** A server's refusal, or its late answer, that redispatch keeps from the client. */
+  WITHHELD(34, Action.DROP);
 
   /** The hook's way to treat a packet. */
   public enum Action {

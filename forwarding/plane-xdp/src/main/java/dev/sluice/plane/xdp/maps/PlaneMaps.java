@@ -321,6 +321,8 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put("reals", reals);
     sizes.put("tunnels", reals);
     sizes.put("loads", reals);
+    sizes.put("streaks", reals);
+    sizes.put("handshakes", Layout.HANDSHAKES);
     sizes.put("busy_marks", Layout.OWN_SLOTS);
     matchProcessors(sizes, Integer.highestOneBit(2 * OnlineCpus.limit() - 1));
     // Two places for each connection: then hardly any finds both of its sets full.

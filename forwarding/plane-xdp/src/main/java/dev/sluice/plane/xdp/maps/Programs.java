@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
@@ -125,6 +126,18 @@ public final class Programs implements AutoCloseable {
             "sluice_tc_answer6"),
         "sluice_resend4",
         "sluice_resend6"),
+    /** Sends a refused SYN again, for {@link #XDP}. Kernels before 5.18 refuse it. */
+    REPLAY_XDP(
+        "sluice_xdp",
+        Layout.FAMILIES_XDP,
+        Layout.PROGRAM_REPLAY,
+        List.of("sluice_xdp_replay4", "sluice_xdp_replay6")),
+    /** The same for {@link #TC}. */
+    REPLAY_TC(
+        "sluice_tc",
+        Layout.FAMILIES_TC,
+        Layout.PROGRAM_REPLAY,
+        List.of("sluice_tc_replay4", "sluice_tc_replay6")),
     /** In place of {@link #XDP} on a device that has fallen back to tc. */
     IDLE("sluice_xdp", "sluice_idle"),
     CLOCK("sluice_xdp", "sluice_clock"),
@@ -174,6 +187,8 @@ public final class Programs implements AutoCloseable {
               FULL_TC,
               PROXY_XDP,
               PROXY_TC,
+              REPLAY_XDP,
+              REPLAY_TC,
               MIGRATION_PORTS));
     }
 
@@ -197,6 +212,7 @@ public final class Programs implements AutoCloseable {
 
   private boolean fullNat;
   private boolean synProxy;
+  private boolean replay;
   private @Nullable BpfFs fs;
   private @Nullable Path directory;
 
@@ -249,6 +265,12 @@ public final class Programs implements AutoCloseable {
     }
   }
 
+  /** From now on a refused SYN is sent again at once. */
+  public void needReplay() {
+    replay = true;
+    need(stages());
+  }
+
   private Set<Part> stages() {
     return Stream.of(Part.XDP, Part.TC)
         .filter(this::isThere)
@@ -266,6 +288,12 @@ public final class Programs implements AutoCloseable {
     }
     if (fullNat && (tc || (xdp && synProxy))) {
       all.add(Part.FULL_TC);
+    }
+    if (replay && xdp && KernelVersion.current().atLeast(5, 18)) {
+      all.add(Part.REPLAY_XDP);
+    }
+    if (replay && tc) {
+      all.add(Part.REPLAY_TC);
     }
     if (synProxy && xdp) {
       all.add(Part.PROXY_XDP);

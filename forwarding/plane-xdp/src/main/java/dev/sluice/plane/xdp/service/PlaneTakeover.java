@@ -61,7 +61,7 @@ final class PlaneTakeover {
     Real real = new Real(number, reals.key(number), reals.weight(number));
     boolean removed = (reals.flags(number) & Layout.REAL_REMOVED) != 0;
     real.hadEntries = removed;
-    real.lost = RealServerRecords.lost(reals.flags(number));
+    real.lost = reals.lost(number);
     forwarding.adopt(real);
     service.fullNat |= real.method == ForwardingMethod.FULLNAT;
     (removed ? service.trash : service.reals).put(real.key, real);

@@ -117,6 +117,7 @@ public final class RealServerRecords {
     record.putShort(Layout.REAL_PORT, ServiceIndex.port(real.key.port()));
     record.putByte(Layout.REAL_METHOD, number(real.method));
     record.putByte(Layout.REAL_FLAGS, flags);
+    record.putByte(Layout.REAL_PAUSED, paused(real.lost));
     record.putInt(Layout.REAL_SERVICE, service.number);
     record.putInt(Layout.REAL_WEIGHT, real.weight);
     record.copyTo(reals, line(real.number));
@@ -229,8 +230,13 @@ public final class RealServerRecords {
   /** Sets whether it gets nobody new, not even persistent clients, and why. */
   void lost(int real, ServiceTable.Lost lost) {
     int others = flags(real) & ~(Layout.REAL_LOST | Layout.REAL_DRAINED | Layout.REAL_ENDED);
+    reals.set(JAVA_BYTE, line(real) + Layout.REAL_PAUSED, paused(lost));
     flags(real, others | lostFlags(lost));
     plain(real);
+  }
+
+  private static byte paused(ServiceTable.Lost lost) {
+    return (byte) (lost == ServiceTable.Lost.PAUSED ? 1 : 0);
   }
 
   private static int lostFlags(ServiceTable.Lost lost) {
@@ -244,7 +250,11 @@ public final class RealServerRecords {
   }
 
   /** What {@link #lost} has set. */
-  static ServiceTable.Lost lost(int flags) {
+  ServiceTable.Lost lost(int real) {
+    if (reals.get(JAVA_BYTE, line(real) + Layout.REAL_PAUSED) != 0) {
+      return ServiceTable.Lost.PAUSED;
+    }
+    int flags = flags(real);
     if ((flags & Layout.REAL_DRAINED) != 0) {
       return (flags & Layout.REAL_LOST) != 0
           ? ServiceTable.Lost.DRAINED

@@ -110,6 +110,7 @@ final class WildcardServices {
       bits |= Layout.FEATURE_FTP;
     }
     bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
+    bits |= s.features.redispatch() ? Layout.FEATURE_REDISPATCH : 0;
     return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
   }
 

@@ -441,6 +441,16 @@ class LayoutTest {
             "spilled", Layout.CONFIG_SPILLED,
             "key_collisions", Layout.CONFIG_KEY_COLLISIONS,
             "full_at", Layout.CONFIG_FULL_AT));
+    struct(e, "real", Layout.REAL_BYTES, Map.of("paused", Layout.REAL_PAUSED));
+    struct(
+        e, "trace_record", Layout.TRACE_RECORD_BYTES, Map.of("moved", Layout.TRACE_RECORD_MOVED));
+    struct(e, "streak", Layout.STREAK_BYTES, Map.of("moved", Layout.STREAK_MOVED));
+    struct(e, "handshake", Layout.HANDSHAKE_BYTES, Map.of());
+    struct(e, "replay", Layout.REPLAY_BYTES, Map.of());
+    put(e, "HANDSHAKES", Layout.HANDSHAKES);
+    put(e, "SIGNAL_REFUSED_PROXY", Layout.SIGNAL_REFUSED_PROXY);
+    put(e, "SERVICE_REDISPATCH", Layout.SERVICE_REDISPATCH);
+    put(e, "FEATURE_REDISPATCH", Layout.FEATURE_REDISPATCH);
     for (ConnectionState state : ConnectionState.values()) {
       put(e, "ST_" + state.name(), state.number());
     }

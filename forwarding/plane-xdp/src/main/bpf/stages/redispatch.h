@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
+/*
+ * redispatch: a client's SYN goes to another server when its handshake fails (docs/development/redispatch.md).
+ *
+ * in:       a SYN to a service with SERVICE_REDISPATCH
+ * out:      its entry's server and state
+ * maps:     those of handshake, server_watch and open
+ * verdicts: contended
+ *
+ * A half-open entry is SYN_RECV while it may move, and SYNACK once a SYN has carried data to its server. Clients
+ * repeat such a SYN without the data, and a state reaches other planes and directors.
+ */
+#ifndef SLUICE_REDISPATCH_H
+#define SLUICE_REDISPATCH_H
+
+#include "handshake.h"
+#include "open.h"
+#include "server_watch.h"
+#include "trace.h"
+
+/* A SYN that follows sooner is a duplicate, not a client's retransmission. */
+#define REPEATED_AFTER (config.settle / 2)
+
+static __always_inline int answers_pass(__u32 number)
+{
+	struct real *real = AT(reals, number);
+
+	return real && real->method == METHOD_NAT;
+}
+
+/* The first SYN of a connection, which has no data, goes to this server. */
+static __always_inline void begin_handshake(HOOK_CTX *ctx, struct flow *f, __u32 real, __u32 l4,
+					    enum handshake_kind kind)
+{
+	watch_syn(real, f->now, 0);
+	if (!ASKS && answers_pass(real))
+		record_syn(ctx, f, real, l4, kind);
+}
+
+/* Reads the SYN of head_space(); 0: it is none that this stage is for. Later fragments may have data. */
+__noinline int read_syn(HOOK_CTX *ctx, struct opening *o)
+{
+	struct headers *h = head_space();
+	struct tcphdr *tcp = h ? tcp_at(ctx, h->l4) : 0;
+	struct iphdr *ip;
+
+	if (!o || !tcp || o->protocol != IPPROTO_TCP || o->event != EV_SYN || o->answers)
+		return 0;
+	ip = (void *)CONTEXT_FIELD(ctx, data) + (h->l3 & 0x1f);
+	if ((void *)(ip + 1) > (void *)CONTEXT_FIELD(ctx, data_end))
+		return 0;
+	o->first = bpf_ntohl(tcp->seq);
+	o->l4 = h->l4;
+	o->has_data = h->ip_bytes > h->above ||
+		      (o->flow.family == FAMILY_IPV6 ? h->datagram : ip->frag_off & bpf_htons(IP_MORE_FRAGMENTS));
+	return 1;
+}
+
+/* The record of the handshake that began with the sequence number o->first. */
+static __always_inline struct handshake *handshake_of(struct opening *o)
+{
+	struct handshake *k = find_handshake(&o->flow);
+
+	if (k && k->first != o->first)
+		k = 0;
+	OPAQUE(k); /* as in find_handshake() */
+	return k;
+}
+
+/* Gives the entry of a SYN the state that says whether it may move. */
+__noinline int set_half_open(struct opening *o)
+{
+	struct handshake *k;
+	struct holder h;
+	__u32 meta;
+
+	if (!o || !find_holder(&o->flow, &h))
+		return 0;
+	meta = READ(h.conn->meta);
+	if (is_active(state_of(meta)) && !is_half_open(state_of(meta)))
+		return 0;
+	WRITE(h.conn->seen, o->flow.now);
+	change_state(h.conn, meta, o->has_data ? ST_SYNACK : ST_SYN_RECV);
+	note_change(h.conn, 0);
+	k = o->has_data ? find_handshake(&o->flow) : 0;
+	if (k)
+		WRITE(k->key, 0);
+	return 0;
+}
+
+/* Without connection sync, sloppy_tcp finds a connection's server after a failover by the hash alone. */
+static __always_inline int relies_on_hash(struct service *service, struct real *real)
+{
+	return config.knobs & KNOB_SLOPPY_TCP && !config.quiet && !(real->flags & REAL_FULL) &&
+	       is_hashing(RING_OF(service, READ(service->active) & 1)->policy);
+}
+
+/* Does the handshake leave a server that is neither paused nor down? */
+__noinline int is_given_up(struct handshake *k, __u32 number, __u32 now)
+{
+	struct real *real = AT(reals, number);
+	struct service *service = real ? AT(services, real->service) : 0;
+
+	if (!k || !service || service->persistence || real->method != METHOD_NAT || !tried_bit(k, number))
+		return 0;
+	if (k->progress.state != HANDSHAKE_UNANSWERED)
+		return k->progress.state == HANDSHAKE_REFUSED;
+	return k->progress.kind != HANDSHAKE_REUSED && (__s32)(now - k->progress.since) >= (__s32)REPEATED_AFTER &&
+	       !relies_on_hash(service, real);
+}
+
+/* What a SYN means for the entry that its flow has. */
+enum syn_meaning {
+	SYN_ORDINARY, /* as without redispatch */
+	SYN_BEGINS,   /* another handshake, with the same server */
+	SYN_STAYS,    /* with its server, whatever has become of that */
+	SYN_REOPENS,  /* the scheduler chooses again */
+	SYN_MOVES,    /* to next_server() */
+};
+
+/* An enum syn_meaning. Sets o->meta to the entry's, and o->from to the server that a handshake leaves. */
+__noinline int classify_syn(struct opening *o)
+{
+	struct handshake *k;
+	struct real *real;
+	struct holder h;
+	int answered;
+
+	if (!o || !find_holder(&o->flow, &h))
+		return SYN_ORDINARY;
+	o->meta = READ(h.conn->meta);
+	real = AT(reals, o->meta);
+	if (!real || !is_usable(h.conn, o->meta, EV_SYN, o->flow.now))
+		return SYN_ORDINARY;
+	if (!is_active(state_of(o->meta)))
+		return is_paused_or_down(real) ? SYN_REOPENS : SYN_BEGINS;
+	if (!is_half_open(state_of(o->meta)))
+		return SYN_ORDINARY;
+	k = handshake_of(o);
+	answered = k && k->progress.state == HANDSHAKE_ANSWERED;
+	if (!answered && !is_paused_or_down(real) && o->flow.now - READ(h.conn->seen) >= REPEATED_AFTER)
+		watch_syn(o->meta & REAL_MASK, o->flow.now, 1);
+	if (o->has_data)
+		return SYN_STAYS;
+	if (state_of(o->meta) == ST_SYNACK) /* also by secure_tcp, after a SYN-ACK */
+		return answered ? SYN_ORDINARY : SYN_STAYS;
+	if (is_down(real) || (real->paused && !answered)) {
+		o->from = o->meta & REAL_MASK;
+		return SYN_REOPENS;
+	}
+	if (!k)
+		return real->method == METHOD_NAT ? SYN_BEGINS : SYN_ORDINARY;
+	return is_given_up(k, o->meta & REAL_MASK, o->flow.now) ? SYN_MOVES : SYN_ORDINARY;
+}
+
+/* Counts and traces a move. */
+__noinline int note_move(__u32 from)
+{
+	count_move(from);
+	trace_move();
+	return 0;
+}
+
+/* Moves the entry that classify_syn() has seen; to 0: deletes it. */
+__noinline int move_half_open(struct opening *o, __u32 to)
+{
+	struct holder h;
+
+	if (!o || !find_holder(&o->flow, &h))
+		return 0;
+	if (!to) {
+		delete_conn(h.conn, o->flow.key);
+	} else if (!ASKS && change_server(h.conn, o->meta, to, o->flow.now)) {
+		write_given(h.given, 0, 0, 0);
+		note_attempt(handshake_of(o), to, o->flow.now);
+		count_connection(to);
+		watch_syn(to, o->flow.now, 0);
+		note_move(o->meta & REAL_MASK);
+	}
+	return 0;
+}
+
+/* A packet whose flow may have an entry. FLOW_THERE: go on as usual; else FLOW_OPENS, a real's number or -verdict. */
+__noinline int redispatch_syn(HOOK_CTX *ctx, struct opening *o)
+{
+	int meaning, to, result = FLOW_THERE;
+	struct lock *lock;
+
+	if (!o || o->event != EV_SYN || !redispatches(o->flow.service) || !read_syn(ctx, o))
+		return FLOW_THERE;
+	lock = lock_key(&o->flow);
+	if (!lock)
+		return -VERDICT_CONTENDED;
+	meaning = classify_syn(o);
+	if (meaning == SYN_BEGINS) {
+		set_half_open(o);
+		if (!o->has_data)
+			begin_handshake(ctx, &o->flow, o->meta & REAL_MASK, o->l4, HANDSHAKE_REUSED);
+	} else if (meaning == SYN_STAYS) {
+		if (o->has_data)
+			set_half_open(o);
+		result = o->meta & REAL_MASK;
+	} else if (meaning == SYN_REOPENS) {
+		move_half_open(o, 0);
+		result = FLOW_OPENS;
+	} else if (meaning == SYN_MOVES) {
+		to = next_server(o, handshake_of(o));
+		if (to && to != (o->meta & REAL_MASK) && !collides(o, to))
+			move_half_open(o, to);
+	}
+	unlock_key(lock);
+	return result;
+}
+
+/* The SYN proxy calls this server for a client that has answered its cookie. */
+static __always_inline void begin_proxied_handshake(struct flow *f, __u32 real)
+{
+	struct handshake *k = claim_handshake(f, real, HANDSHAKE_PROXIED);
+	struct proof *proof = proof_space();
+
+	if (k && proof)
+		k->first = proof->first - 1;
+	watch_syn(real, f->now, 0);
+}
+
+/* Follows open_conn(), and returns its result. */
+__noinline int note_opened(HOOK_CTX *ctx, struct opening *o, int real)
+{
+	struct handshake *k;
+
+	if (!o || real <= 0 || !redispatches(o->flow.service))
+		return real;
+	if (!read_syn(ctx, o)) {
+		if (is_proven(&o->flow))
+			begin_proxied_handshake(&o->flow, real);
+		return real;
+	}
+	if (o->has_data || config.knobs & KNOB_SECURE_TCP)
+		set_half_open(o);
+	if (o->from && o->from != real)
+		note_move(o->from);
+	k = o->from ? handshake_of(o) : 0;
+	note_attempt(k, real, o->flow.now);
+	if (k || o->has_data)
+		watch_syn(real, o->flow.now, 0);
+	else
+		begin_handshake(ctx, &o->flow, real, o->l4, HANDSHAKE_NEW);
+	return real;
+}
+
+#endif

@@ -1,0 +1,579 @@
+package dev.sluice.plane.xdp;
+
+import static dev.sluice.config.model.forwarding.ForwardingMethod.DR;
+import static dev.sluice.config.model.forwarding.ForwardingMethod.FULLNAT;
+import static dev.sluice.config.model.forwarding.ForwardingMethod.NAT;
+import static dev.sluice.config.model.forwarding.ForwardingMethod.TUN;
+import static dev.sluice.plane.xdp.RedispatchRig.FIRST;
+import static dev.sluice.plane.xdp.RedispatchRig.SERVER_FIRST;
+import static dev.sluice.plane.xdp.RedispatchRig.acceptance;
+import static dev.sluice.plane.xdp.RedispatchRig.ack;
+import static dev.sluice.plane.xdp.RedispatchRig.refusal;
+import static dev.sluice.plane.xdp.RedispatchRig.server;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.lab.Command;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.Trace;
+import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.scheduler.SchedulerKind;
+import dev.sluice.plane.xdp.PortRig.Family;
+import dev.sluice.plane.xdp.Rig.Hook;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rules of {@code redispatch}, packet by packet. */
+@Tag("xdp")
+@Tag("netns")
+@ParameterizedClass
+@CsvSource({"XDP, IPV4", "XDP, IPV6", "TC, IPV4", "TC, IPV6"})
+class RedispatchTest {
+  private static final List<ForwardingMethod> TRANSLATING = List.of(NAT, FULLNAT);
+  private static final List<ForwardingMethod> ALL = List.of(DR, NAT, FULLNAT);
+  private static final byte[] DATA = {'G', 'E', 'T', ' '};
+  private static final int REFUSED = Frame.RST | Frame.ACK;
+  private static final Trace.Filter EVERYTHING = new Trace.Filter(null, 0);
+
+  private static @Nullable ForwardNet net;
+
+  @Parameter(0)
+  Hook hook = Hook.XDP;
+
+  @Parameter(1)
+  Family family = Family.IPV4;
+
+  @BeforeAll
+  static void openNet() {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+    Assumptions.assumeTrue(
+        Stream.of("ip", "ethtool").allMatch(name -> Command.find(name).isPresent()),
+        "needs iproute2 and ethtool");
+    net = new ForwardNet();
+  }
+
+  @AfterAll
+  static void closeNet() {
+    if (net != null) {
+      net.close();
+    }
+  }
+
+  private void with(List<ForwardingMethod> methods, Consumer<RedispatchRig> test) {
+    for (ForwardingMethod method : methods) {
+      try {
+        PortRig.run(
+            Objects.requireNonNull(net),
+            hook,
+            family,
+            ports -> test.accept(new RedispatchRig(ports, hook, family, method)));
+      } catch (AssertionError e) {
+        throw new AssertionError(method + ": " + e.getMessage(), e);
+      }
+    }
+  }
+
+  /** The server accepts this SYN, and gets the client's data on the same port. */
+  private static Segment assertConnects(RedispatchRig r, Segment sent) {
+    Segment answer = r.forward(acceptance(sent));
+    assertThat(answer.acknowledges()).isEqualTo(FIRST + 1);
+    Segment data = r.forward(ack(answer, DATA));
+    assertThat(data)
+        .extracting(Segment::to, Segment::port, Segment::sequence, Segment::acknowledges)
+        .containsExactly(sent.to(), sent.port(), sent.sequence() + 1, SERVER_FIRST + 1);
+    assertThat(data.data()).endsWith(DATA);
+    return data;
+  }
+
+  @Test
+  void aRepeatedSynGoesToAnotherServerWithEveryScheduler() {
+    with(
+        TRANSLATING,
+        r -> {
+          int port = 1000;
+          for (SchedulerKind kind : SchedulerKind.values()) {
+            r.scheduler = kind.label();
+            r.serve(3);
+            Segment syn = r.syn(port++);
+            int first = r.serverOf(syn);
+            assertThat(r.serverOf(syn)).as("a duplicate, %s", kind).isEqualTo(first);
+            r.pass(1);
+            Segment moved = r.forward(syn);
+            assertThat(server(moved)).as("%s", kind).isNotEqualTo(first);
+            r.forward(refusal(assertConnects(r, moved)));
+            assertThat(r.moves()).containsExactly(r.oneFrom(first));
+          }
+          assertThat(r.rig.plane.counters().getFirst().reals())
+              .allMatch(real -> real.active() == 0);
+        });
+  }
+
+  @Test
+  void withoutTheLineNothingMoves() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.features = Features.NONE;
+          r.serve(3);
+          Segment first = r.forward(r.syn(1000));
+          r.pass(1);
+          assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
+          assertThat(r.forward(refusal(first)).flags()).isEqualTo(REFUSED);
+          assertThat(r.failing()).isEmpty();
+        });
+  }
+
+  @Test
+  void whereAnswersDoNotPassOnlyAPausedOrDownServerIsLeft() {
+    with(
+        List.of(DR, TUN),
+        r -> {
+          r.serve(4);
+          Segment syn = r.syn(1000);
+          List<Consumer<Integer>> deaths =
+              List.of(s -> r.lose(s, Lost.PAUSED), s -> r.lose(s, Lost.FAILED), r::remove);
+          for (Consumer<Integer> death : deaths) {
+            int server = r.serverOf(syn);
+            r.pass(1);
+            r.lose(server, Lost.DRAINED_WITH_FLOWS);
+            assertThat(r.serverOf(syn)).isEqualTo(server);
+            death.accept(server);
+            assertThat(r.serverOf(syn)).isNotIn(0, server);
+            assertThat(r.moves()).containsExactly(r.oneFrom(server));
+          }
+        });
+  }
+
+  @Test
+  void everySchedulerLeavesAPausedServer() {
+    with(
+        List.of(DR),
+        r -> {
+          int port = 1000;
+          for (SchedulerKind kind : SchedulerKind.values()) {
+            r.scheduler = kind.label();
+            r.serve(3);
+            Segment syn = r.syn(port++);
+            int first = r.serverOf(syn);
+            r.lose(first, Lost.PAUSED);
+            assertThat(r.serverOf(syn)).as("%s", kind).isNotIn(0, first);
+            r.serverOf(syn.next(FIRST + 1, 1, Frame.FIN | Frame.ACK));
+          }
+        });
+  }
+
+  @Test
+  void aRefusalBecomesTheClientsSynToTheNextServer() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.scheduler = "fo";
+          r.serve(4);
+          int before = r.rig.plane.trace(EVERYTHING, -1).last();
+          Segment second = r.forward(refusal(r.forward(r.syn(1000))));
+          assertThat(second)
+              .extracting(
+                  RedispatchRig::server, Segment::flags, Segment::sequence, Segment::options)
+              .containsExactly(3, Frame.SYN, FIRST, RedispatchRig.OPTIONS);
+          assertThat(r.rig.plane.trace(EVERYTHING, before).packets())
+              .extracting(p -> p.verdict() + " " + p.real())
+              .containsExactly(
+                  "forwarded " + r.key(4), "withheld " + r.key(4), "redispatched " + r.key(3));
+          assertThat(r.failing()).containsExactly(r.key(4));
+          assertConnects(r, second);
+        });
+  }
+
+  @Test
+  void theThirdOrLastServersRefusalReachesTheClient() {
+    with(
+        TRANSLATING,
+        r -> {
+          for (int servers = 1; servers <= 4; servers++) {
+            r.serve(servers);
+            List<Integer> tried = new ArrayList<>();
+            Segment sent = r.forward(r.syn(1000 + servers));
+            while (sent.flags() == Frame.SYN && tried.size() < 9) {
+              tried.add(server(sent));
+              sent = r.forward(refusal(sent));
+            }
+            assertThat(tried).doesNotHaveDuplicates().hasSize(Math.min(3, servers));
+            assertThat(sent)
+                .extracting(Segment::from, Segment::flags, Segment::acknowledges)
+                .containsExactly(family.vip, REFUSED, FIRST + 1);
+          }
+        });
+  }
+
+  @Test
+  void whatCannotMoveAtOnceMovesWithTheNextSyn() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment syn = r.syn(1000).with(new byte[40]);
+          Segment first = r.forward(syn);
+          assertThat(r.send(refusal(first))).as("its options are not stored").isNull();
+          Segment second = r.forward(syn);
+          assertThat(r.send(unreachable(second))).isNull();
+          Segment third = r.forward(syn);
+          assertThat(List.of(first.to(), second.to(), third.to())).doesNotHaveDuplicates();
+          assertThat(r.send(unreachable(third))).isNotNull();
+        });
+  }
+
+  private byte[] unreachable(Segment syn) {
+    return family == Family.IPV4
+        ? Ip4.packet(syn.to(), syn.from(), Ip4.ICMP, Ip4.icmp(3, 3, 0, syn.packet()))
+        : Ip6.packet(
+            syn.to(), syn.from(), Ip6.ICMP, 64, Ip6.icmp(syn.to(), syn.from(), 1, 0, syn.packet()));
+  }
+
+  @Test
+  void ofSlowServersTheFirstAnswerWinsAndOnlyThatServerGetsData() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.clientAddress = ClientAddress.PROXY_V1;
+          r.serve(5);
+          for (int winner = 0; winner < 3; winner++) {
+            List<Segment> sent = new ArrayList<>();
+            for (int i = 0; i < 6; i++) {
+              sent.add(r.forward(r.syn(1000 + winner)));
+              r.pass(1);
+            }
+            assertThat(sent.stream().map(Segment::to).distinct()).hasSize(3);
+            r.forward(acceptance(sent.get(winner)));
+            assertThat(r.send(acceptance(sent.get((winner + 1) % 3)))).isNull();
+            Segment data = assertConnects(r, sent.get(winner));
+            if (data.from().startsWith(family.locals)) {
+              assertThat(new String(data.data(), US_ASCII)).startsWith("PROXY TCP");
+            }
+            assertThat(r.send(refusal(sent.get((winner + 2) % 3)))).isNull();
+          }
+        });
+  }
+
+  @Test
+  void aLostSynCostsNoConnectionWhenTheOtherServerRefuses() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(2);
+          int healthy = r.serverOf(r.syn(1000));
+          r.pass(1);
+          Segment back = r.forward(refusal(r.forward(r.syn(1000))));
+          assertThat(server(back)).isEqualTo(healthy);
+          assertConnects(r, back);
+        });
+  }
+
+  @Test
+  void aSlowClientKeepsTheServerThatHasAnsweredUntilItIsDown() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment first = r.forward(r.syn(1000));
+          r.forward(acceptance(first));
+          r.pass(1);
+          assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
+          assertThat(r.failing()).isEmpty();
+          r.lose(server(first), Lost.PAUSED);
+          assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
+          r.remove(server(first));
+          assertConnects(r, r.forward(r.syn(1000)));
+        });
+  }
+
+  @Test
+  void anEstablishedConnectionStaysWhateverSynsFollow() {
+    with(
+        ALL,
+        r -> {
+          r.serve(3);
+          Segment syn = r.syn(1000);
+          Segment data = syn.next(FIRST + 1, 1, Frame.ACK, DATA);
+          int server = r.serverOf(syn);
+          for (Segment s :
+              List.of(data, syn, syn, syn.next(5, 0, Frame.RST), syn, syn, syn, data)) {
+            r.pass(1);
+            assertThat(r.serverOf(s)).isEqualTo(server);
+          }
+          r.lose(server, Lost.PAUSED);
+          for (Segment s : List.of(syn, data, syn.next(FIRST + 5, 1, Frame.FIN | Frame.ACK))) {
+            assertThat(r.serverOf(s)).isEqualTo(server);
+          }
+          assertThat(r.serverOf(syn)).as("the next connection from that port").isNotIn(0, server);
+          assertThat(r.moves()).isEmpty();
+        });
+  }
+
+  @Test
+  void resetsPassOnceTheServerMayHaveData() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment sent = r.forward(r.syn(1000));
+          assertConnects(r, sent);
+          assertThat(r.forward(refusal(sent)).flags()).isEqualTo(REFUSED);
+          Segment fastOpen = r.forward(r.syn(1001).next(FIRST, 0, Frame.SYN, DATA));
+          assertThat(r.forward(refusal(fastOpen)).flags()).isEqualTo(REFUSED);
+        });
+  }
+
+  @Test
+  void aSynWithDataNeverMovesEvenIfItIsRepeatedWithout() {
+    with(
+        ALL,
+        r -> {
+          for (int secure : new int[] {0, 3}) {
+            r.serve(3);
+            r.sysctl("secure_tcp", secure);
+            Segment bare = r.syn(1000 + secure);
+            int server = r.serverOf(bare.next(FIRST, 0, Frame.SYN, DATA));
+            r.serverOf(bare.next(FIRST, 1, Frame.SYN | Frame.ACK));
+            for (Lost lost : List.of(Lost.NO, Lost.PAUSED, Lost.FAILED)) {
+              r.lose(server, lost);
+              r.pass(1);
+              assertThat(r.serverOf(bare)).as("%s", lost).isEqualTo(server);
+            }
+            r.remove(server);
+            assertThat(r.serverOf(bare)).isZero();
+            int other = r.serverOf(r.syn(2000 + secure));
+            r.lose(other, Lost.PAUSED);
+            assertThat(r.serverOf(r.syn(2000 + secure))).as("without data").isNotIn(0, other);
+          }
+        });
+  }
+
+  @Test
+  void aPersistentClientLeavesOnlyAPausedServer() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.persistent();
+          r.serve(3);
+          Segment first = r.forward(r.syn(1000));
+          r.pass(1);
+          assertThat(r.serverOf(r.syn(1000))).isEqualTo(server(first));
+          for (int refusals = 1; refusals <= 3; refusals++) {
+            Segment sent = r.forward(r.syn(1001));
+            assertThat(sent.to()).isEqualTo(first.to());
+            assertThat(r.send(refusal(sent)) != null).isEqualTo(refusals == 3);
+          }
+          r.lose(server(first), Lost.PAUSED);
+          int next = r.serverOf(r.syn(1000));
+          assertThat(next).isNotIn(0, server(first));
+          r.serve(3);
+          assertThat(r.serverOf(r.syn(1002))).isEqualTo(next);
+        });
+  }
+
+  @Test
+  void aMovedConnectionOfAHashSurvivesAFailover() {
+    for (String scheduler : List.of("maglev", "sh")) {
+      for (ForwardingMethod method : List.of(DR, NAT)) {
+        List<SharedConnection> shared = new ArrayList<>();
+        int[] moved = new int[1];
+        with(
+            List.of(method),
+            master -> {
+              master.scheduler = scheduler;
+              master.serve(3);
+              ConnectionStore store = master.rig.plane.connectionStore();
+              long before = store.look(Set.of(master.service));
+              Segment syn = master.syn(1000);
+              int hashed = master.serverOf(syn);
+              master.pass(1);
+              if (method == DR) {
+                master.lose(hashed, Lost.PAUSED);
+              }
+              moved[0] = master.serverOf(syn);
+              assertThat(moved[0]).isNotIn(0, hashed);
+              master.serverOf(syn.next(FIRST + 1, 1, Frame.ACK));
+              long _ = store.look(Set.of(master.service));
+              master.serve(3); // the tables agree again; until then the director withholds nothing
+              long _ = store.look(Set.of(master.service));
+              shared.addAll(store.changed(before, 0).connections());
+            });
+        with(
+            List.of(method),
+            backup -> {
+              backup.scheduler = scheduler;
+              backup.serve(3);
+              backup.sysctl("sloppy_tcp", 1);
+              var _ = backup.rig.plane.connectionStore().enter(shared);
+              assertThat(backup.serverOf(backup.syn(1000).next(FIRST + 1, 1, Frame.ACK, DATA)))
+                  .as(scheduler)
+                  .isEqualTo(moved[0]);
+            });
+      }
+    }
+  }
+
+  @Test
+  void whereOnlyTheHashSurvivesAFailoverALostSynDoesNotLeaveIt() {
+    with(
+        List.of(NAT),
+        r -> {
+          r.scheduler = "sh";
+          r.serve(3);
+          r.sysctl("sloppy_tcp", 1);
+          int hashed = r.serverOf(r.syn(1000));
+          r.pass(1);
+          assertThat(r.serverOf(r.syn(1000))).isEqualTo(hashed);
+        });
+  }
+
+  @Test
+  void aFloodThatServersRefuseIsNotMultiplied() {
+    with(
+        List.of(NAT),
+        r -> {
+          r.serve(3);
+          long again =
+              IntStream.range(1000, 1300)
+                  .mapToObj(port -> r.send(refusal(r.forward(r.syn(port)))))
+                  .filter(sent -> sent != null && sent.flags() == Frame.SYN)
+                  .count();
+          assertThat(again).isEqualTo(3 * 16);
+        });
+  }
+
+  @Test
+  void onlyHandshakesThatFailInARowAreReported() {
+    with(
+        ALL,
+        r -> {
+          r.serve(1);
+          for (int port = 1000; port < 1010; port++) {
+            r.serverOf(r.syn(port));
+            r.serverOf(r.syn(port).next(FIRST + 1, 1, Frame.ACK));
+            r.pass(0.06);
+          }
+          List<Integer> reports = new ArrayList<>();
+          for (int port = 2000; port < 2004; port++) {
+            r.serverOf(r.syn(port));
+            reports.add(r.failing().size());
+            r.pass(0.06);
+          }
+          assertThat(reports).containsExactly(0, 1, 0, 1);
+        });
+  }
+
+  @Test
+  void overlappingHandshakesOfDistantClientsSoonRaiseNoAlarm() {
+    with(
+        List.of(DR),
+        r -> {
+          r.serve(1);
+          int alarms = 0;
+          for (int port = 1000; port < 1090; port++) {
+            r.serverOf(r.syn(port));
+            if (port % 3 == 0) {
+              r.serverOf(r.syn(port).next(FIRST + 1, 1, Frame.ACK));
+            }
+            r.pass(0.06);
+            alarms += r.failing().size();
+          }
+          assertThat(alarms).isBetween(1, 2);
+        });
+  }
+
+  /** While the SYN proxy waits, a client's ACK becomes the SYN to its present server. */
+  @Test
+  void theSynProxyCallsAnotherServerAfterARefusalOrSilence() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.clientAddress = ClientAddress.PROXY_V2;
+          r.serveProxied(4);
+          for (int winner = 1; winner <= 2; winner++) {
+            Segment cookie = r.forward(r.syn(1000 + winner));
+            List<Segment> calls = new ArrayList<>(List.of(r.forward(ack(cookie))));
+            assertThat(r.send(refusal(calls.getFirst()))).isNull();
+            assertThat(r.failing()).contains(r.key(server(calls.getFirst())));
+            calls.add(r.forward(ack(cookie)));
+            r.pass(1);
+            int before = r.rig.plane.trace(EVERYTHING, -1).last();
+            assertThat(r.moves())
+                .containsExactlyInAnyOrder(
+                    r.oneFrom(server(calls.get(0))), r.oneFrom(server(calls.get(1))));
+            assertThat(r.rig.plane.trace(EVERYTHING, before).packets())
+                .extracting(Trace.Packet::verdict)
+                .containsExactly("redispatched");
+            calls.add(r.forward(ack(cookie)));
+            assertThat(calls).extracting(Segment::to).doesNotHaveDuplicates();
+            assertThat(calls).extracting(Segment::options).containsOnly(calls.getFirst().options());
+
+            Segment call = calls.get(winner);
+            assertThat(r.forward(acceptance(call)).sequence()).isEqualTo(cookie.sequence() + 1);
+            assertThat(r.send(acceptance(calls.get(3 - winner)))).isNull();
+            Segment data = r.forward(ack(cookie, DATA));
+            assertThat(data)
+                .extracting(Segment::to, Segment::port, Segment::sequence, Segment::acknowledges)
+                .containsExactly(call.to(), call.port(), call.sequence() + 1, SERVER_FIRST + 1);
+            r.pass(1);
+            assertThat(r.moves()).isEmpty();
+          }
+        });
+  }
+
+  @Test
+  void theSynProxyPassesTheThirdRefusalOn() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serveProxied(4);
+          Segment cookie = r.forward(r.syn(1000));
+          for (int i = 0; i < 2; i++) {
+            assertThat(r.send(refusal(r.forward(ack(cookie))))).isNull();
+            r.rig.plane.onSignals();
+          }
+          assertThat(r.forward(refusal(r.forward(ack(cookie)))))
+              .extracting(Segment::flags, Segment::sequence)
+              .containsExactly(REFUSED, cookie.sequence() + 1);
+        });
+  }
+
+  @Test
+  void theSynProxyMovesAPersistentClientOnlyFromAPausedServer() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.persistent();
+          r.serveProxied(3);
+          Segment ack = ack(r.forward(r.syn(1000)));
+          int first = r.serverOf(ack);
+          r.pass(1);
+          assertThat(r.moves()).isEmpty();
+          r.lose(first, Lost.PAUSED);
+          r.pass(1);
+          assertThat(r.moves()).containsExactly(r.oneFrom(first));
+          r.serve(3);
+          assertThat(r.serverOf(ack(r.forward(r.syn(1001)))))
+              .isEqualTo(r.serverOf(ack))
+              .isNotEqualTo(first);
+        });
+  }
+}
