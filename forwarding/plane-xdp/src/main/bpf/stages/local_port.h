@@ -34,23 +34,24 @@ static __always_inline __u32 pace_of(struct local_port *at, __u32 real)
 /* A connection begins on the port: its numbers, delivery and proxy start over. */
 static __always_inline void begin_connection(struct local_port *at, struct outgoing *o)
 {
-	struct proof *proof = is_proven(&o->flow) ? proof_space() : 0;
-	struct proxied_port *proxied = proof ? AT(proxied_ports, o->place) : 0;
-	int told = is_told(o->real);
+	struct proxied_port *proxied;
+	struct proof *proof;
 	__u32 flags;
 
 	set_offsets(at, 0, 0, 0);
 	if (is_resting(at, o->flow.now) && o->event == EV_SYN && !sees_client(o->real))
 		continue_numbers(at, o->first, o->stamped);
 	forget_ends(at);
-	reset_delivery(at, told);
+	proof = is_proven(&o->flow) ? proof_space() : 0;
+	proxied = proof ? AT(proxied_ports, o->place) : 0;
+	reset_delivery(at, is_told(o->real));
 	if (proof && proxied) {
 		await_server(at, proxied, proof, o->flow.now, o->stamped);
 		proof->key = 0;
 		flags = GIVEN_SLOW | GIVEN_PROXIED;
 	} else {
 		bypass_proxy(at);
-		flags = told || has_offsets(at) ? GIVEN_SLOW : 0;
+		flags = !is_delivery_over(at) || has_offsets(at) ? GIVEN_SLOW : 0;
 	}
 	set_slow(at, flags & GIVEN_SLOW);
 	o->local = (o->local & (LOCALS - 1)) | flags;

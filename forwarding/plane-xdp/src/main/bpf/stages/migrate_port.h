@@ -129,9 +129,9 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	LOOK_AGAIN(); /* as in take_port() */
 	bind_port(at, m->conn.real, m->server_port, m->protocol, m->local, m->port);
 	import_life(at, &m->conn.client, m->conn.seen, m->ends);
-	set_offsets(at, m->sequence, m->stamp, m->answer);
 	import_delivery(at, m->told, m->header, m->first, m->last_stamp);
 	import_proxy(at, proxied, m->proxied, m->answer_stamp);
+	set_offsets(at, m->sequence, m->stamp, m->answer);
 	set_slow(at, at->proxied || pace_of(at, m->conn.real));
 	write_given(h.given, m->port, at->local & ~TOLD_ALL, h.owner);
 	publish_port(at, f->key);
