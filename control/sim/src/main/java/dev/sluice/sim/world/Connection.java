@@ -77,6 +77,11 @@ public final class Connection {
     return server == null;
   }
 
+  /** Whether it is new, and has repeated a SYN that a server did not answer. */
+  public boolean isRepeatingSyn() {
+    return isNew() && repeatedSyns > 0;
+  }
+
   public int gateway() {
     return gateway;
   }

@@ -79,7 +79,7 @@ final class ClientInvariant implements Watcher {
     }
     findings.apply(Invariant.CLIENTS);
     Excuse earlier = delayed.remove(loss.connection());
-    Excuse excuse = earlier != null && isTimeout(loss.cause()) ? earlier : excuse(loss);
+    Excuse excuse = earlier != null && isTimeout(loss) ? earlier : excuse(loss);
     if (excuse == null && loss.at() != null && delivery.wasForcedOn(loss.at())) {
       excuse = Excuse.FORCED;
     }
@@ -91,8 +91,9 @@ final class ClientInvariant implements Watcher {
     excused.accept(loss, excuse);
   }
 
-  private static boolean isTimeout(Cause cause) {
-    return switch (cause) {
+  private static boolean isTimeout(Loss loss) {
+    return switch (loss.cause()) {
+      case SERVER_UNREACHABLE -> loss.connection().isRepeatingSyn();
       case NO_DIRECTOR, DIRECTOR_UNREACHABLE, DROPPED, REPLY_LOST -> true;
       default -> false;
     };

@@ -105,9 +105,10 @@ final class SiteInvariant implements Watcher {
     if (plane == null || service == null || !view.inForce().equals(plane.table())) {
       return;
     }
+    // A paused server counts until its verdict.
     List<Integer> used =
         service.reals().stream()
-            .filter(real -> real.weight() > 0)
+            .filter(real -> real.weight() > 0 || real.lost() == ServiceTable.Lost.PAUSED)
             .map(real -> layout.servers().indexOf(real.key().address()))
             .toList();
     long own = used.stream().filter(server -> isOwn(server, machine)).count();
