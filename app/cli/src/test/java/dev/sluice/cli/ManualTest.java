@@ -160,6 +160,8 @@ class ManualTest {
     Path file = Files.writeString(folder.resolve("example.conf"), configuration);
     return CheckCommand.load(file, null).diagnostics().stream()
         .filter(d -> !ABOUT_THIS_MACHINE.contains(d.code()))
+        // Each cluster on IPVS gets this note about a default.
+        .filter(d -> !d.code().equals("ipvs-redispatch"))
         .map(d -> d.code() + ": " + d.message())
         .toList();
   }
