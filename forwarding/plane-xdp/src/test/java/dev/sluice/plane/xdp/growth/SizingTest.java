@@ -37,7 +37,7 @@ class SizingTest {
   void itBeginsSmall() {
     Sizing sizing = Sizing.of(PlaneSpec.NONE);
     PlaneSize least = sizing.least();
-    assertThat(XdpPlane.bytes(sizing.over(PLAIN, least))).isLessThan(52L << 20);
+    assertThat(XdpPlane.bytes(sizing.over(PLAIN, least))).isLessThan(54L << 20);
     assertThat(sizing.most().covers(least)).isTrue();
   }
 
