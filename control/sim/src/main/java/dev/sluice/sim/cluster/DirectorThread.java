@@ -211,12 +211,15 @@ final class DirectorThread {
       return List.of();
     }
     settle();
+    boolean handsOver = director.view().isHandingOver();
     long facts = repetitions.newFacts();
     List<Effect> news = new ArrayList<>();
     director.recompute();
     reconcile(news::add);
     settle();
-    return repetitions.newFacts() == facts ? news : List.of();
+    // A handover takes one step in each round, so one that was due now may have come with this one.
+    boolean stepped = handsOver && news.stream().anyMatch(Effect.MoveInstances.class::isInstance);
+    return repetitions.newFacts() == facts && !stepped ? news : List.of();
   }
 
   private void answer(Input result) {

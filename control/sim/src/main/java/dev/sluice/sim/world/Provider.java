@@ -36,6 +36,8 @@ public final class Provider implements Watcher {
   private @Nullable Machine holder;
   private @Nullable Machine shown;
   private int actions;
+  private long firstDeniedAt = Time.NEVER;
+  private long deniedNanos;
   private final Map<Machine, Map<ProviderCall, Refused>> refusals = new HashMap<>();
 
   /** The machine whose moves are denied until the last fault, though its probes pass; or none. */
@@ -77,6 +79,11 @@ public final class Provider implements Watcher {
     return holder == machine && actions == 0;
   }
 
+  /** For how long it has denied moves. A director's back-off doubles, so it lasts about as long. */
+  public long deniedNanos() {
+    return deniedNanos;
+  }
+
   /** Moves the address, as an operator can by hand. */
   public void assign(Machine to) {
     holder = to;
@@ -114,6 +121,8 @@ public final class Provider implements Watcher {
 
   private void take(Machine by, Consumer<ProviderAnswer> back) {
     if (by.index() == denied && world.now() < world.story().lastChange()) {
+      firstDeniedAt = Math.min(firstDeniedAt, world.now());
+      deniedNanos = world.now() - firstDeniedAt;
       back.accept(new Refused(Reason.DENIED, "forbidden"));
       return;
     }

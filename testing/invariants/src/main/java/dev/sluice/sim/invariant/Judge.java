@@ -1,6 +1,5 @@
 package dev.sluice.sim.invariant;
 
-import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Layout;
@@ -100,7 +99,7 @@ public final class Judge {
         if (unrest == null) {
           break;
         }
-        if (world.now() > lastFault + RECOVERY_NANOS) {
+        if (world.now() > lastFault + RECOVERY_NANOS + world.provider().deniedNanos()) {
           throw new Violation(broken, unrest);
         }
       }
@@ -117,13 +116,9 @@ public final class Judge {
   }
 
   private void recompute(Machine machine) {
-    DirectorView view = machine.view();
-    boolean handedOver = view != null && view.isHandingOver();
     List<Effect> changes = machine.recompute();
     findings.apply(Invariant.DERIVED_STATE);
-    // A handover takes one step in each round, so one that was due now may have come with this one.
-    boolean stepped = changes.stream().anyMatch(Effect.MoveInstances.class::isInstance);
-    if (!changes.isEmpty() && !(stepped && handedOver)) {
+    if (!changes.isEmpty()) {
       throw new Violation(
           Invariant.DERIVED_STATE, "computed anew, " + machine + " wants " + changes.getFirst());
     }

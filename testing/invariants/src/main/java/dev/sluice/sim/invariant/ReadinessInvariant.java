@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** Judges each director that takes clients from others of its own accord. */
 final class ReadinessInvariant implements Watcher {
@@ -138,14 +139,19 @@ final class ReadinessInvariant implements Watcher {
     ServiceTable.Service service =
         plane == null ? null : plane.service(world.layout().serviceAt(address));
     List<InetAddress> servers = story.layout().servers();
-    for (int i = 0; service != null && i < servers.size(); i++) {
-      InetAddress server = servers.get(i);
-      // Until its own check has ended, it goes by the master's verdict.
-      if (!mayBeDown(i, machine)
-          && !mayBeDown(i, last.master)
-          && !isDrained(i, machine)
-          && service.reals().stream()
-              .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {
+    // Until its own check has ended, it goes by the master's verdict.
+    List<InetAddress> due =
+        IntStream.range(0, servers.size())
+            .filter(
+                i -> !mayBeDown(i, machine) && !mayBeDown(i, last.master) && !isDrained(i, machine))
+            .mapToObj(servers::get)
+            .toList();
+    if (service == null || (due.size() < 2 && story.layout().has(Layout.Option.QUORUM_OF_TWO))) {
+      return;
+    }
+    for (InetAddress server : due) {
+      if (service.reals().stream()
+          .noneMatch(real -> real.weight() > 0 && real.key().address().equals(server))) {
         throw new Violation(
             Invariant.READINESS,
             deed + ", and still takes " + Addresses.text(server) + " for dead, which answers");

@@ -12,8 +12,12 @@ import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.machine.Action;
 import java.net.InetAddress;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
@@ -24,6 +28,7 @@ final class ServerInvariant implements Watcher {
   private final Handicaps handicaps;
   private final ServerOrders orders;
   private final Findings findings;
+  private final Map<Machine, Long> leftMasterAt = new HashMap<>();
 
   ServerInvariant(World world, Windows windows, ServerOrders orders, Findings findings) {
     this.world = world;
@@ -44,6 +49,13 @@ final class ServerInvariant implements Watcher {
           by,
           server,
           "sends a new client to %s, which an order takes out");
+    }
+  }
+
+  @Override
+  public void vrrp(Machine machine, String instance, Action action) {
+    if (action instanceof Action.StateChanged change && change.from() == VrrpState.MASTER) {
+      leftMasterAt.put(machine, world.now());
     }
   }
 
@@ -113,13 +125,17 @@ final class ServerInvariant implements Watcher {
   }
 
   /**
-   * An order or a failure may have ended later on the master whose verdict a returning director
-   * takes.
+   * An order, a removal or a failure may have ended later on the master whose verdict a returning
+   * director takes. A master that has lost to another one counts as returning.
    */
   private boolean awaitsCheckOnPeer(
       Machine machine, VirtualServer.Key service, InetAddress server) {
+    boolean displaced =
+        world.layout().has(Option.CONNECTION_SYNC)
+            && leftMasterAt.getOrDefault(machine, Long.MIN_VALUE) > world.now() - windows.rise;
     return world.machines().stream()
-        .filter(peer -> handicaps.followsVerdicts(machine.index(), peer.index()))
+        .filter(peer -> peer != machine)
+        .filter(peer -> displaced || handicaps.followsVerdicts(machine.index(), peer.index()))
         .anyMatch(peer -> {
           ServerOrders.Standing there = standing(peer, service, server, 2 * windows.rise);
           int index = world.layout().servers().indexOf(server);
@@ -129,7 +145,10 @@ final class ServerInvariant implements Watcher {
                   .any(
                       handicaps.tableSince(peer.index(), 2 * windows.rise),
                       world.now(),
-                      fault -> fault.failsChecks(index, -1));
+                      fault ->
+                          fault.failsChecks(index, -1)
+                              || (fault.is(Kind.SERVER_REMOVED, peer.index())
+                                  && fault.detail() == index));
         });
   }
 
