@@ -80,7 +80,7 @@ public final class Director {
             this::protectConnections,
             parts.quorums()::reconcile,
             now -> parts.fitness().reconcile(parts.handover().question(), now),
-            _ -> tellVrrp(),
+            this::tellVrrp,
             parts.announcements()::reconcile,
             _ -> parts.site().reconcile(),
             _ ->
@@ -302,7 +302,7 @@ public final class Director {
   private void startWithoutPlane(Moment now) {
     if (parts.loader().isAwaited() || !parts.loader().isWanted()) {
       parts.waits().reconcile(parts.shared().isBehind(), now);
-      tellVrrp();
+      tellVrrp(now);
     }
   }
 
@@ -314,10 +314,10 @@ public final class Director {
     parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
   }
 
-  private void tellVrrp() {
+  private void tellVrrp(Moment now) {
     if (!isStopping()) {
       parts.instances().reconcile();
-      parts.returning().reconcile();
+      parts.returning().reconcile(now);
     }
   }
 

@@ -15,6 +15,7 @@ import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Held;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.director.readiness.Purpose;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
@@ -44,6 +46,14 @@ public final class Announcements {
           Condition.Effect.WEAKENS,
           "this director reaches no router and no peer",
           "repair its network connection");
+
+  /** Serves the clients if the peers are dead, and leaves them alone if only sync is broken. */
+  private static final Condition LAST_RESORT =
+      new Condition(
+          "connections",
+          Condition.Effect.WEAKENS,
+          "no peer answers; waiting for their connections, at most for sync_wait",
+          "'sluice get peers' says why");
 
   private final Readiness readiness;
   private final Drains drains;
@@ -63,6 +73,7 @@ public final class Announcements {
   /** The addresses that no peer announced when all were last in sync, or is known to have since. */
   private Set<InetAddress> unserved = Set.of();
 
+  private boolean apart;
   private boolean cutOff;
   private long dueAt = Moment.NEVER;
   private long joiningUntil = Moment.NEVER;
@@ -156,8 +167,9 @@ public final class Announcements {
         dueAt = 0;
       }
     }
-    if (cutOff != (router.areAllDown() && peers.areAllApart())) {
-      cutOff = !cutOff;
+    if (apart != peers.areAllApart() || cutOff != (apart && router.areAllDown())) {
+      apart = peers.areAllApart();
+      cutOff = apart && router.areAllDown();
       dueAt = 0;
     }
     followUnserved();
@@ -192,12 +204,21 @@ public final class Announcements {
         .anyMatch(peer -> peer.summary() != null && peer.summary().announced().contains(address));
   }
 
+  /** The addresses that have lost their route. After a start, the peers get time to connect. */
+  private Set<InetAddress> withdrawn() {
+    return all.stream()
+        .filter(one -> one.announced() == null && !one.history().isEmpty())
+        .map(Announcement::address)
+        .collect(Collectors.toSet());
+  }
+
   private static List<InetAddress> addressesOf(Announce block) {
     return block.addresses().stream().map(Announce.Address::address).toList();
   }
 
   private Map<InetAddress, RouteClass> decide(Announce block, Moment now) {
     Map<InetAddress, RouteClass> classes = new LinkedHashMap<>();
+    Set<InetAddress> orphaned = apart ? withdrawn() : Set.of();
     for (Announce.Address a : block.addresses()) {
       List<Condition> conditions = new ArrayList<>();
       boolean shared = basis != null && basis.obstructedEverywhere().contains(a.address());
@@ -212,8 +233,12 @@ public final class Announcements {
                   !(held.isActive() && peers.awaitsConnections() && unserved.contains(a.address()));
               default -> true;
             };
-        if (counts) {
+        boolean waitsForPeers =
+            held.isActive() && (held.hold() == Hold.CONNECTIONS || held.hold() == Hold.CHANGES);
+        if (counts && !(waitsForPeers && orphaned.contains(a.address()))) {
           conditions.add(held.condition());
+        } else if (counts && !conditions.contains(LAST_RESORT)) {
+          conditions.add(LAST_RESORT);
         }
       }
       Optional.ofNullable(unfit.get(a.address())).ifPresent(conditions::add);

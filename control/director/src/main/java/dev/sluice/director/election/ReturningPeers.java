@@ -3,6 +3,7 @@ package dev.sluice.director.election;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -25,6 +26,7 @@ public final class ReturningPeers {
   private final Instances instances;
   private final Outbox out;
   private Map<InetAddress, List<Router>> heard = new HashMap<>();
+  private long announceAt = Moment.NEVER;
 
   /** Connects the parts. */
   public ReturningPeers(Peers peers, Instances instances, Outbox out) {
@@ -34,7 +36,7 @@ public final class ReturningPeers {
   }
 
   /** Looks for peers that have begun to tell of themselves, or are no longer MASTER. */
-  public void reconcile() {
+  public void reconcile(Moment now) {
     Map<InetAddress, List<Router>> before = heard;
     heard = new HashMap<>();
     for (Peer peer : peers.all()) {
@@ -42,10 +44,16 @@ public final class ReturningPeers {
         heard.put(peer.address(), peer.summary().routers());
       }
     }
-    if (heard.equals(before)) {
+    if (heard.equals(before) && now.nanos() < announceAt) {
       return;
     }
-    boolean returned = !before.keySet().containsAll(heard.keySet());
+    if (!before.keySet().containsAll(heard.keySet())) {
+      announceAt = Math.min(announceAt, now.nanos() + rivalNanos());
+    }
+    boolean returned = now.nanos() >= announceAt;
+    if (returned) {
+      announceAt = Moment.NEVER;
+    }
     // A peer that has fallen silent may still be MASTER.
     before.keySet().retainAll(heard.keySet());
     List<Router> former = masters(before);
@@ -61,6 +69,16 @@ public final class ReturningPeers {
     if (!names.isEmpty()) {
       out.add(new Effect.SendGratuitousArp(names));
     }
+  }
+
+  /**
+   * A peer that is still silent may be a second master, whose connections we would draw here and
+   * reset. Its next advert settles that.
+   */
+  private long rivalNanos() {
+    return heard.size() == peers.all().size()
+        ? 0
+        : instances.all().stream().mapToLong(i -> i.advertInterval().toNanos()).max().orElse(0);
   }
 
   private static List<Router> masters(Map<InetAddress, List<Router>> byPeer) {

@@ -9,9 +9,12 @@ import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.net.InetAddress;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -30,6 +33,7 @@ public final class AutomaticReturn {
   private @Nullable Set<String> instances;
 
   private long dueAt;
+  private long firstTriedAt = Moment.NEVER;
   private boolean forced;
   private @Nullable String refusal;
 
@@ -81,11 +85,33 @@ public final class AutomaticReturn {
   /** After a refusal, a master that a tracker has lowered is relieved by force. */
   Input.Ordered order(Moment time) {
     dueAt = time.nanos() + RETRY_NANOS;
+    firstTriedAt = Math.min(firstTriedAt, time.nanos());
     forced = refusal != null && groups().stream().anyMatch(this::hasLoweredMaster);
     return new Input.Ordered(
         NUMBER,
         new Order.DrainDirector(
             new DirectorOrder(true, forced, true, false, "the restarted daemon")));
+  }
+
+  /**
+   * As after any other start, a server that another site sees differently gets {@code sync_wait}.
+   */
+  Verdict judge(Inquiry inquiry, DirectorOrder order, Moment time) {
+    Verdict verdict = new DirectorRules(now, inquiry, order, groups()).judge();
+    boolean patient = !forced && time.nanos() - firstTriedAt < now.peers().syncWait().toNanos();
+    if (patient && verdict instanceof Verdict.Go) {
+      for (Peer peer : now.peers().all()) {
+        Set<InetAddress> shared = new HashSet<>(now.announced());
+        shared.retainAll(peer.summary() == null ? Set.of() : peer.summary().announced());
+        if (!shared.isEmpty()
+            && inquiry.disputesServer(peer, shared)
+            && !inquiry.servesMore(peer, null, shared)) {
+          return new Verdict.Wait(
+              DirectorRules.refused("a server has another state here than on " + peer.label()));
+        }
+      }
+    }
+    return verdict;
   }
 
   private boolean hasLoweredMaster(Group group) {
@@ -103,7 +129,7 @@ public final class AutomaticReturn {
   }
 
   /** The groups that come back; any other one stays on standby. */
-  List<Group> groups() {
+  private List<Group> groups() {
     Set<String> names = Objects.requireNonNullElse(instances, Set.of());
     return now.groups().stream()
         .filter(group -> group.standsBack() && !Collections.disjoint(group.names(), names))

@@ -172,10 +172,10 @@ public final class Handover {
     Verdict verdict =
         switch (ordered.order()) {
           case Order.Switchover s -> new SwitchoverRules(now, inquiry).judge(s.order(), s.dryRun());
-          case Order.DrainDirector d ->
-              new DirectorRules(
-                      now, inquiry, d.order(), isAutomatic() ? afterRestart.groups() : now.groups())
-                  .judge();
+          case Order.DrainDirector(var d) when isAutomatic() ->
+              afterRestart.judge(inquiry, d, time);
+          case Order.DrainDirector(var d) ->
+              new DirectorRules(now, inquiry, d, now.groups()).judge();
           case Order.DrainSite s -> new SiteRules(now, inquiry, s.site(), s.order()).judge();
         };
     return follow(verdict, patient ? judging : null, time);

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
@@ -10,9 +11,11 @@ import dev.sluice.sim.world.Loss.Cause;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -36,6 +39,11 @@ final class ClientInvariant implements Watcher {
 
   /** Those whose lost packet has replaced their entry, with an excuse. */
   private final Map<Connection, Excuse> rescheduled = new HashMap<>();
+
+  /** The entries that unanswered SYNs have left while there were two masters. */
+  private final Set<Attempt> abandoned = new HashSet<>();
+
+  private record Attempt(Connection client, Machine at, @Nullable RealKey server) {}
 
   ClientInvariant(
       World world,
@@ -73,6 +81,13 @@ final class ClientInvariant implements Watcher {
           && loss.cause() == Cause.NOT_ROUTED
           && !Objects.equals(loss.server(), client.server())) {
         rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
+      }
+      if (at != null
+          && client.isNew()
+          && loss.server() != null
+          && story.layout().usesVrrp()
+          && placement.mayBeSplit(at, world.now())) {
+        abandoned.add(new Attempt(client, at, loss.server()));
       }
       delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
       return;
@@ -116,11 +131,20 @@ final class ClientInvariant implements Watcher {
       case NO_SERVER -> servers.ofShortage(client, at, 0);
       case RESET -> ofBroken(client, at);
       case DROPPED -> either(ofBroken(client, at), () -> servers.ofStalledHandshake(client, at));
-      case OTHER_SERVER -> either(rescheduled.get(client), () -> ofBroken(client, at));
+      case OTHER_SERVER ->
+          wasScheduledTwice(client, at)
+              ? Excuse.TWO_MASTERS
+              : either(rescheduled.get(client), () -> ofBroken(client, at));
       case SERVER_UNREACHABLE, SERVER_REFUSES, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
       case REPLY_LOST -> placement.ofReply(client, at);
     };
+  }
+
+  /** Whether two masters gave a repeated SYN two servers, and sync could not settle that yet. */
+  private boolean wasScheduledTwice(Connection client, Machine at) {
+    return abandoned.contains(new Attempt(client, at, client.entry()))
+        && placement.mayBeSplit(at, world.now() + windows.failover - Contact.RECONNECT);
   }
 
   private @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {

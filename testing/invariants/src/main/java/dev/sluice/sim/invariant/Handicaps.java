@@ -164,15 +164,17 @@ final class Handicaps {
                 && followsVerdicts(director, fault.director()));
   }
 
-  /** Whether a director may go by a peer's verdicts: they have met again, and checks take time. */
+  /** Whether a director may go by a peer's verdicts: they have just met, and checks take time. */
   boolean followsVerdicts(int director, int peer) {
     long now = world.now();
+    long since = tableSince(director, windows.fall);
     return peer != director
         && story.layout().has(Option.CONNECTION_SYNC)
-        && story.any(
-            tableSince(director, windows.fall) - Contact.RECONNECT,
-            now,
-            fault -> fault.until() <= now && Contact.separates(fault, director, peer));
+        && (since < Story.STARTED + windows.start
+            || story.any(
+                since - Contact.RECONNECT,
+                now,
+                fault -> fault.until() <= now && Contact.separates(fault, director, peer)));
   }
 
   /**

@@ -72,7 +72,7 @@ final class ServerExcuses {
     // The master's verdict is wrong for a server that only this director does not reach.
     if (!told
         && death.kind() == Kind.BLIND
-        && !placement.hasServed(at, client.service().address(), since)
+        && !keepsOwnVerdicts(client, at, since)
         && world.machines().stream()
             .anyMatch(peer -> handicaps.followsVerdicts(director, peer.index()))) {
       return Excuse.FIRST_CHECK;
@@ -82,6 +82,26 @@ final class ServerExcuses {
                 || (hasStarted(director, since) && !told))
         ? Excuse.FIRST_CHECK
         : null;
+  }
+
+  /** Only a director that has served with a quorum of checked servers knows better than a peer. */
+  private boolean keepsOwnVerdicts(Connection client, Machine at, long since) {
+    int director = at.index();
+    return placement.hasServed(at, client.service().address(), since)
+        && !mayLackQuorum(client, director, since - windows.rise)
+        && !hasStarted(director, since)
+        && handicaps.of(director, since, fault -> fault.kind() == Kind.FREEZE).isEmpty();
+  }
+
+  private boolean mayLackQuorum(Connection client, int director, long since) {
+    return IntStream.range(0, layout.servers().size())
+            .filter(i -> !mayBeOut(client, director, i, since))
+            .count()
+        < quorum();
+  }
+
+  private int quorum() {
+    return layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
   }
 
   private boolean isDrained(
@@ -139,10 +159,7 @@ final class ServerExcuses {
     }
     if (layout.has(Option.SORRY_SERVER)
         && layout.has(Option.QUORUM_OF_TWO)
-        && IntStream.range(0, layout.servers().size())
-                .filter(i -> !mayBeOut(client, director, i, since))
-                .count()
-            < 2) {
+        && mayLackQuorum(client, director, since)) {
       return Excuse.SERVER_DOWN; // without a quorum the sorry server replaces all, as in keepalived
     }
     if (orders.of(director, client.service(), address, since, now).mayBe(Operation.REMOVE)) {
@@ -213,7 +230,6 @@ final class ServerExcuses {
     if (layout.has(Option.SORRY_SERVER) && afterwards == 0) {
       return null;
     }
-    int quorum = layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
     Excuse shared = null;
     int promised = 0;
     int hidden = 0;
@@ -249,7 +265,7 @@ final class ServerExcuses {
     // Orders with --keep alone never take the last server.
     usable += promised == layout.servers().size() ? 1 : 0;
     InetAddress address = client.service().address();
-    if (usable + hidden < quorum) {
+    if (usable + hidden < quorum()) {
       return Objects.requireNonNullElse(shared, Excuse.GIVEN_UP);
     }
     if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, address, since)) {
@@ -260,7 +276,7 @@ final class ServerExcuses {
         && !placement.tookKnowingly(at, address, since, false, _ -> true)) {
       return Excuse.FIRST_CHECK;
     }
-    if (usable >= quorum
+    if (usable >= quorum()
         || (checksAsBackup()
             && placement.tookKnowingly(
                 at, address, hiddenSince + windows.fall, false, _ -> true))) {

@@ -3,6 +3,7 @@ package dev.sluice.sim.search;
 import static dev.sluice.sim.story.Layout.Kind.ANNOUNCE;
 import static dev.sluice.sim.story.Layout.Kind.SITES;
 import static dev.sluice.sim.story.Layout.Kind.VRRP;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.sim.cluster.Physics;
 import dev.sluice.sim.story.Fault;
@@ -51,6 +52,43 @@ class CoincidenceStoriesTest {
         Layout.of(
             VRRP, 2, Option.CONNECTION_SYNC, Option.UNICAST, Option.SHARE_CHANGES, Option.ALPHA),
         new Delays(500_027_099, 2000, 20, 1384, 950));
+  }
+
+  @Test
+  void anUpgradedSiteWaitsForABusyServerThatItDoesNotReach() {
+    assertHolds(
+        Layout.of(SITES, 2, Option.CONNECTION_SYNC, Option.SLOPPY_TCP, Option.EAGER_BORROWING),
+        new Delays(1_000_117_451, 2000, 100, 389, 0),
+        Fault.of(Kind.BLIND, B, 0, 15.653, 30.91),
+        Fault.of(Kind.KILL, B, Fault.UPGRADE, 20.182, 22.08));
+  }
+
+  @Test
+  void theOnlyDirectorLeftAnnouncesAgainWhenItsServersAreBack() {
+    assertHolds(
+        Layout.of(ANNOUNCE, 2, Option.CONNECTION_SYNC, Option.SLOPPY_TCP, Option.ALPHA),
+        new Delays(1_000_146_570, 2000, 1, 683, 0),
+        Fault.of(Kind.SERVER_DIES, A, 1, 11.202, 14.321),
+        Fault.of(Kind.SERVER_DIES, A, 0, 11.913, 15.297),
+        Fault.of(Kind.SERVER_DIES, A, 2, 12.937, 31.072),
+        Fault.of(Kind.CABLE, A, 13.22, 24.31));
+  }
+
+  @Test
+  void theLoserOfASplitDrawsNoClientsWhenItReachesABackupFirst() {
+    var story =
+        new Story(
+            1_000_094_946,
+            Layout.of(VRRP, 6, Option.CONNECTION_SYNC, Option.FULL_NAT),
+            new Physics(100_000, 2 * Time.MILLI, 0, 100 * Time.MILLI, 1672 * Time.MILLI, 0.001),
+            0,
+            List.of(
+                Fault.of(Kind.SERVICE_ADDED, 4, 8.974, 15.283),
+                Fault.of(Kind.SPLIT, 4, 10.07, 21.496)));
+
+    assertThat(Stories.told(story).stream().dropWhile(line -> !line.contains("heals")))
+        .anyMatch(line -> line.contains("moves from f to a"))
+        .noneMatch(line -> line.contains("moves from a to f"));
   }
 
   @Test
