@@ -11,8 +11,10 @@ import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Network;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
+import dev.sluice.sync.machine.Timing;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.Action;
+import dev.sluice.vrrp.machine.InstanceState;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,6 +110,7 @@ final class Placement implements Watcher {
             .filter(other ->
                 other != machine
                     && serves(other, address)
+                    && !hasLostSuccessor(other, machine, address)
                     && !story.any(
                         now - windows.failover,
                         now,
@@ -124,6 +127,22 @@ final class Placement implements Watcher {
     arrivals.put(
         new Seat(machine.index(), address),
         new Arrival(now, decided, orders.isForcing(), displaced));
+  }
+
+  /** To a backup an offer looks like a stop, so it takes over if the chosen one has just failed. */
+  private boolean hasLostSuccessor(Machine master, Machine backup, InetAddress address) {
+    InstanceState state = master.vrrp(address);
+    long since = world.now() - Timing.SILENCE - layout.advertNanos() - windows.margin;
+    return state != null
+        && state.offering()
+        && story.any(
+            since,
+            world.now(),
+            fault ->
+                fault.from() > since
+                    && silences(fault)
+                    && fault.director() != master.index()
+                    && fault.director() != backup.index());
   }
 
   private boolean serves(Machine machine, InetAddress address) {
