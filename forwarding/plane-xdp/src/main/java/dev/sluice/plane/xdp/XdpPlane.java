@@ -178,7 +178,8 @@ public final class XdpPlane implements Plane {
             readings,
             clock::now,
             settings::timeoutsByState,
-            clock.perSecond());
+            clock.perSecond(),
+            sweep::copied);
   }
 
   /**
@@ -590,7 +591,9 @@ public final class XdpPlane implements Plane {
     if (devices != null) {
       TcpProbe.send(probes);
     }
-    synProxies.tick(clock.now(), clock.perSecond());
+    if (!sweep.isStandby()) {
+      synProxies.tick(clock.now(), clock.perSecond());
+    }
   }
 
   private void swept() {
@@ -757,6 +760,7 @@ public final class XdpPlane implements Plane {
     }
     closed = true;
     sweeper.close();
+    sweep.close();
     migration.close();
     if (devices != null) {
       devices.close();

@@ -18,7 +18,7 @@ import java.lang.foreign.MemorySegment;
  */
 public final class ConnectionFilter {
   /** As in {@code stages/conn_sets.h}. */
-  private static final int SET_SHIFT = 40;
+  static final int SET_SHIFT = 40;
 
   /** Bits of an entry in one of the two sets where a packet looks first, and of any other. */
   private static final int NEAR_BITS = 3;
@@ -111,7 +111,7 @@ public final class ConnectionFilter {
     return (hash ^ (hash >>> 32)) * AddressBytes.OTHER_HASH;
   }
 
-  private long hash(long key) {
+  long hash(long key) {
     long service = (key >>> Layout.SERVICE_SHIFT & 0x7fff) * Layout.SERVICE_BYTES;
     long endpoint = services.get(JAVA_LONG, service + Layout.SERVICE_KEY);
     return AddressBytes.flowHash(key, endpoint, secrets);

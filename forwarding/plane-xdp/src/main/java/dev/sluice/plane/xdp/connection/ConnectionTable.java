@@ -302,7 +302,7 @@ public final class ConnectionTable {
       counter.expired(state);
       return true;
     }
-    counter.stays(state);
+    counter.add(state, 1);
     if (halfOpen && state.begins()) {
       counter.retries += !state.refused() && retries.isRetried(key, seen) ? 1 : 0;
       if (counter.waiting == null) {
@@ -312,7 +312,7 @@ public final class ConnectionTable {
     return false;
   }
 
-  private static ConnectionState stateOf(int meta) {
+  static ConnectionState stateOf(int meta) {
     return ConnectionState.of(meta >>> Layout.STATE_SHIFT & Layout.STATE_MASK);
   }
 
@@ -338,6 +338,10 @@ public final class ConnectionTable {
   /** How many the last sweep left, templates and locked ones included. */
   public long entries() {
     return entries;
+  }
+
+  void entries(long counted) {
+    entries = counted;
   }
 
   /**
@@ -380,7 +384,7 @@ public final class ConnectionTable {
           .forEach(way -> {
             long key =
                 SharedMemory.getLong(table, (long) way * Layout.CONN_BYTES + Layout.CONN_KEY);
-            boolean _ = key > 0 && connected.add(isOfCalls(key) ? plainTemplate(key) : key);
+            boolean _ = key > 0 && connected.add(clientOfTemplate(key));
           });
       markConnected(connected, bytes);
       int deleted = 0;
@@ -399,10 +403,23 @@ public final class ConnectionTable {
     for (long at = nextEntry(0, bytes); at < bytes; at = nextEntry(at + Layout.CONN_BYTES, bytes)) {
       long key = SharedMemory.getLong(table, at + Layout.CONN_KEY);
       if (key > 0 && !isTemplate(at)) {
-        long client = Integer.toUnsignedLong(templateClient(at, key, secrets));
-        templates.mark(client | key >>> Layout.SERVICE_SHIFT << Layout.SERVICE_SHIFT);
+        templates.mark(clientOfConnection(at, key, secrets));
       }
     }
+  }
+
+  boolean isPersistent(long key) {
+    return services.get(JAVA_INT, service(key) + Layout.SERVICE_PERSISTENCE) != 0;
+  }
+
+  /** A connection's client and service: the same as {@link #clientOfTemplate} of its template. */
+  long clientOfConnection(long at, long key, AddressBytes.Secrets secrets) {
+    long client = Integer.toUnsignedLong(templateClient(at, key, secrets));
+    return client | key >>> Layout.SERVICE_SHIFT << Layout.SERVICE_SHIFT;
+  }
+
+  long clientOfTemplate(long key) {
+    return isOfCalls(key) ? plainTemplate(key) : key;
   }
 
   /** Reads the entry again: its client may have come back since the sweep passed it. */
@@ -414,14 +431,14 @@ public final class ConnectionTable {
     if (key <= 0 || !isTemplate(at) || age <= period - times.ahead) {
       return false;
     }
-    if (connected.isMarked(isOfCalls(key) ? plainTemplate(key) : key)) {
+    if (connected.isMarked(clientOfTemplate(key))) {
       prolong(at, seen, times.now - Math.min(age, period) + 60 * times.second);
       return false;
     }
     return age > period && deleteUnlessRenewed(at, key, seen);
   }
 
-  private void prolong(long at, int seen, int next) {
+  void prolong(long at, int seen, int next) {
     if (SharedMemory.swapInt(table, at + Layout.CONN_SEEN, seen, next)) {
       changes.note(at / Layout.CONN_BYTES);
     }
@@ -503,7 +520,7 @@ public final class ConnectionTable {
   }
 
   /** A packet or a peer may have renewed the entry while this thread was preempted. */
-  private boolean deleteUnlessRenewed(long at, long key, int seen) {
+  boolean deleteUnlessRenewed(long at, long key, int seen) {
     if (!SharedMemory.swapLong(table, at + Layout.CONN_KEY, key, key | Layout.KEY_LOCK)) {
       return false;
     }

@@ -40,34 +40,36 @@ public final class EndedServers {
     return (flags & (Layout.REAL_ENDED | Layout.REAL_REMOVED)) == Layout.REAL_ENDED;
   }
 
+  /** Whether any of these servers has connections to end. */
+  public boolean isDue(BitSet loaded) {
+    return loaded.stream().anyMatch(real -> isEnded(real) && counting.active(real) > 0);
+  }
+
   /**
    * Deletes entries, and returns the probes for their clients.
    *
-   * @param loaded the servers that have connections
    * @param services by their numbers
    */
-  public List<TcpProbe> end(BitSet loaded, IntFunction<VirtualServer.@Nullable Key> services) {
+  public List<TcpProbe> end(IntFunction<VirtualServer.@Nullable Key> services) {
     var probes = new ArrayList<TcpProbe>();
-    if (loaded.stream().anyMatch(real -> isEnded(real) && counting.active(real) > 0)) {
-      long _ =
-          table.walk(
-              0,
-              table.bytesInUse(),
-              entry -> {
-                VirtualServer.Key service =
-                    isEnded(entry.real()) ? services.apply(entry.service()) : null;
-                if (service != null
-                    && entry.state().active()
-                    && table.delete(entry)
-                    && isProbed(service)) {
-                  probes.add(
-                      new TcpProbe(
-                          new InetSocketAddress(service.address(), service.port()),
-                          new InetSocketAddress(entry.client(), entry.clientPort())));
-                }
-                return probes.size() < MOST_PER_TICK;
-              });
-    }
+    long _ =
+        table.walk(
+            0,
+            table.bytesInUse(),
+            entry -> {
+              VirtualServer.Key service =
+                  isEnded(entry.real()) ? services.apply(entry.service()) : null;
+              if (service != null
+                  && entry.state().active()
+                  && table.delete(entry)
+                  && isProbed(service)) {
+                probes.add(
+                    new TcpProbe(
+                        new InetSocketAddress(service.address(), service.port()),
+                        new InetSocketAddress(entry.client(), entry.clientPort())));
+              }
+              return probes.size() < MOST_PER_TICK;
+            });
     return probes;
   }
 

@@ -45,16 +45,16 @@ public final class ServerCounts {
     long retries;
     @Nullable InetAddress waiting;
 
-    void stays(ConnectionState state) {
-      entries++;
+    void add(ConnectionState state, int count) {
+      entries += count;
       if (state.begins()) {
-        unanswered++;
-        refused += state.refused() ? 1 : 0;
+        unanswered += count;
+        refused += state.refused() ? count : 0;
       } else if (!state.template()) {
-        lasting++;
+        lasting += count;
       }
       if (state == ConnectionState.CLOSE_WAIT || state == ConnectionState.FIN_WAIT) {
-        halfClosed++;
+        halfClosed += count;
       }
     }
 
@@ -101,6 +101,12 @@ public final class ServerCounts {
       unpublished.set(real);
     }
     return counter;
+  }
+
+  /** Between sweeps: entries have come, or with a negative count, gone. */
+  void add(int number, ConnectionState state, int count) {
+    counter(number).add(state, count);
+    unpublished.set(number & (counters.length - 1));
   }
 
   /** The result of the last sweep, for the thread that sweeps. */

@@ -125,6 +125,11 @@ public final class TableResizer {
     return setsInUse >>> 32 != 0;
   }
 
+  /** Whether the part in use is the right one for so many entries. */
+  public boolean fits(long entries) {
+    return !isMoving() && fitting(setsOf(setsInUse), entries, most, sparse) == setsOf(setsInUse);
+  }
+
   /** Whether every entry lies in its place. */
   public boolean isAtRest() {
     return !isMoving() && spills == 0;

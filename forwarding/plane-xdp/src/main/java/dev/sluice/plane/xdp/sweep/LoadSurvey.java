@@ -17,6 +17,7 @@ final class LoadSurvey {
   /** Each service is looked at this often anyway: a flood can evict an entry before we see it. */
   private static final int ROUND_TICKS = 64;
 
+  private static final int OWN_TIMEOUTS = 3;
   private static final long MIX = 0x9e3779b97f4a7c15L;
 
   private final PlaneMaps maps;
@@ -31,8 +32,8 @@ final class LoadSurvey {
   private long loadHash;
   private boolean loadChanged;
   private int shortestPersistence;
-  private long persistenceHash;
-  private boolean persistenceChanged;
+  private long timeoutsHash;
+  private boolean timeoutsChanged;
   private boolean flooded;
 
   LoadSurvey(PlaneMaps maps) {
@@ -94,19 +95,23 @@ final class LoadSurvey {
       int persistence = maps.services.get(JAVA_INT, at + Layout.SERVICE_PERSISTENCE);
       if (persistence > 0) {
         shortestPersistence = Math.min(shortestPersistence, persistence);
-        hash = hash * 31 + persistence;
+        hash = (hash * MIX + service) * MIX + persistence;
+      }
+      int flags = maps.services.get(JAVA_INT, at + Layout.SERVICE_FLAGS);
+      for (int i = 0; (flags & Layout.SERVICE_OWN_TIMES) != 0 && i < OWN_TIMEOUTS; i++) {
+        int timeout = maps.services.get(JAVA_INT, at + Layout.SERVICE_OWN_TIME + i * 4L);
+        hash = (hash * MIX + service) * MIX + timeout;
       }
       // These two kinds forward packets without an entry.
       boolean hashed = maps.services.get(JAVA_INT, at + Layout.SERVICE_HASHED) != 0;
-      boolean onePacket =
-          (maps.services.get(JAVA_INT, at + Layout.SERVICE_FLAGS) & Layout.SERVICE_ONE_PACKET) != 0;
+      boolean onePacket = (flags & Layout.SERVICE_ONE_PACKET) != 0;
       flooded |= hashed;
       if (pollDrops(service) || hashed || onePacket || service % ROUND_TICKS == round) {
         candidates.set(service);
       }
     }
-    persistenceChanged = hash != persistenceHash;
-    persistenceHash = hash;
+    timeoutsChanged = hash != timeoutsHash;
+    timeoutsHash = hash;
   }
 
   private boolean pollDrops(int service) {
@@ -143,8 +148,9 @@ final class LoadSurvey {
     return shortestPersistence;
   }
 
-  boolean persistenceChanged() {
-    return persistenceChanged;
+  /** Whether a service's persistence or own timeouts differ from the run before. */
+  boolean timeoutsChanged() {
+    return timeoutsChanged;
   }
 
   /** Whether a service has had a SYN flood lately. */

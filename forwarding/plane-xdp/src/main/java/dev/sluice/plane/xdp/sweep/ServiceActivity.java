@@ -35,6 +35,8 @@ public final class ServiceActivity {
   private final ActiveServices active = new ActiveServices();
   private final @Nullable ServiceSnapshot[] byNumber;
   private final long[] opening;
+  private final long[] packets;
+  private boolean forwarded;
   private List<ServiceSnapshot> all = List.of();
   private List<ServiceSnapshot> examined = List.of();
   private boolean servicesChanged;
@@ -58,6 +60,7 @@ public final class ServiceActivity {
     opened = new long[maps.realLimit()];
     Arrays.fill(opened, -1);
     opening = opened.clone();
+    packets = new long[maps.realLimit()];
   }
 
   /** Takes the present services; returns whether services or servers have come or gone. */
@@ -97,7 +100,13 @@ public final class ServiceActivity {
         .anyMatch(real -> opening[real.number()] > Math.max(0, opened[real.number()]));
   }
 
+  /** After {@link #endSweep}: whether a server has had packets since the sweep before. */
+  boolean hasForwarded() {
+    return forwarded;
+  }
+
   void endSweep() {
+    forwarded = false;
     if (servicesChanged) {
       active.look(all, counting::dropped, this::movement);
     } else {
@@ -107,7 +116,10 @@ public final class ServiceActivity {
 
   private long movement(int real) {
     Counts halfOpen = embryonic.latest(real);
-    long sum = (counting.movement(real) * 31 + halfOpen.unanswered()) * 31 + halfOpen.refused();
+    long before = packets[real];
+    packets[real] = counting.movement(real);
+    forwarded |= packets[real] > before;
+    long sum = (packets[real] * 31 + halfOpen.unanswered()) * 31 + halfOpen.refused();
     // A peer's connections come without packets, and perhaps seconds before the next sweep.
     sum = (sum * 31 + counting.active(real)) * 31 + counting.inactive(real);
     return sum * 31 + main.latest(real).lasting();

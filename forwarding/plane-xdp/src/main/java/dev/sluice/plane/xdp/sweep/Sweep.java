@@ -4,19 +4,22 @@ import dev.sluice.linux.socket.TcpProbe;
 import dev.sluice.plane.xdp.connection.ConnectionFilter;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.connection.EndedServers;
+import dev.sluice.plane.xdp.connection.ExpiryIndex;
 import dev.sluice.plane.xdp.connection.KeyCollisions;
 import dev.sluice.plane.xdp.inspect.TableReader;
 import dev.sluice.plane.xdp.maps.PlaneClock;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.TableResizer;
 import dev.sluice.plane.xdp.service.TrafficCounters;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * One tick's work on the connection tables: expires entries, renews the filter, resizes, and
  * counts. It touches nothing of the plane's owner but the memory that the programs share, too.
  */
-public final class Sweep {
+public final class Sweep implements AutoCloseable {
   /** How late a sweep of a large table may be on a busy machine. */
   private static final int SLACK_SECONDS = 5;
 
@@ -48,6 +51,9 @@ public final class Sweep {
   private final ServiceActivity activity;
   private final SweepPace pace = new SweepPace();
   private final SweepRest rest = new SweepRest();
+  private final Standby standby;
+  private final AtomicBoolean handshakesCopied = new AtomicBoolean();
+  private int[] timeouts = {};
   private long revision;
   private long sweeps;
   private volatile long sweptBytes;
@@ -66,6 +72,7 @@ public final class Sweep {
     this.counting = counting;
     this.clock = clock;
     filter = new ConnectionFilter(maps);
+    standby = new Standby(times -> new ExpiryIndex(maps, main, filter, times));
     resizer = new TableResizer(maps);
     collisions = new KeyCollisions(maps.config, main);
     ended = new EndedServers(main, counting, maps.reals);
@@ -88,12 +95,14 @@ public final class Sweep {
       rest.changed();
     }
     revision = settings.revision;
-    boolean rests = main.entries() > 0 && rest.lasts(clock.now());
-    boolean due = (pace.isDue(survey.connections()) && !rests) || survey.persistenceChanged();
+    long bytes = standBy(settings);
+    boolean rests = standby.isOn() || (main.entries() > 0 && rest.lasts(clock.now()));
+    boolean due = (pace.isDue(survey.connections()) && !rests) || survey.timeoutsChanged();
     boolean sweepsMain = resizer.isMoving() || (due && (main.entries() > 0 || !filter.isEmpty()));
-    long bytes = sweepsMain ? sweepMain(settings) : 0;
+    bytes += sweepsMain ? sweepMain(settings) : 0;
     activity.beginSweep(survey.candidates());
-    boolean opening = embryonic.entries() > 0 || activity.hasOpened();
+    boolean opened = activity.hasOpened();
+    boolean opening = handshakesCopied.getAndSet(false) || embryonic.entries() > 0 || opened;
     boolean inUse = sweepsMain || opening || !survey.loadedServers().isEmpty();
     if (sweepsMain || opening || (inUse && !rests)) {
       embryonic.sweep(
@@ -109,9 +118,44 @@ public final class Sweep {
       int _ = main.thin(clock.now(), minute) + embryonic.thin(clock.now(), minute);
     }
     activity.endSweep();
-    collisions.tick();
+    if (opened || activity.hasForwarded()) {
+      standby.forwarded();
+    }
+    if (!standby.isOn()) {
+      collisions.tick();
+    }
     sweptBytes = bytes;
     return inUse;
+  }
+
+  private long standBy(Settings settings) {
+    if (settings.dropsEntries
+        || survey.timeoutsChanged()
+        || !Arrays.equals(settings.timeouts, timeouts)
+        || !resizer.fits(main.entries())) {
+      standby.interrupt();
+    }
+    timeouts = settings.timeouts;
+    long bytes = standby.tick(times(settings, 0));
+    if (standby.isOn()) {
+      // The filter fills up meanwhile, which slows SYNs down until sweeps have renewed it.
+      rest.changed();
+      pace.hurry();
+    }
+    return bytes;
+  }
+
+  /** After {@link #run}: whether the plane only holds the connections of its peers. */
+  public boolean isStandby() {
+    return standby.isOn();
+  }
+
+  /** A peer's entries with these keys have been written, perhaps half-open ones. Any thread. */
+  public void copied(long[] keys, boolean halfOpen) {
+    standby.copied(keys);
+    if (halfOpen) {
+      handshakesCopied.set(true);
+    }
   }
 
   private long sweepMain(Settings settings) {
@@ -145,7 +189,11 @@ public final class Sweep {
 
   /** After {@link #run}: ends the connections of servers whose drain deadline is over. */
   public List<TcpProbe> endConnections() {
-    return ended.end(survey.loadedServers(), number -> readings.names().service(number));
+    if (!ended.isDue(survey.loadedServers())) {
+      return List.of();
+    }
+    standby.interrupt();
+    return ended.end(number -> readings.names().service(number));
   }
 
   /** To be called by the plane's owner between two runs. */
@@ -167,5 +215,11 @@ public final class Sweep {
   /** How much of the tables the last run has read. */
   public long sweptBytes() {
     return sweptBytes;
+  }
+
+  /** After the last run. */
+  @Override
+  public void close() {
+    standby.interrupt();
   }
 }

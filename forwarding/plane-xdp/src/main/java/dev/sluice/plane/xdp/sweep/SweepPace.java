@@ -11,6 +11,10 @@ final class SweepPace {
   /** A table is swept at once when it has grown by this part. */
   private static final int GROWTH = 8;
 
+  /** Enough to clear a filter and fill it, whichever of the two comes next. */
+  private static final int HURRIED = 3;
+
+  private int hurried;
   private int skipsLeft;
   private long dueAtConnections;
 
@@ -22,14 +26,20 @@ final class SweepPace {
 
   /** Called in each tick, with the servers' connections together. */
   boolean isDue(long connections) {
-    if (skipsLeft == 0 || connections >= dueAtConnections) {
+    if (hurried > 0 || skipsLeft == 0 || connections >= dueAtConnections) {
       return true;
     }
     skipsLeft--;
     return false;
   }
 
+  /** The next sweeps skip no tick. */
+  void hurry() {
+    hurried = HURRIED;
+  }
+
   void swept(int skips, long entries, long connections) {
+    hurried = Math.max(0, hurried - 1);
     skipsLeft = skips;
     dueAtConnections = connections + entries / GROWTH;
   }

@@ -25,6 +25,7 @@ import dev.sluice.plane.xdp.service.Service;
 import dev.sluice.plane.xdp.service.ServiceTables;
 import java.lang.foreign.Arena;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -67,6 +68,8 @@ public final class SharedConnections implements ConnectionStore {
   private final Supplier<int[]> timeouts;
   private final int jiffiesPerSecond;
   private final ConnectionChanges marks;
+  private final CopyListener listener;
+  private final AddressBytes.Secrets secrets;
   private final SipCalls calls;
   private final ClientDestinations destinations;
   private final LocalPorts ports;
@@ -98,6 +101,11 @@ public final class SharedConnections implements ConnectionStore {
   private final BitSet elsewhereNumbers = new BitSet();
   private TableReader.@Nullable Names elsewhereOf;
 
+  /** Gets the keys of a peer's entries, once they are written, and whether any is half open. */
+  public interface CopyListener {
+    void copied(long[] keys, boolean halfOpen);
+  }
+
   /**
    * @param clock jiffies
    * @param timeouts by state, in jiffies
@@ -110,7 +118,10 @@ public final class SharedConnections implements ConnectionStore {
       TableReader readings,
       IntSupplier clock,
       Supplier<int[]> timeouts,
-      int jiffiesPerSecond) {
+      int jiffiesPerSecond,
+      CopyListener listener) {
+    this.listener = listener;
+    secrets = AddressBytes.Secrets.of(maps.config);
     this.maps = maps;
     this.table = table;
     this.embryonic = embryonic;
@@ -456,6 +467,9 @@ public final class SharedConnections implements ConnectionStore {
     int now = clock.getAsInt();
     int unknown = 0;
     int crowded = 0;
+    long[] keys = new long[connections.size()];
+    int written = 0;
+    boolean halfOpen = false;
     // A link names a server by the same object again and again.
     IdentityHashMap<Server, Place> places = new IdentityHashMap<>();
     try (Arena arena = Arena.ofConfined()) {
@@ -469,7 +483,8 @@ public final class SharedConnections implements ConnectionStore {
         } else if (place.equals(Place.FULL)) {
           crowded++;
         } else {
-          enter(c, place, isHalfOpen(c) ? handshakes : writer, now);
+          halfOpen |= isHalfOpen(c);
+          keys[written++] = enter(c, place, isHalfOpen(c) ? handshakes : writer, now);
         }
       }
       writer.flush();
@@ -479,6 +494,10 @@ public final class SharedConnections implements ConnectionStore {
       int homeless = crowded + writer.homeless();
       int taken = connections.size() - unknown - homeless - clashed.size();
       return new Entered(taken, unknown, homeless, clashes.countNew(clashed), writer.recycled());
+    } finally {
+      if (written > 0) {
+        listener.copied(Arrays.copyOf(keys, written), halfOpen);
+      }
     }
   }
 
@@ -518,7 +537,8 @@ public final class SharedConnections implements ConnectionStore {
     return real == null ? service.trash.get(key) : real;
   }
 
-  private void enter(SharedConnection c, Place place, ConnectionWriter writer, int now) {
+  /** Returns the key of the entry. */
+  private long enter(SharedConnection c, Place place, ConnectionWriter writer, int now) {
     boolean ipv6 = c.server().service().ipv6();
     long first =
         ipv6
@@ -552,14 +572,12 @@ public final class SharedConnections implements ConnectionStore {
         seen,
         isHalfOpen(c) ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.FOREIGN,
         local);
+    return key(first, second, port, place.service, ipv6);
   }
 
   /** The key of such an entry: {@code make_flow} in stages/flow.h. */
   private long key(long first, long second, short port, int service, boolean ipv6) {
-    int client =
-        ipv6
-            ? AddressBytes.clientHash(first, second, AddressBytes.Secrets.of(maps.config))
-            : (int) first;
+    int client = ipv6 ? AddressBytes.clientHash(first, second, secrets) : (int) first;
     return Integer.toUnsignedLong(client)
         | Short.toUnsignedLong(port) << Integer.SIZE
         | (long) service << Layout.SERVICE_SHIFT;
