@@ -10,6 +10,7 @@ import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.catalog.Pause;
 import dev.sluice.director.override.ChangeScope;
 import dev.sluice.director.override.Overrides;
 import dev.sluice.director.plan.NameLookup;
@@ -146,7 +147,7 @@ public final class DirectorView {
   }
 
   /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
-  public Map<RealKey, String> paused(VirtualServer.Key pool) {
+  public Map<RealKey, Pause> paused(VirtualServer.Key pool) {
     return parts.catalog().paused(pool);
   }
 

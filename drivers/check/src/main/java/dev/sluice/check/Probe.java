@@ -144,7 +144,8 @@ final class Probe {
       boolean late = stage == Stage.OVERDUE || cycle.responseTime().isLate(outcome);
       report(
           outcome.passed() ? Kind.PASSED : late ? Kind.FAILED_LATE : Kind.FAILED,
-          outcome.evidence());
+          outcome.evidence(),
+          outcome.connectNanos() >= 0);
     }
     stage = Stage.IDLE;
     extra = Extra.NONE;
@@ -155,12 +156,12 @@ final class Probe {
   }
 
   private void reportOverdue() {
-    report(Kind.OVERDUE, "no response to its check");
+    report(Kind.OVERDUE, "no response to its check", false);
   }
 
-  private void report(Kind kind, String evidence) {
+  private void report(Kind kind, String evidence, boolean connected) {
     for (CheckId reader : cycle.readers()) {
-      listener.probed(new ProbeReport(reader, checker, kind, evidence, beganNanos));
+      listener.probed(new ProbeReport(reader, checker, kind, evidence, beganNanos, connected));
     }
   }
 }

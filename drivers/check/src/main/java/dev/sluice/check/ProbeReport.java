@@ -7,9 +7,10 @@ import dev.sluice.config.model.check.Checker;
  *
  * @param checker the definition that was tried; after a reload the id may mean another
  * @param beganNanos when the try began
+ * @param connected the server has accepted its connection
  */
 public record ProbeReport(
-    CheckId id, Checker checker, Kind kind, String evidence, long beganNanos) {
+    CheckId id, Checker checker, Kind kind, String evidence, long beganNanos, boolean connected) {
   /** What became of the try. */
   public enum Kind {
     PASSED,

@@ -9,6 +9,9 @@ final class ResponseTime {
   private static final long RESULT_MARGIN = 250 * MILLI;
   private static final long UNKNOWN = 3_600_000 * MILLI;
 
+  /** A script gets no second try, so twice this has to cover a repeated SYN. */
+  private static final long SCRIPT_MARGIN = 600 * MILLI;
+
   private long lastConnect = UNKNOWN;
 
   /** The shorter of the last two, so that one repeated SYN does not count. */
@@ -31,7 +34,8 @@ final class ResponseTime {
     return switch (checker) {
       case Checker.Tcp _, Checker.Http _, Checker.Smtp _, Checker.Greeting _ ->
           CONNECT_MARGIN + 2 * connect;
-      case Checker.Misc _, Checker.Dns _, Checker.Udp _, Checker.Ping _, Checker.FileValue _ ->
+      case Checker.Misc _ -> total < 0 ? UNKNOWN : SCRIPT_MARGIN + 2 * total;
+      case Checker.Dns _, Checker.Udp _, Checker.Ping _, Checker.FileValue _ ->
           total < 0 ? UNKNOWN : RESULT_MARGIN + 2 * total;
     };
   }

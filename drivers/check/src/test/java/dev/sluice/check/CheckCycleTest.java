@@ -241,6 +241,17 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
   }
 
   @Test
+  void aScriptHasTimeToRepeatALostSyn() {
+    passing(Checks.misc(NO_RETRY, false, HOUR, "/check"));
+    long began = now;
+    cycle.probe();
+    ring();
+    ring();
+    assertThat(probed).containsExactly(Kind.OVERDUE);
+    assertThat(Duration.ofNanos(now - began)).isGreaterThan(Duration.ofMillis(1100));
+  }
+
+  @Test
   void aServerThatWasRemovedEarlyIsTriedSoonUntilItsRegularTry() {
     long planned = due;
     cycle.expedite();

@@ -430,7 +430,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     FAILED,
     /** An operator drains it: it keeps them, whatever {@link LostServer} says. */
     DRAINED,
-    /** The same for a UDP service with {@code drain_udp}: it keeps its flows, too. */
+    /**
+     * It keeps its flows and handshakes, too: with {@code drain_udp}, or paused while it may still
+     * answer clients directly.
+     */
     DRAINED_WITH_FLOWS,
     /** An operator's deadline is over: its connections are reset. */
     ENDED,

@@ -89,7 +89,8 @@ public final class Pauses {
         its.follow(pool, withheld(key));
       }
       if (!applies(pool)) {
-        its.forget(_ -> true, "redispatch is off, or the checks are suspended");
+        boolean on = pool.config().limits().redispatch();
+        its.forget(_ -> true, on ? "its checks are suspended" : "redispatch is off");
       } else if (returned) {
         its.forgetFailures();
       }

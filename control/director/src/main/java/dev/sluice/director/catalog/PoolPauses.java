@@ -12,6 +12,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,6 +28,10 @@ import java.util.stream.Collectors;
  */
 final class PoolPauses {
   private static final int MOST_COMPARED = 3;
+  private static final int FLAPPING_SECONDS = 10;
+
+  /** One comparison may be chance, so a slow server's verdict waits for this many. */
+  private static final int SECONDS_BEHIND = 3;
 
   private final Outbox out;
   private final Map<RealKey, ProbedServer> probed = new LinkedHashMap<>();
@@ -36,11 +41,18 @@ final class PoolPauses {
   /** The servers that would get new clients without a pause, with their checkers. */
   private final Map<RealKey, List<Checker>> serving = new LinkedHashMap<>();
 
+  /**
+   * Servers that were late and then passed, as under overload, with the seconds for which that is
+   * remembered. Their passes say nothing about the others.
+   */
+  private final Map<RealKey, Integer> flapping = new HashMap<>();
+
   private int mostPaused;
 
   /** A server has passed all its checks in time, by tries that began then or later. */
   private long answeredNanos = Long.MIN_VALUE;
 
+  private boolean answeredThisSecond;
   private boolean comparisonDue;
   private boolean due;
 
@@ -83,7 +95,7 @@ final class PoolPauses {
   /** Returns whether that starts a probe. */
   boolean suspect(RealKey key) {
     boolean fresh = !probed.containsKey(key);
-    if (!isChecked(key) || mostPaused <= 0) {
+    if (!isChecked(key) || serving.size() < 2 || pool.failsOpen()) {
       return false;
     }
     ProbedServer server = probe(key);
@@ -120,12 +132,22 @@ final class PoolPauses {
     }
     if (server.hasPassed()) {
       probed.remove(server.key);
-      if (!server.hasEverFailed()) {
-        answeredNanos = Math.max(answeredNanos, server.firstTry());
-        comparisonDue = true; // its try may have begun too early
+      if (server.hasEverBeenLate()) {
+        flapping.put(server.key, FLAPPING_SECONDS);
+      } else if (!server.hasEverFailed() && !flapping.containsKey(server.key)) {
+        onAnswer(server.firstTry());
       }
     }
     due = true;
+  }
+
+  private void onAnswer(long beganNanos) {
+    answeredNanos = Math.max(answeredNanos, beganNanos);
+    comparisonDue = true; // the try may have begun too early
+    if (!answeredThisSecond) {
+      answeredThisSecond = true;
+      failing().forEach(server -> server.secondsBehind++);
+    }
   }
 
   /** Once a second: a paused server has no clients that would trigger another probe. */
@@ -134,7 +156,12 @@ final class PoolPauses {
       probed.clear();
     }
     probed.values().forEach(server -> toProbe.addAll(server.openChecks(pool.key())));
-    comparisonDue = true;
+    flapping.replaceAll((_, seconds) -> seconds - 1);
+    flapping.values().removeIf(seconds -> seconds == 0);
+    answeredThisSecond = false;
+    if (failing().stream().anyMatch(server -> !server.expedited)) {
+      probeOthers();
+    }
     due = true;
   }
 
@@ -155,11 +182,7 @@ final class PoolPauses {
       return false;
     }
     due = false;
-    List<ProbedServer> failing =
-        probed.values().stream()
-            .filter(server -> server.suspected && server.isFailing())
-            .sorted(Comparator.comparing(server -> !server.paused))
-            .toList();
+    List<ProbedServer> failing = failing();
     int room = mostPaused;
     for (ProbedServer server : failing) {
       if (room > 0 && (server.paused || deservesPause(server))) {
@@ -181,6 +204,14 @@ final class PoolPauses {
     return true;
   }
 
+  /** The suspects whose checks fail, the paused ones first. */
+  private List<ProbedServer> failing() {
+    return probed.values().stream()
+        .filter(server -> server.suspected && server.isFailing())
+        .sorted(Comparator.comparing(server -> !server.paused))
+        .toList();
+  }
+
   private boolean deservesPause(ProbedServer server) {
     return server.has(Kind.FAILED)
         || othersAnswer(server)
@@ -195,15 +226,13 @@ final class PoolPauses {
     return serving.keySet().stream().filter(this::isChecked).allMatch(server.key::equals);
   }
 
+  /** Also if no more servers may be paused: only the verdict helps its clients then. */
   private void expedite(ProbedServer server) {
-    // Under overload a probe passes now and then: most servers have to be well.
     boolean certain =
-        server.has(Kind.FAILED)
-            || probed.values().stream().filter(ProbedServer::isFailing).count() <= mostPaused;
-    if (server.paused
-        && !server.expedited
-        && certain
-        && (othersAnswer(server) || isOnlyChecked(server))) {
+        server.has(Kind.FAILED) || (server.secondsBehind >= SECONDS_BEHIND && flapping.isEmpty());
+    if (!server.expedited
+        && !pool.failsOpen()
+        && (isOnlyChecked(server) ? server.paused : certain && othersAnswer(server))) {
       server.expedited = true;
       out.add(new Effect.ExpediteChecks(Set.copyOf(server.openChecks(pool.key()))));
     }
@@ -213,7 +242,7 @@ final class PoolPauses {
   private void probeOthers() {
     List<RealKey> others =
         serving.keySet().stream()
-            .filter(key -> isChecked(key) && !probed.containsKey(key))
+            .filter(key -> isChecked(key) && !probed.containsKey(key) && !flapping.containsKey(key))
             .toList();
     int count = Math.min(MOST_COMPARED, others.size());
     for (int i = 0; i < count; i++) {
@@ -242,14 +271,13 @@ final class PoolPauses {
     }
   }
 
-  /** The paused servers, with the evidence of their checks. */
-  Map<RealKey, String> paused() {
+  Map<RealKey, Pause> paused() {
     return probed.values().stream()
         .filter(server -> server.paused)
-        .collect(Collectors.toMap(server -> server.key, ProbedServer::evidence));
+        .collect(Collectors.toMap(server -> server.key, ProbedServer::pause));
   }
 
   boolean isIdle() {
-    return probed.isEmpty();
+    return probed.isEmpty() && flapping.isEmpty();
   }
 }

@@ -23,9 +23,14 @@ final class ProbedServer {
   boolean paused;
   boolean expedited;
 
+  /** The seconds in which it was failing while another server passed. */
+  int secondsBehind;
+
   private final Set<Integer> open = new TreeSet<>();
   private final Map<Integer, ProbeReport> failures = new TreeMap<>();
   private long failingSince = Long.MAX_VALUE;
+  private boolean late;
+  private boolean unreachable;
   private long firstTry = Long.MAX_VALUE;
 
   ProbedServer(RealKey key, List<Checker> checkers) {
@@ -54,7 +59,23 @@ final class ProbedServer {
     } else {
       failures.put(index, report);
       failingSince = Math.min(failingSince, report.beganNanos());
+      late |= report.kind() != Kind.FAILED;
+      unreachable |=
+          report.kind() == Kind.OVERDUE
+              || (!report.connected() && connectsToService(report.checker()));
     }
+  }
+
+  private boolean connectsToService(Checker checker) {
+    Checker.Connection to =
+        switch (checker) {
+          case Checker.Tcp tcp -> tcp.connection();
+          case Checker.Http http -> http.connection();
+          case Checker.Greeting greeting -> greeting.connection();
+          case Checker.Smtp smtp when smtp.hosts().size() == 1 -> smtp.hosts().getFirst();
+          default -> null;
+        };
+    return to != null && key.equals(new RealKey(to.address(), to.port()));
   }
 
   /** The checks that have yet to pass. */
@@ -74,6 +95,10 @@ final class ProbedServer {
     return failingSince != Long.MAX_VALUE;
   }
 
+  boolean hasEverBeenLate() {
+    return late;
+  }
+
   boolean has(Kind kind) {
     return failures.values().stream().anyMatch(report -> report.kind() == kind);
   }
@@ -85,6 +110,10 @@ final class ProbedServer {
 
   long firstTry() {
     return firstTry;
+  }
+
+  Pause pause() {
+    return new Pause(evidence(), unreachable);
   }
 
   String evidence() {

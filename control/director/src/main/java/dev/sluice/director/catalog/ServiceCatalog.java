@@ -38,7 +38,7 @@ public final class ServiceCatalog {
 
   private Map<VirtualServer.Key, Map<RealKey, Diagnosis>> manualUnusable = Map.of();
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
-  private final Map<VirtualServer.Key, Map<RealKey, String>> paused = new HashMap<>();
+  private final Map<VirtualServer.Key, Map<RealKey, Pause>> paused = new HashMap<>();
   private long withholdings;
   private long changes;
   private long tableChanges;
@@ -130,13 +130,19 @@ public final class ServiceCatalog {
   }
 
   /** Takes the servers of a pool that {@code redispatch} has paused, with the reasons. */
-  void pause(VirtualServer.Key pool, Map<RealKey, String> servers) {
-    tableChanges += servers.keySet().equals(paused(pool).keySet()) ? 0 : 1;
+  void pause(VirtualServer.Key pool, Map<RealKey, Pause> servers) {
+    tableChanges += withoutEvidence(servers).equals(withoutEvidence(paused(pool))) ? 0 : 1;
     paused.compute(pool, (_, _) -> servers.isEmpty() ? null : servers);
   }
 
+  private static Map<RealKey, Boolean> withoutEvidence(Map<RealKey, Pause> servers) {
+    Map<RealKey, Boolean> unreachable = new HashMap<>();
+    servers.forEach((server, pause) -> unreachable.put(server, pause.unreachable()));
+    return unreachable;
+  }
+
   /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
-  public Map<RealKey, String> paused(VirtualServer.Key pool) {
+  public Map<RealKey, Pause> paused(VirtualServer.Key pool) {
     return paused.getOrDefault(pool, Map.of());
   }
 
@@ -146,13 +152,13 @@ public final class ServiceCatalog {
   }
 
   private ServiceTable.Service withPauses(ServiceTable.Service s) {
-    Map<RealKey, String> servers = paused(s.key());
+    Map<RealKey, Pause> servers = paused(s.key());
     if (servers.isEmpty()) {
       return s;
     }
     List<ServiceTable.Real> reals =
         s.reals().stream()
-            .map(r -> servers.containsKey(r.key()) ? r.as(ServiceTable.Lost.PAUSED) : r)
+            .map(r -> servers.containsKey(r.key()) ? servers.get(r.key()).applyTo(r) : r)
             .toList();
     return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
   }

@@ -28,6 +28,7 @@ class PausesTest {
   private static final String FILE = Blocks.service("192.0.2.10", "redispatch", ONE, TWO, THREE);
 
   private final TestDirector director = TestDirector.of(FILE);
+  private boolean connected;
   private long began = Moment.SECOND;
 
   private void suspect(RealKey... servers) {
@@ -39,7 +40,8 @@ class PausesTest {
         .filter(t -> List.of(servers).contains(new RealKey(t.id().address(), 80)))
         .forEach(t ->
             director.give(
-                new Input.Probed(new ProbeReport(t.id(), t.checker(), kind, "why", ++began))));
+                new Input.Probed(
+                    new ProbeReport(t.id(), t.checker(), kind, "why", ++began, connected))));
   }
 
   private void refuse(RealKey... servers) {
@@ -100,6 +102,65 @@ class PausesTest {
     report(Kind.PASSED, THREE);
     assertThat(paused()).isEmpty();
     assertThat(director.all(Effect.ExpediteChecks.class)).isEmpty();
+  }
+
+  @Test
+  void silentServersAreCheckedEarlyAfterThreeComparisonsEvenBeyondTheHalf() {
+    suspect(ONE, TWO);
+    report(Kind.OVERDUE, ONE, TWO);
+    keepPassing(THREE, 2);
+    assertThat(paused()).containsExactly(ONE);
+    assertThat(director.all(Effect.ExpediteChecks.class)).isEmpty();
+    keepPassing(THREE, 1);
+    assertThat(director.all(Effect.ExpediteChecks.class)).hasSize(2);
+  }
+
+  @Test
+  void aSecondServerThatRefusesIsCheckedAtOnce() {
+    refuse(ONE, TWO);
+    report(Kind.PASSED, THREE);
+    assertThat(paused()).containsExactly(ONE);
+    assertThat(director.all(Effect.ExpediteChecks.class)).hasSize(2);
+  }
+
+  @Test
+  void underOverloadALuckyPassNeitherPausesNorRemovesAnother() {
+    suspect(ONE, TWO);
+    report(Kind.OVERDUE, ONE, TWO);
+    report(Kind.PASSED, TWO);
+    suspect(TWO);
+    report(Kind.PASSED, TWO);
+    assertThat(paused()).isEmpty();
+    keepPassing(THREE, 8);
+    assertThat(director.all(Effect.ExpediteChecks.class)).isEmpty();
+    keepPassing(THREE, 3);
+    assertThat(director.all(Effect.ExpediteChecks.class)).hasSize(1);
+  }
+
+  private void keepPassing(RealKey server, int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      report(Kind.PASSED, server);
+      director.pass(1_000);
+    }
+  }
+
+  @Test
+  void aDirectServerKeepsItsHandshakesWhileItMayStillAnswerThem() {
+    connected = true;
+    refuse(ONE);
+    assertThat(first().lost()).isEqualTo(Lost.DRAINED_WITH_FLOWS);
+    assertThat(first().weight()).isZero();
+
+    connected = false;
+    director.configure(FILE.replace("TCP_CHECK {", "TCP_CHECK {\nconnect_port 81"));
+    refuse(ONE);
+    assertThat(first().lost()).isEqualTo(Lost.DRAINED_WITH_FLOWS);
+    report(Kind.OVERDUE, ONE);
+    assertThat(first().lost()).isEqualTo(Lost.PAUSED);
+  }
+
+  private ServiceTable.Real first() {
+    return director.view().inForce().services().getFirst().reals().getFirst();
   }
 
   @Test

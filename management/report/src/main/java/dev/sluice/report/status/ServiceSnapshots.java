@@ -4,6 +4,7 @@ import dev.sluice.api.PagedList;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.catalog.Pause;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -345,7 +346,7 @@ public final class ServiceSnapshots {
     List<RealKey> servers = pool.servers();
     var places = new ArrayList<PoolSnapshot.Place>(servers.size());
     Map<RealKey, Diagnosis> bfdDown = services.view().lostToBfd(pool.config());
-    Map<RealKey, String> paused = services.view().paused(pool.key());
+    Map<RealKey, Pause> paused = services.view().paused(pool.key());
     boolean keepsClients = services.view().keepsClients(service);
     for (RealKey server : servers) {
       RealKey place = services.view().place(pool.key(), service, server);
@@ -356,7 +357,7 @@ public final class ServiceSnapshots {
               keepsClients && services.view().returning(service, place),
               services.view().drain(pool.key(), server),
               bfdDown.get(server),
-              paused.get(server),
+              paused.containsKey(server) ? paused.get(server).evidence() : null,
               services.view().redispatched(service, place)));
     }
     String unreached = services.reached(service) ? null : NEVER_REACHED;
