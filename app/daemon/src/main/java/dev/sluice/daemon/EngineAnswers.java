@@ -158,9 +158,11 @@ final class EngineAnswers implements CommandTexts.Subject {
 
   /** Makes changes that ipvsadm asks for. */
   IpvsAnswer ipvsChange(List<IpvsChange> changes) {
+    if (parts.plane.get() == null) {
+      core.run(CoreThread.CHANGE_MILLIS, parts.plane::retryTakeover);
+    }
     parts.plane.await(CoreThread.CHANGE_MILLIS);
-    IpvsAnswer answer =
-        parts.growth.command(() -> core.take(() -> parts.ipvs.change(changes)), Ipvs::refusal);
+    IpvsAnswer answer = parts.growth.command(() -> parts.ipvs.change(changes), Ipvs::refusal);
     parts.ipvs.awaitStored();
     return answer;
   }

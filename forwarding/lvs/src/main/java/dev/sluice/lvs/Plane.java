@@ -27,6 +27,14 @@ public interface Plane extends ForwardingPlane, SharingPlane, InspectedPlane, Au
     return counters().stream().map(ServiceCounters::key).collect(Collectors.toSet());
   }
 
+  /**
+   * Counters for rates, which are read all the time. They may be as old as the last {@link #tick},
+   * and lack servers that have had no traffic.
+   */
+  default List<ServiceCounters> sampledCounters(Set<VirtualServer.Key> services) {
+    return counters(services);
+  }
+
   /** Lets go of the kernel's objects; forwarding goes on. */
   @Override
   void close();

@@ -48,6 +48,7 @@ class MissingPlaneTest {
     long start = System.nanoTime();
     List<Path> planes = PinnedPlanes.of(net.director.host());
     net.director.process().kill();
+    PinnedPlanes.changeLayout(net.director.host());
     PinnedPlanes.usable(planes, false);
     net.director.start();
 
@@ -55,8 +56,10 @@ class MissingPlaneTest {
     net.director.awaitMaster("web", DirectRouting.VIP);
     probe.awaitAnswers(100, Lab.PATIENCE);
 
+    String[] add = {"ipvsadm", "-A", "-t", DirectRouting.VIP + ":81"};
+    assertThat(net.director.verb(add).err()).contains("others could exchange what is pinned");
     PinnedPlanes.usable(planes, true);
-    net.director.reload();
+    net.director.verb(add).orThrow();
     lab.await("it to have its plane back", () -> priority(net) == 150);
     net.awaitServing();
     probe.awaitAnswers(100, Lab.PATIENCE);

@@ -39,6 +39,8 @@ public final class PlaneAdapter {
   private final Consumer<JournalEvent> journal;
   private final PlaneOpening opening;
   private final Runnable networkChanged;
+  private boolean attempting;
+  private @Nullable Diagnosis failure;
   private PlaneSpec spec = PlaneSpec.NONE;
   private volatile @Nullable Plane plane;
   private volatile ServiceTable table = ServiceTable.empty();
@@ -79,8 +81,13 @@ public final class PlaneAdapter {
     }
   }
 
-  /** Begins to load the plane. */
+  /** Begins to load the plane, unless the result of an attempt is still to come. */
   public void open() {
+    if (attempting) {
+      return;
+    }
+    attempting = true;
+    failure = null;
     PlaneSpec wanted = spec;
     opening.begin(() -> {
       Plane next = choice.open(wanted, core);
@@ -100,8 +107,23 @@ public final class PlaneAdapter {
     return director.view().given();
   }
 
-  /** Loads the plane and waits for it; null: none is allowed. */
+  /** Begins another attempt to take over the plane of a killed daemon, if the last one failed. */
+  public void retryTakeover() {
+    if (failure != null && isLeftBehind()) {
+      open();
+    }
+  }
+
+  /**
+   * Loads the plane and waits for it; null: none is allowed. That of a killed daemon is left to
+   * {@link #retryTakeover}, as its connections may have to be copied.
+   */
   public @Nullable Plane openNow() {
+    if ((attempting || failure != null) && isLeftBehind()) {
+      throw failure == null
+          ? new PlaneException("the plane is still being loaded; try again in a few seconds")
+          : new PlaneException(failure, null);
+    }
     if (allowed && plane == null) {
       opened(choice.open(spec, core));
     }
@@ -109,6 +131,7 @@ public final class PlaneAdapter {
   }
 
   private void opened(Plane next) {
+    attempting = false;
     if (plane != null) {
       next.close();
       return;
@@ -144,6 +167,8 @@ public final class PlaneAdapter {
   }
 
   private void failed(Diagnosis why) {
+    attempting = false;
+    failure = why;
     director.run(new Input.PlaneFailed(why, isLeftBehind()));
   }
 

@@ -33,7 +33,7 @@ final class Estimators {
     if (++seconds % Estimator.PERIOD_SECONDS != 0 || moving.isEmpty()) {
       return;
     }
-    List<Plane.ServiceCounters> counters = plane.counters(moving);
+    List<Plane.ServiceCounters> counters = plane.sampledCounters(moving);
     if (seconds == Estimator.PERIOD_SECONDS) {
       begin(counters);
     }

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -141,17 +142,21 @@ public final class Ipvs implements IpvsSource {
     return services.view().configured(IpvsMapping.key(key));
   }
 
-  /** Makes changes in this order; each has an outcome of its own. */
+  /** Makes changes in this order; each has an outcome of its own. Not on the core thread. */
   public IpvsAnswer change(List<IpvsChange> changes) {
     if (!inKernel.getAsBoolean()) {
-      return new IpvsAnswer(ofDaemon(changes));
+      return new IpvsAnswer(core.take(() -> ofDaemon(changes)));
     }
-    try (KernelRules kernel = KernelRules.open()) {
-      var _ = opener.open();
-      return new IpvsAnswer(
-          new KernelChanges(
-                  kernel, k -> configured(k) || byHand.rule(k).isPresent(), this::ofDaemon)
-              .make(changes));
+    Predicate<IpvsKey> ours = key -> configured(key) || byHand.rule(key).isPresent();
+    try {
+      List<IpvsKey> listed = KernelChanges.list(changes);
+      return core.take(() -> {
+        try (KernelRules kernel = KernelRules.open()) {
+          var _ = opener.open();
+          return new IpvsAnswer(
+              new KernelChanges(kernel, listed, ours, this::ofDaemon).make(changes));
+        }
+      });
     } catch (SyscallException | PlaneException | IllegalArgumentException e) {
       return new IpvsAnswer(
           Collections.nCopies(changes.size(), IpvsOutcome.invalid(String.valueOf(e.getMessage()))));

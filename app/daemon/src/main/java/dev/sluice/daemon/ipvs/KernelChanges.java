@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * ipvsadm's changes where the kernel's IPVS forwards. The daemon keeps new services, as with any
@@ -17,22 +18,37 @@ import java.util.function.Predicate;
  */
 final class KernelChanges {
   private final KernelRules kernel;
+  private final List<IpvsKey> listed;
   private final Predicate<IpvsKey> ours;
   private final Function<List<IpvsChange>, List<IpvsOutcome>> daemon;
 
   /**
    * Makes none yet.
    *
+   * @param listed the result of {@link #list}
    * @param ours whether the daemon has a service, from its configuration or by hand
    * @param daemon makes changes of the daemon's own table
    */
   KernelChanges(
       KernelRules kernel,
+      List<IpvsKey> listed,
       Predicate<IpvsKey> ours,
       Function<List<IpvsChange>, List<IpvsOutcome>> daemon) {
     this.kernel = kernel;
+    this.listed = listed;
     this.ours = ours;
     this.daemon = daemon;
+  }
+
+  /** The services that a flush among these changes may find. Not on the core thread. */
+  static List<IpvsKey> list(List<IpvsChange> changes) {
+    if (changes.stream().noneMatch(change -> change.operation() == Operation.FLUSH)) {
+      return List.of();
+    }
+    Stream<IpvsKey> named = changes.stream().flatMap(change -> Stream.ofNullable(change.key()));
+    try (KernelRules kernel = KernelRules.open()) {
+      return Stream.concat(kernel.keys().stream(), named).distinct().toList();
+    }
   }
 
   /** Makes changes in this order; those for the daemon that follow each other go together. */
@@ -80,8 +96,8 @@ final class KernelChanges {
     var outcomes = new ArrayList<>(daemon.apply(List.of(change)));
     outcomes.addAll(
         kernel.change(
-            kernel.keys().stream()
-                .filter(ours.negate())
+            listed.stream()
+                .filter(key -> !ours.test(key) && kernel.has(key))
                 .map(key -> IpvsChange.ofKey(Operation.DELETE_SERVICE, key))
                 .toList()));
     return outcomes.stream().filter(o -> !o.done()).findFirst().orElse(IpvsOutcome.DONE);

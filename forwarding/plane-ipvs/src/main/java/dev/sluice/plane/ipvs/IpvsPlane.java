@@ -75,6 +75,9 @@ final class IpvsPlane implements Plane {
   /** Services that were changed since the last tick. */
   private final Set<VirtualServer.Key> touched = new HashSet<>();
 
+  /** The servers of the services that have had traffic, as they were listed last. */
+  private final Map<VirtualServer.Key, List<RealCounters>> samples = new HashMap<>();
+
   private Map<VirtualServer.Key, Counters> totals = Map.of();
   private Set<VirtualServer.Key> changed = Set.of();
   private Set<VirtualServer.Key> foreignServices = Set.of();
@@ -193,17 +196,31 @@ final class IpvsPlane implements Plane {
     return read(services.stream().filter(table.wanted()::containsKey).toList());
   }
 
+  /** Asks the kernel only about services that are new, or have just had their first packets. */
+  @Override
+  public synchronized List<ServiceCounters> sampledCounters(Set<VirtualServer.Key> services) {
+    List<ServiceCounters> all = new ArrayList<>();
+    for (VirtualServer.Key key : services) {
+      Counters total = table.wanted().containsKey(key) ? totals.get(key) : null;
+      List<RealCounters> reals = Counters.NONE.equals(total) ? List.of() : samples.get(key);
+      if (total == null || reals == null) {
+        all.addAll(counters(Set.of(key)));
+      } else {
+        all.add(new ServiceCounters(key, total, reals));
+      }
+    }
+    return all;
+  }
+
   private List<ServiceCounters> read(Collection<VirtualServer.Key> services) {
     if (closed) {
       return List.of();
     }
-    Map<VirtualServer.Key, KernelService.Listed> present = ask(() -> table.read(services));
     List<ServiceCounters> all = new ArrayList<>();
     for (VirtualServer.Key key : services) {
-      KernelService.Listed service = present.get(key);
+      KernelService.Listed service = ask(() -> kernel.service(key)).orElse(null);
       if (service != null) {
-        List<RealCounters> reals =
-            ask(() -> table.servers(key)).reversed().stream().map(IpvsPlane::counters).toList();
+        List<RealCounters> reals = countersOf(ask(() -> table.servers(key)));
         all.add(new ServiceCounters(key, service.stats().totals(), reals));
       }
     }
@@ -217,6 +234,10 @@ final class IpvsPlane implements Plane {
     } else if (busy.remove(service)) {
       touched.add(service); // for those who have not read it yet
     }
+  }
+
+  private static List<RealCounters> countersOf(List<KernelServer.Listed> servers) {
+    return servers.reversed().stream().map(IpvsPlane::counters).toList();
   }
 
   private static RealCounters counters(KernelServer.Listed s) {
@@ -274,9 +295,11 @@ final class IpvsPlane implements Plane {
     }
     if (!listing) {
       Set<VirtualServer.Key> turn = turn();
-      var read = CompletableFuture.supplyAsync(() -> KernelListing.read(turn), lister);
+      Set<VirtualServer.Key> withServers =
+          Stream.of(turn, busy, touched).flatMap(Set::stream).collect(Collectors.toSet());
+      var read = CompletableFuture.supplyAsync(() -> KernelListing.read(withServers), lister);
       listing = true;
-      var _ = read.whenCompleteAsync((_, _) -> listed(read), owner);
+      var _ = read.whenCompleteAsync((_, _) -> listed(read, turn), owner);
     }
     busy.retainAll(table.wanted().keySet());
     changed =
@@ -289,14 +312,16 @@ final class IpvsPlane implements Plane {
     }
   }
 
-  private synchronized void listed(Future<KernelListing> read) {
+  private synchronized void listed(Future<KernelListing> read, Set<VirtualServer.Key> turn) {
     listing = false;
     if (read.state() == Future.State.FAILED) {
       failure =
           new PlaneException(String.valueOf(read.exceptionNow().getMessage()), read.exceptionNow());
     } else if (!closed) {
       try {
-        ask(() -> compare(read.resultNow())).map(PlaneEvent.Repaired::new).ifPresent(listener);
+        ask(() -> compare(read.resultNow(), turn))
+            .map(PlaneEvent.Repaired::new)
+            .ifPresent(listener);
       } catch (RuntimeException e) {
         failure = e;
       }
@@ -304,12 +329,17 @@ final class IpvsPlane implements Plane {
   }
 
   /** Compares the kernel's table with ours; says what had to be repaired. */
-  private Optional<String> compare(KernelListing listed) {
+  private Optional<String> compare(KernelListing listed, Set<VirtualServer.Key> turn) {
     Set<VirtualServer.Key> doubted = survey(listed.services());
+    samples.keySet().retainAll(totals.keySet());
     listed
         .servers()
         .forEach((key, servers) -> {
-          if (table.differs(key, servers)) {
+          noteConnections(key, servers);
+          if (!totals.getOrDefault(key, Counters.NONE).equals(Counters.NONE)) {
+            samples.put(key, countersOf(servers));
+          }
+          if (turn.contains(key) && table.differs(key, servers)) {
             doubted.add(key);
           }
         });

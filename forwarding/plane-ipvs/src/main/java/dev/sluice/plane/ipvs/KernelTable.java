@@ -24,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  * others change without notice: a service is read just before it is changed.
  */
 final class KernelTable {
-  /** A question for one service costs as much as so many in the list of all. */
-  private static final int QUESTION = 4;
-
   private final KernelIpvs kernel;
   private final OwnEntries own;
   private Map<VirtualServer.Key, Service> wanted = Map.of();
@@ -94,8 +91,7 @@ final class KernelTable {
     own.services().stream().filter(key -> !next.containsKey(key)).forEach(due::add);
     wanted = next;
     unsettled.retainAll(due);
-    unsettled.addAll(due); // reading may fail
-    return settle(due, read(due));
+    return settle(due);
   }
 
   /** Whether a service with these servers needs {@link #repair}; asks the kernel nothing. */
@@ -104,7 +100,6 @@ final class KernelTable {
     if (service == null) {
       return false;
     }
-    onServers.accept(key, servers);
     Difference difference =
         Difference.of(
             service,
@@ -117,14 +112,7 @@ final class KernelTable {
 
   /** Settles wanted services that others may have changed, as the kernel has them now. */
   Outcome repair(Collection<VirtualServer.Key> services) {
-    List<VirtualServer.Key> due =
-        services.stream().filter(key -> !unsettled.contains(key)).toList();
-    Map<VirtualServer.Key, KernelService.Listed> present = new HashMap<>();
-    for (VirtualServer.Key key : due) {
-      // A list can miss a service while others add theirs.
-      kernel.service(key).ifPresent(s -> present.put(key, s));
-    }
-    return settle(due, present);
+    return settle(services.stream().filter(key -> !unsettled.contains(key)).toList());
   }
 
   /** The servers that the kernel has in a service, the newest first. */
@@ -134,21 +122,8 @@ final class KernelTable {
     return servers;
   }
 
-  /** What the kernel lists of these services; those that it lacks are missing. */
-  Map<VirtualServer.Key, KernelService.Listed> read(Collection<VirtualServer.Key> services) {
-    Map<VirtualServer.Key, KernelService.Listed> found = new HashMap<>();
-    if (services.size() > Math.max(1, wanted.size() / QUESTION)) {
-      kernel.services().forEach(s -> found.put(s.service().key(), s));
-    } else {
-      services.forEach(key -> kernel.service(key).ifPresent(s -> found.put(key, s)));
-    }
-    return found;
-  }
-
-  private Outcome settle(
-      Collection<VirtualServer.Key> services,
-      Map<VirtualServer.Key, KernelService.Listed> present) {
-    unsettled.addAll(services);
+  private Outcome settle(Collection<VirtualServer.Key> services) {
+    unsettled.addAll(services); // reading may fail
     Map<VirtualServer.Key, List<KernelChange>> changes = new LinkedHashMap<>();
     Map<VirtualServer.Key, List<RealKey>> ours = new HashMap<>();
     for (VirtualServer.Key key : services) {
@@ -158,7 +133,7 @@ final class KernelTable {
         changes.put(key, List.of(new KernelChange.DeleteService(key)));
         continue;
       }
-      Difference difference = difference(service, present.get(key));
+      Difference difference = difference(service, kernel.service(key).orElse(null));
       own.add(key, difference.servers());
       ours.put(key, difference.servers());
       changes.put(key, difference.changes());

@@ -22,6 +22,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -309,6 +310,30 @@ class IpvsPlaneTest {
             return plane.counters().getFirst().reals().size() == 1;
           });
       assertThat(wire.tcp(20000, Wire.ACK)).isEqualTo(PlaneContract.PASSED);
+    }
+  }
+
+  @Test
+  void ratesComeFromTheListing() {
+    try (Wire wire = new Wire(GuestTests.host());
+        Plane plane = open()) {
+      var _ = plane.apply(Tables.of(WEB));
+      assertThat(wire.tcp(20000, Wire.SYN)).isEqualTo(12);
+      GuestTests.host()
+          .lab()
+          .await(
+              "the kernel to count",
+              () ->
+                  plane.counters().getFirst().reals().stream()
+                          .anyMatch(real -> real.counters().connections() == 1)
+                      && plane.counters().getFirst().counters().connections() == 1);
+      plane.tick();
+      List<Plane.ServiceCounters> listed = plane.counters();
+      byHand("-Z\n");
+      assertThat(plane.sampledCounters(Set.of(web()))).isEqualTo(listed);
+      plane.tick();
+      assertThat(plane.sampledCounters(Set.of(web())).getFirst().counters())
+          .isEqualTo(Plane.Counters.NONE);
     }
   }
 

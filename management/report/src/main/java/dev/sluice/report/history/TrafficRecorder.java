@@ -57,7 +57,7 @@ public final class TrafficRecorder {
     var got = new HashMap<VirtualServer.Key, Counters>();
     Counters sum = Counters.NONE;
     if (plane != null && !moving.isEmpty()) {
-      for (Plane.ServiceCounters s : plane.counters(moving)) {
+      for (Plane.ServiceCounters s : plane.sampledCounters(moving)) {
         Counters before = last.put(s.key(), s.counters());
         // What was counted before the first look may be older than this daemon.
         Counters more = before == null ? Counters.NONE : since(before, s.counters());
