@@ -48,7 +48,7 @@ public final class HandshakeMonitor {
   /** After so long without any that is completed, a part is no excuse. */
   private static final long LONG = 60 * SECOND;
 
-  /** Packets for each connection: no client asks so often in vain, a loop of routers does. */
+  /** Packets for each first or repeated SYN: only a loop of routers makes so many. */
   public static final long ROUNDS = 16;
 
   private static final long SHORTEST = 10 * SECOND;
@@ -299,7 +299,7 @@ public final class HandshakeMonitor {
     if (!method.translates()
         && tried.opened() > 0
         && history.alone()
-        && tried.received() >= ROUNDS * tried.opened()) {
+        && tried.received() >= ROUNDS * (tried.opened() + tried.retries())) {
       long penalty = Math.clamp(2 * s.penaltyNanos, SHORTEST, LONGEST);
       return new Server(
           history, count, tried(history, true, now), true, now + penalty, penalty, false);

@@ -383,6 +383,17 @@ class HandshakeMonitorTest {
   }
 
   @Test
+  void repeatedSynsOfOlderConnectionsAreNoLoop() {
+    a.fails(20);
+    look();
+    a.fails(1);
+    a.received += 20;
+    a.retries += 20;
+    look();
+    assertThat(judge.anyOut()).isFalse();
+  }
+
+  @Test
   void serversThatComeAndGoHideNothing() {
     look();
     a.fails(6);

@@ -7,6 +7,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,23 @@ class SweepTest {
       tick(rig, 1400, 1405);
       assertThat(rig.plane.entries()).isZero();
       assertThat(tick(rig, 1405, 1475)).isZero();
+    }
+  }
+
+  /** Many packets for one connection would take a healthy server out as a routing loop. */
+  @Test
+  void packetsAreCountedAsOfTheSameMomentAsTheirConnections() {
+    try (Rig rig = open()) {
+      rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1)));
+      send(rig, 0, 1024);
+      tick(rig, 1000, 1001);
+      IntStream.rangeClosed(1, 20).forEach(client -> send(rig, client, 1024));
+      var seen = rig.plane.handshakes(Set.of(Rig.DNS)).get(Rig.DNS).getFirst();
+      assertThat(seen.received()).isEqualTo(seen.opened()).isOne();
+
+      tick(rig, 1001, 1002);
+      seen = rig.plane.handshakes(Set.of(Rig.DNS)).get(Rig.DNS).getFirst();
+      assertThat(seen.received()).isEqualTo(seen.opened()).isEqualTo(21);
     }
   }
 

@@ -58,7 +58,7 @@ public final class TrafficCounters {
   public Counters ofReal(int real) {
     return new Counters(
         total(real, Layout.TRAFFIC_CONNECTIONS),
-        total(real, Layout.TRAFFIC_PACKETS) + total(real, Layout.TRAFFIC_FAST_PACKETS),
+        inPackets(real),
         total(real, Layout.TRAFFIC_OUT_PACKETS),
         total(real, Layout.TRAFFIC_BYTES_IN),
         total(real, Layout.TRAFFIC_OUT_BYTES));
@@ -80,6 +80,11 @@ public final class TrafficCounters {
   /** Connections of a real server alone. */
   public long connections(int real) {
     return total(real, Layout.TRAFFIC_CONNECTIONS);
+  }
+
+  /** The packets that clients have sent to a real server. */
+  public long inPackets(int real) {
+    return total(real, Layout.TRAFFIC_PACKETS) + total(real, Layout.TRAFFIC_FAST_PACKETS);
   }
 
   private long total(int real, int field) {

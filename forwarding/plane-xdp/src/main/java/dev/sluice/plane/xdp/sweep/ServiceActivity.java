@@ -35,6 +35,7 @@ public final class ServiceActivity {
   private final ActiveServices active = new ActiveServices();
   private final @Nullable ServiceSnapshot[] byNumber;
   private final long[] opening;
+  private final long[] receiving;
   private final long[] packets;
   private boolean forwarded;
   private List<ServiceSnapshot> all = List.of();
@@ -43,6 +44,9 @@ public final class ServiceActivity {
 
   /** By server: the connections that clients have opened; -1: no sweep has seen the server. */
   private final long[] opened;
+
+  /** Their packets until then. Those of later connections would look like a routing loop. */
+  private final long[] received;
 
   private Set<VirtualServer.Key> changed = Set.of();
 
@@ -61,6 +65,8 @@ public final class ServiceActivity {
     Arrays.fill(opened, -1);
     opening = opened.clone();
     packets = new long[maps.realLimit()];
+    receiving = new long[maps.realLimit()];
+    received = new long[maps.realLimit()];
   }
 
   /** Takes the present services; returns whether services or servers have come or gone. */
@@ -88,6 +94,7 @@ public final class ServiceActivity {
                 .toList();
     for (ServiceSnapshot service : examined) {
       for (RealView real : service.current()) {
+        receiving[real.number()] = counting.inPackets(real.number());
         opening[real.number()] = counting.connections(real.number());
       }
     }
@@ -133,10 +140,11 @@ public final class ServiceActivity {
     if (servicesChanged) {
       servicesChanged = false;
       System.arraycopy(opening, 0, opened, 0, opened.length);
+      System.arraycopy(receiving, 0, received, 0, received.length);
       return;
     }
     for (ServiceSnapshot service : examined) {
-      service.current().forEach(real -> opened[real.number()] = opening[real.number()]);
+      for (RealView real : service.current()) {opened[real.number()] = opening[real.number()]; received[real.number()] = receiving[real.number()];}
     }
   }
 
@@ -172,7 +180,7 @@ public final class ServiceActivity {
         began,
         began - halfOpen.unanswered(),
         halfOpen.refused(),
-        counters.inPackets(),
+        received[real.number()],
         counters.outPackets(),
         // Connections of another director say nothing about our own way to the server.
         Math.min(main.of(real.number()).lasting(), began),
