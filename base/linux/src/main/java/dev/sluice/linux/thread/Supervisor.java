@@ -24,7 +24,7 @@ public final class Supervisor {
     crash = action;
   }
 
-  /** Runs work that cannot begin anew. If it throws, the process ends before any clean-up. */
+  /** Runs work that cannot begin again. If it throws, the process ends before any clean-up. */
   public static void vital(Runnable body) {
     try {
       body.run();
@@ -44,7 +44,7 @@ public final class Supervisor {
    * A task that runs the body until it returns, and again with back-off whenever it throws.
    *
    * @param stopped ends the back-off without another attempt
-   * @param body must be able to begin anew, so it closes only what it has opened itself
+   * @param body must be able to begin again, so it closes only what it has opened itself
    */
   public static Runnable restarting(BooleanSupplier stopped, Runnable body) {
     return () -> run(stopped, body);

@@ -12,7 +12,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Watches the copies of the peers' connections: {@code sync_wait} begins anew with each page. */
+/** Watches the copies of the peers' connections: {@code sync_wait} begins again with each page. */
 final class CopyProgress {
   private final Peers peers;
   private final Map<InetAddress, Long> received = new HashMap<>();

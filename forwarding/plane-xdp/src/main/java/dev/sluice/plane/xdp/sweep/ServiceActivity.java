@@ -144,7 +144,10 @@ public final class ServiceActivity {
       return;
     }
     for (ServiceSnapshot service : examined) {
-      for (RealView real : service.current()) {opened[real.number()] = opening[real.number()]; received[real.number()] = receiving[real.number()];}
+      for (RealView real : service.current()) {
+        opened[real.number()] = opening[real.number()];
+        received[real.number()] = receiving[real.number()];
+      }
     }
   }
 
