@@ -302,12 +302,21 @@ public final class XdpPlane implements Plane {
   public void configureLike(XdpPlane before) {
     hops.virtualAddresses(before.hops.virtualAddresses());
     main.countLike(before.main);
-    redispatches.takeOver(before.redispatches);
     set(before.knobs());
     timeouts(before.timeouts());
     if (devices != null && before.devices != null) {
       devices.placeLike(before.devices);
     }
+  }
+
+  /** Loads the programs that the plane to be replaced has needed; on any thread. */
+  public void loadProgramsLike(XdpPlane before) {
+    maps.programs().needLike(before.maps.programs());
+  }
+
+  /** Takes the moves that a replaced plane has not reported, once it forwards no more. */
+  public void takeMovesOf(XdpPlane before) {
+    redispatches.takeOver(before.redispatches);
   }
 
   /** Changes settings, which apply from the next packet on. */

@@ -255,10 +255,16 @@ final class GrowingPlane implements Plane {
 
   /** A larger plane; null: there is none. Any thread may make it. */
   private @Nullable XdpPlane make(Sizing of, PlaneSize size) {
+    XdpPlane larger = null;
     try {
-      return maker.make(of, size);
+      larger = maker.make(of, size);
+      larger.loadProgramsLike(plane); // else the owner would wait for the verifier
+      return larger;
     } catch (RuntimeException e) {
       tell(e);
+      if (larger != null) {
+        larger.close();
+      }
       return null;
     }
   }
@@ -295,6 +301,7 @@ final class GrowingPlane implements Plane {
       return;
     }
     unwatch();
+    larger.takeMovesOf(before);
     plane = larger;
     successor = null;
     betweenPages(before::close);

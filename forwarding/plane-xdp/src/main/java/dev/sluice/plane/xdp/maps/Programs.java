@@ -210,9 +210,9 @@ public final class Programs implements AutoCloseable {
   /** By the object's name. */
   private final Map<String, String> digests = new HashMap<>();
 
-  private boolean fullNat;
-  private boolean synProxy;
-  private boolean replay;
+  private volatile boolean fullNat;
+  private volatile boolean synProxy;
+  private volatile boolean replay;
   private @Nullable BpfFs fs;
   private @Nullable Path directory;
 
@@ -268,6 +268,14 @@ public final class Programs implements AutoCloseable {
   /** From now on a refused SYN is sent again at once. */
   public void needReplay() {
     replay = true;
+    need(stages());
+  }
+
+  /** Loads what another plane has behind its stages; another thread may own that plane. */
+  public void needLike(Programs other) {
+    synProxy = other.synProxy;
+    fullNat = other.fullNat;
+    replay = other.replay;
     need(stages());
   }
 
