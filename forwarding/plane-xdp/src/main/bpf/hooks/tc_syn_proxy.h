@@ -162,7 +162,7 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 	complete = is_complete(skb, d, family, h);
 	d->tcp.source = h->source_port;
 	d->tcp.dest = h->destination_port;
-	if (h->event == EV_ACK) {
+	if (h->event == EV_ACK || (proxy_state(proxied) == PROXY_WAITING && s->acknowledges != first_for_server(at))) {
 		end_old_connection(d, s, family);
 		return hook_put(skb, d, family, h->l3, complete) && swap_macs(skb) ? bpf_redirect(skb->ifindex, 0) :
 										     TC_ACT_SHOT;

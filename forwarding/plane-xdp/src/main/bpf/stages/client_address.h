@@ -71,8 +71,10 @@ __noinline int expect_header(struct outgoing *o)
 	/*
 	 * A new port is prepared whatever its first packet is: the server may still have a half-open connection there.
 	 * On another one, a SYN may be a stray one, so a header stays in its place until the server accepts the SYN.
+	 * Nor may it change the number that the SYN proxy waits for.
 	 */
-	if (delivery_of(at) != DELIVERY_NEW && (o->event != EV_SYN || at->header))
+	if (delivery_of(at) != DELIVERY_NEW &&
+	    (o->event != EV_SYN || at->header || proxy_state(proxied_of(at)) == PROXY_WAITING))
 		return 0;
 	if (tells >= TELLS_PROXY_V1 && is_trusted(o))
 		tells = TELLS_NOTHING;

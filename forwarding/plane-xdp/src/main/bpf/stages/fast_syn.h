@@ -78,6 +78,10 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 	hashed = hash_syn(service, &o->flow, o->destination);
 	if (hashed)
 		return hashed;
+	if (service->flags & SERVICE_REDISPATCH && config.nat) {
+		fetch_handshake(&o->flow);
+		fetch_embryo(o->flow.hash);
+	}
 	if (full_nat) {
 		fetch_embryo(o->flow.hash);
 		fetch_embryo_port(o->flow.hash);

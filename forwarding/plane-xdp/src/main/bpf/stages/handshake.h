@@ -8,7 +8,7 @@
  * verdicts: none
  *
  *   any                 -> UNANSWERED  the SYN goes to a server
- *   UNANSWERED, ANSWERED -> REFUSED     that server's refusal is withheld
+ *   UNANSWERED          -> REFUSED     that server's refusal is withheld
  *   UNANSWERED, REFUSED -> ANSWERED    the first SYN-ACK of any of its servers
  *
  * A record is changed under its flow's lock. A flow has two slots, and gets no record while other handshakes need
@@ -27,6 +27,15 @@
 static __always_inline struct handshake *handshake_slot(struct flow *f, __u32 which)
 {
 	return AT(handshakes, (f->hash >> 40) ^ which);
+}
+
+/* Reads the flow's slots early, so that their cache misses overlap with those of its entry. */
+static __always_inline void fetch_handshake(struct flow *f)
+{
+	struct handshake *first = handshake_slot(f, 0), *second = handshake_slot(f, 1);
+
+	if (first && second)
+		(void)(READ(first->key) + READ(second->key));
 }
 
 static __always_inline struct handshake *find_handshake(struct flow *f)

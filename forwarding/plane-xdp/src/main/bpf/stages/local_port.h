@@ -44,7 +44,7 @@ static __always_inline void begin_connection(struct local_port *at, struct outgo
 	forget_ends(at);
 	proof = is_proven(&o->flow) ? proof_space() : 0;
 	proxied = proof ? AT(proxied_ports, o->place) : 0;
-	reset_delivery(at, is_told(o->real));
+	reset_delivery(at, proof || is_told(o->real));
 	if (proof && proxied) {
 		await_server(at, proxied, proof, o->flow.now, o->stamped);
 		proof->key = 0;

@@ -42,7 +42,7 @@ __noinline int is_reply_of(struct opening *o, __u32 number, __u32 service)
 	c = find_conn(EMBRYONIC, &o->flow, &meta);
 	if (!c || (meta & REAL_MASK) != number || is_expired(meta, now - READ(c->seen)))
 		return 0;
-	o->ripe = is_young(state_after(SIDE_SERVER, state_of(meta), o->event));
+	o->ripe = is_young(next_state_of(c, SIDE_SERVER, state_of(meta), o->event));
 	if (!o->ripe)
 		follow(c, meta, o->event, now, 1, SIDE_SERVER);
 	return 1;

@@ -80,7 +80,7 @@ static __always_inline void write_told(struct local_port *at, __u32 bits, __u32 
 	at->local = (at->local & ~bits) | (told & bits);
 }
 
-/* told: the server learns who its clients are. */
+/* told: the server learns who its clients are, or the SYN proxy needs `first`. */
 static __always_inline void reset_delivery(struct local_port *at, int told)
 {
 	at->header = 0;

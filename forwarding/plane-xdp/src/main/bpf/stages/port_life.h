@@ -248,6 +248,18 @@ static __always_inline int answers_syn(const struct tcphdr *tcp, __u32 phase)
 	       (((bpf_ntohl(tcp->ack_seq) >> PHASE_SYN_SHIFT) - phase + 1) & PHASE_NUMBER) <= 2;
 }
 
+/* The server's number for the client's first byte, or the PROXY protocol's before it. */
+static __always_inline __u32 first_for_server(struct local_port *at)
+{
+	return at->first + at->sequence - at->header;
+}
+
+/* The SYN proxy's client is connected, and would accept a reset that refuses another SYN. */
+static __always_inline int is_stale_refusal(struct local_port *at, const struct tcphdr *tcp)
+{
+	return at->proxied && tcp->rst && (!tcp->ack || bpf_ntohl(tcp->ack_seq) != first_for_server(at));
+}
+
 /* The phase after a segment of the server's connection with this client. */
 static __always_inline __u32 phase_after(const struct local_port *at, __u32 phase, const struct tcphdr *tcp,
 					 __u32 bytes)
@@ -280,7 +292,7 @@ __noinline int admit_reply(HOOK_CTX *ctx, struct local_port *at)
 		if (!tcp)
 			return 0;
 		if (phase & PHASE_UNANSWERED && !answers_syn(tcp, phase))
-			return h->ip_bytes == h->above;
+			return h->ip_bytes == h->above && !is_stale_refusal(at, tcp);
 		next = phase_after(at, phase, tcp, h->ip_bytes - h->above);
 	}
 	if (next != phase)

@@ -9,7 +9,7 @@
  *
  *   any           -> NONE     bypass_proxy(): a connection begins with the client's own SYN
  *   any           -> WAITING  await_server(): it begins with the answer to our cookie
- *   WAITING       -> OPEN     connect_sides(): the server's SYN-ACK
+ *   WAITING       -> OPEN     connect_sides(): the server's SYN-ACK for our SYN
  *   WAITING, OPEN -> OPEN     begin_by_server(): a SYN-ACK after a FIN or reset, which goes to the client as it is
  */
 #ifndef SLUICE_PORT_PROXY_H

@@ -5,7 +5,7 @@
  * in:       a SYN to a service with SERVICE_REDISPATCH
  * out:      its entry's server and state
  * maps:     those of handshake, server_watch and open
- * verdicts: contended
+ * verdicts: contended, withheld
  *
  * A half-open entry is SYN_RECV while it may move, and SYNACK once a SYN has carried data to its server. Clients
  * repeat such a SYN without the data, and a state reaches other planes and directors.
@@ -20,6 +20,9 @@
 
 /* A SYN that follows sooner is a duplicate, not a client's retransmission. */
 #define REPEATED_AFTER (config.settle / 2)
+
+/* For so long after a connection's last packet, a copy of its own SYN may still arrive. */
+#define DUPLICATES_WITHIN (config.settle * 5)
 
 static __always_inline int answers_pass(__u32 number)
 {
@@ -95,28 +98,56 @@ static __always_inline int relies_on_hash(struct service *service, struct real *
 	       is_hashing(RING_OF(service, READ(service->active) & 1)->policy);
 }
 
-/* Does the handshake leave a server that is neither paused nor down? */
-__noinline int is_given_up(struct handshake *k, __u32 number, __u32 now)
+/* May a client leave this server before it is paused or down? */
+__noinline int may_leave(__u32 number)
 {
 	struct real *real = AT(reals, number);
 	struct service *service = real ? AT(services, real->service) : 0;
 
-	if (!k || !service || service->persistence || real->method != METHOD_NAT || !tried_bit(k, number))
+	return service && real->method == METHOD_NAT && !service->persistence && !relies_on_hash(service, real);
+}
+
+/* Does the handshake leave a server that is neither paused nor down? */
+__noinline int is_given_up(struct handshake *k, __u32 number, __u32 now)
+{
+	if (!k || !may_leave(number) || !tried_bit(k, number))
 		return 0;
 	if (k->progress.state != HANDSHAKE_UNANSWERED)
 		return k->progress.state == HANDSHAKE_REFUSED;
-	return k->progress.kind != HANDSHAKE_REUSED && (__s32)(now - k->progress.since) >= (__s32)REPEATED_AFTER &&
-	       !relies_on_hash(service, real);
+	return k->progress.kind != HANDSHAKE_REUSED && (__s32)(now - k->progress.since) >= (__s32)REPEATED_AFTER;
 }
 
 /* What a SYN means for the entry that its flow has. */
 enum syn_meaning {
 	SYN_ORDINARY, /* as without redispatch */
 	SYN_BEGINS,   /* another handshake, with the same server */
+	SYN_DOUBTFUL, /* the same, or a duplicate: it gets no record, so a refusal does not move it */
+	SYN_WAITS,    /* a duplicate is not missed, and a new connection repeats its SYN */
 	SYN_STAYS,    /* with its server, whatever has become of that */
 	SYN_REOPENS,  /* the scheduler chooses again */
 	SYN_MOVES,    /* to next_server() */
 };
+
+/* A SYN on an entry that is closing or closed. Its connection may be half closed, and still carry data. */
+__noinline int classify_reuse(struct opening *o, struct conn *c)
+{
+	struct real *real = o ? AT(reals, o->meta) : 0;
+	struct handshake *k;
+	int doubtful;
+
+	if (!c || !real)
+		return SYN_ORDINARY;
+	k = find_handshake(&o->flow);
+	doubtful = state_of(o->meta) != ST_TIME_WAIT && (!k || k->first == o->first) &&
+		   (__s32)(o->flow.now - READ(c->seen)) < (__s32)DUPLICATES_WITHIN;
+	if (doubtful && real->paused && !is_down(real))
+		return SYN_WAITS;
+	if (!is_usable(c, o->meta, EV_SYN, o->flow.now))
+		return SYN_ORDINARY;
+	if (is_paused_or_down(real))
+		return SYN_REOPENS;
+	return doubtful ? SYN_DOUBTFUL : SYN_BEGINS;
+}
 
 /* An enum syn_meaning. Sets o->meta to the entry's, and o->from to the server that a handshake leaves. */
 __noinline int classify_syn(struct opening *o)
@@ -129,12 +160,10 @@ __noinline int classify_syn(struct opening *o)
 	if (!o || !find_holder(&o->flow, &h))
 		return SYN_ORDINARY;
 	o->meta = READ(h.conn->meta);
-	real = AT(reals, o->meta);
-	if (!real || !is_usable(h.conn, o->meta, EV_SYN, o->flow.now))
-		return SYN_ORDINARY;
 	if (!is_active(state_of(o->meta)))
-		return is_paused_or_down(real) ? SYN_REOPENS : SYN_BEGINS;
-	if (!is_half_open(state_of(o->meta)))
+		return classify_reuse(o, h.conn);
+	real = AT(reals, o->meta);
+	if (!real || !is_half_open(state_of(o->meta)) || is_expired(o->meta, o->flow.now - READ(h.conn->seen)))
 		return SYN_ORDINARY;
 	k = handshake_of(o);
 	answered = k && k->progress.state == HANDSHAKE_ANSWERED;
@@ -148,8 +177,8 @@ __noinline int classify_syn(struct opening *o)
 		o->from = o->meta & REAL_MASK;
 		return SYN_REOPENS;
 	}
-	if (!k)
-		return real->method == METHOD_NAT ? SYN_BEGINS : SYN_ORDINARY;
+	if (!k) /* without any record, a SYN-ACK may have passed */
+		return find_handshake(&o->flow) ? SYN_BEGINS : SYN_ORDINARY;
 	return is_given_up(k, o->meta & REAL_MASK, o->flow.now) ? SYN_MOVES : SYN_ORDINARY;
 }
 
@@ -196,6 +225,11 @@ __noinline int redispatch_syn(HOOK_CTX *ctx, struct opening *o)
 		set_half_open(o);
 		if (!o->has_data)
 			begin_handshake(ctx, &o->flow, o->meta & REAL_MASK, o->l4, HANDSHAKE_REUSED);
+	} else if (meaning == SYN_DOUBTFUL) {
+		set_half_open(o);
+		watch_syn(o->meta & REAL_MASK, o->flow.now, 0);
+	} else if (meaning == SYN_WAITS) {
+		result = -VERDICT_WITHHELD;
 	} else if (meaning == SYN_STAYS) {
 		if (o->has_data)
 			set_half_open(o);

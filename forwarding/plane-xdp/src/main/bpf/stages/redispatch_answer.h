@@ -143,8 +143,8 @@ __noinline int retry_at_once(struct opening *o, struct handshake *k, __u32 numbe
 }
 
 /*
- * The entry's server refuses; 1: that is withheld. A persistent client tries its server again, until the check has
- * paused that.
+ * The entry's server refuses; 1: that is withheld. A client that may not leave it tries it again, until the check has
+ * paused it.
  */
 static __always_inline int withholds_refusal(struct opening *o, struct handshake *k, __u32 number)
 {
@@ -154,9 +154,11 @@ static __always_inline int withholds_refusal(struct opening *o, struct handshake
 	if (!real || o->flow.now - k->progress.since + SKEW > config.timeout[ST_SYN_RECV] / 2)
 		return 0;
 	o->at_once = watch_refusal(number, o->flow.now);
+	if (k->progress.state == HANDSHAKE_ANSWERED) /* the client may yet get that SYN-ACK */
+		return 0;
 	if (!is_paused_or_down(real)) {
 		k->progress.refusals++;
-		o->at_once &= !persistent_service(o);
+		o->at_once &= may_leave(number);
 	}
 	k->refusers |= tried_bit(k, number);
 	if (k->progress.refusals >= SERVERS_TRIED || k->progress.tried >= SERVERS_TRIED || !next_server(o, k))

@@ -172,17 +172,29 @@ static __always_inline int redispatches(__u32 number)
 	return service && service->flags & SERVICE_REDISPATCH;
 }
 
+/*
+ * state_after() of an entry. With redispatch, SYNACK says that a SYN had data. The server's packets may get lost, so
+ * only the client shows that it will not repeat that SYN. With secure_tcp only the server establishes a connection.
+ */
+static __always_inline __u32 next_state_of(struct conn *c, __u32 side, __u32 state, __u32 event)
+{
+	__u32 next = state_after(side, state, event);
+
+	if (likely(state != ST_SYNACK) || !redispatches(READ(c->key) >> SERVICE_SHIFT))
+		return next;
+	if (side != SIDE_SERVER)
+		return next == ST_SYN_RECV ? state : next;
+	return is_young(next) && config.knobs & KNOB_SECURE_TCP ? next : state;
+}
+
 /* A packet of an existing connection: updates its state and time. */
 static __always_inline void follow(struct conn *c, __u32 meta, __u32 event, __u32 now, int states,
 				   __u32 side)
 {
 	__u32 state = state_of(meta);
-	__u32 next = states ? state_after(side, state, event) : state;
+	__u32 next = states ? next_state_of(c, side, state, event) : state;
 	__u32 seen = READ(c->seen);
 
-	/* Its SYN had data: redispatch.h */
-	if (unlikely(state == ST_SYNACK) && next == ST_SYN_RECV && redispatches(READ(c->key) >> SERVICE_SHIFT))
-		next = state;
 	if (next == ST_UDP_NEW || is_young(next)) {
 		if (state == next && now - seen < config.settle)
 			return;

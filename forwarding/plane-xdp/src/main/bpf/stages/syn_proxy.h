@@ -266,12 +266,6 @@ static __always_inline int accept_cookie(struct draft *d, struct segment *s, __u
 	return 1;
 }
 
-/* The server's number for the client's first byte, or the PROXY protocol's before it. */
-static __always_inline __u32 first_for_server(struct local_port *at)
-{
-	return at->first + at->sequence - at->header;
-}
-
 /* The SYN to the server. stamp: the client's timestamp */
 static __always_inline void call_server(struct draft *d, __u32 stamp, __u32 family,
 					struct local_port *at, struct proxied_port *proxied)
@@ -298,8 +292,8 @@ static __always_inline void refuse(struct draft *d, __u32 family, struct local_p
 }
 
 /*
- * What a client would say to a server that answers its SYN by an ACK, as it still has a connection of before (RFC
- * 9293, 3.5.1). The next SYN gets through.
+ * What a client would say to a server that acknowledges something other than its SYN, as it still has an earlier
+ * connection (RFC 9293, 3.5.1). The next SYN gets through.
  */
 static __always_inline void end_old_connection(struct draft *d, struct segment *s, __u32 family)
 {

@@ -183,10 +183,10 @@ final class PortTransitions {
   private static List<Row> proxy() {
     return List.of(
         new Row(Kind.PLAIN, Proxy.NONE, HANDSHAKE),
-        waiting(Kind.PROXIED, Proxy.WAITING).to(Proxy.OPEN, SYN_ACKS),
-        waiting(Kind.PROXIED, Life.UNANSWERED).to(Life.OPEN, SYN_ACKS),
-        waiting(Kind.PROXIED_HEADER, Delivery.UNCONFIRMED).to(Delivery.SENT, SYN_ACKS),
-        waiting(Kind.PROXIED_TOA, Delivery.UNCONFIRMED).to(Delivery.SENT, SYN_ACKS),
+        waiting(Kind.PROXIED, Proxy.WAITING).to(Proxy.OPEN, SERVER_SYN_ACK),
+        waiting(Kind.PROXIED, Life.UNANSWERED).to(Life.OPEN, SERVER_SYN_ACK),
+        waiting(Kind.PROXIED_HEADER, Delivery.UNCONFIRMED).to(Delivery.SENT, SERVER_SYN_ACK),
+        waiting(Kind.PROXIED_TOA, Delivery.UNCONFIRMED).to(Delivery.SENT, SERVER_SYN_ACK),
         new Row(Kind.PROXIED, Proxy.OPEN, COOKIE, SERVER_SYN_ACK),
         new Row(Kind.PROXIED, Proxy.OPEN, COOKIE, SERVER_SYN_ACK, SERVER_RST)
             .to(Proxy.NONE, CLIENT_SYN),
@@ -200,6 +200,6 @@ final class PortTransitions {
     return new Row(kind, state, COOKIE)
         .does(Action.DROP, CLIENT_SYN)
         .does(Action.BECOME_SYN, REQUESTS)
-        .does(Action.ANSWER, SERVER_ACK, SERVER_DUPLICATE_ACK, SERVER_DATA);
+        .does(Action.ANSWER, SERVER_LATE_SYN_ACK, SERVER_ACK, SERVER_DUPLICATE_ACK, SERVER_DATA);
   }
 }

@@ -322,8 +322,75 @@ class RedispatchTest {
           for (Segment s : List.of(syn, data, syn.next(FIRST + 5, 1, Frame.FIN | Frame.ACK))) {
             assertThat(r.serverOf(s)).isEqualTo(server);
           }
-          assertThat(r.serverOf(syn)).as("the next connection from that port").isNotIn(0, server);
+          assertThat(r.serverOf(syn)).as("a duplicate").isZero();
+          assertThat(r.serverOf(syn.next(FIRST + 6, 1, Frame.ACK))).isEqualTo(server);
+          r.pass(3);
+          assertThat(r.serverOf(syn.next(FIRST + 9000, 0, Frame.SYN)))
+              .as("the next connection from that port")
+              .isNotIn(0, server);
           assertThat(r.moves()).isEmpty();
+        });
+  }
+
+  @Test
+  void aServerThatHasAnsweredKeepsItsClientThoughItRefusesADuplicate() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          int port = 1000;
+          for (boolean halfClosed : List.of(false, true)) {
+            for (boolean forgotten : List.of(false, true)) {
+              Segment syn = r.syn(port++);
+              Segment sent = r.forward(syn);
+              Segment ack = ack(r.forward(acceptance(sent)));
+              if (halfClosed) {
+                r.forward(ack);
+                r.forward(ack.next(FIRST + 1, ack.acknowledges(), Frame.FIN | Frame.ACK));
+              }
+              if (forgotten) {
+                r.rig.plane.maps().map("handshakes").mmap().fill((byte) 0);
+              }
+              r.pass(1);
+              assertThat(r.forward(refusal(r.forward(syn))).flags()).isEqualTo(REFUSED);
+              assertThat(r.serverOf(ack)).isEqualTo(server(sent));
+            }
+          }
+        });
+  }
+
+  @Test
+  void aRefusedConnectionMovesThoughItsPortWasJustUsed() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment data = assertConnects(r, r.forward(r.syn(1000)));
+          r.forward(refusal(data));
+          Segment next = r.forward(r.syn(1000).next(FIRST + 9000, 0, Frame.SYN));
+          assertThat(server(r.forward(refusal(next)))).isNotEqualTo(server(next));
+        });
+  }
+
+  @Test
+  void aSynWithDataStaysWhenItsServersPacketsAreLost() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment bare = r.syn(1000);
+          Segment sent = r.forward(bare.next(FIRST, 0, Frame.SYN, DATA));
+          r.forward(acceptance(sent));
+          for (int flags : new int[] {Frame.ACK, Frame.FIN | Frame.ACK, REFUSED}) {
+            r.forward(sent.answer(SERVER_FIRST + 1, sent.sequence() + 1 + DATA.length, flags));
+          }
+          for (Lost lost : List.of(Lost.NO, Lost.PAUSED)) {
+            r.lose(server(sent), lost);
+            r.pass(4);
+            Segment again = r.forward(bare);
+            assertThat(again.to()).isEqualTo(sent.to());
+            assertThat(r.forward(refusal(again)).flags()).isEqualTo(REFUSED);
+          }
         });
   }
 
@@ -432,7 +499,7 @@ class RedispatchTest {
   }
 
   @Test
-  void whereOnlyTheHashSurvivesAFailoverALostSynDoesNotLeaveIt() {
+  void whereOnlyTheHashSurvivesAFailoverOnlyAPausedServerIsLeft() {
     with(
         List.of(NAT),
         r -> {
@@ -442,6 +509,13 @@ class RedispatchTest {
           int hashed = r.serverOf(r.syn(1000));
           r.pass(1);
           assertThat(r.serverOf(r.syn(1000))).isEqualTo(hashed);
+          assertThat(r.send(refusal(r.forward(r.syn(1000))))).isNull();
+          Segment again = r.forward(r.syn(1000));
+          assertThat(server(again)).isEqualTo(hashed);
+          r.lose(hashed, Lost.PAUSED);
+          assertThat(server(r.forward(refusal(again))))
+              .isNotEqualTo(hashed)
+              .isEqualTo(r.serverOf(r.syn(1001)));
         });
   }
 
@@ -536,6 +610,26 @@ class RedispatchTest {
             r.pass(1);
             assertThat(r.moves()).isEmpty();
           }
+        });
+  }
+
+  @Test
+  void theSynProxyTakesNoAnswerToAnotherSyn() {
+    with(
+        List.of(FULLNAT),
+        r -> {
+          r.serveProxied(3);
+          Segment cookie = r.forward(r.syn(1000));
+          Segment call = r.forward(ack(cookie));
+          Segment other = call.next(FIRST - 5, 0, Frame.SYN);
+          assertThat(r.send(r.syn(1000).next(FIRST - 5, 0, Frame.SYN))).isNull();
+          assertThat(r.send(refusal(other))).isNull();
+          assertThat(r.forward(acceptance(other)))
+              .extracting(Segment::to, Segment::flags, Segment::sequence)
+              .containsExactly(call.to(), Frame.RST, FIRST - 4);
+          assertThat(r.forward(acceptance(call)))
+              .extracting(Segment::sequence, Segment::acknowledges)
+              .containsExactly(cookie.sequence() + 1, FIRST + 1);
         });
   }
 

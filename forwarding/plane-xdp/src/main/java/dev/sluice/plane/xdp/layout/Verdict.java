@@ -97,7 +97,7 @@ public enum Verdict {
    * answered.
    */
   PROXIED(33, Action.FORWARD),
-  /** A server's refusal, or its late answer, that redispatch keeps from the client. */
+  /** Redispatch drops a server's refusal or late answer, or a SYN that may be a duplicate. */
   WITHHELD(34, Action.DROP);
 
   /** The hook's way to treat a packet. */
