@@ -194,7 +194,7 @@ TABLE(tunnels, struct tunnel);
 /* real number -> connections now; programs and Java's sweep, by atomics. */
 TABLE(loads, struct load);
 
-/* real number -> how its handshakes go; programs, and Java takes `moved`. */
+/* real number -> how its handshakes go; programs, and Java takes the counts. */
 TABLE(streaks, struct streak);
 
 /* hash of a flow -> its handshake; programs. */

@@ -653,6 +653,8 @@ struct streak {
 	__u32 completed;
 	__u32 adjusted; /* the slack */
 	__u32 signalled;
+	__s32 abandoned; /* half-open entries that have left it, less those that came back; the sweep takes them */
+	__u32 refused;	 /* of those */
 };
 
 /* The upper half of a word in `signals`. */

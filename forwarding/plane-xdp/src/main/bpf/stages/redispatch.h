@@ -182,9 +182,11 @@ __noinline int classify_syn(struct opening *o)
 	return is_given_up(k, o->meta & REAL_MASK, o->flow.now) ? SYN_MOVES : SYN_ORDINARY;
 }
 
-/* Counts and traces a move. */
-__noinline int note_move(__u32 from)
+/* Counts and traces a move, before note_attempt(). A reused entry was no new connection to its first server. */
+__noinline int note_move(struct handshake *k, __u32 from)
 {
+	if (!k || k->progress.kind != HANDSHAKE_REUSED || k->progress.tried > 1)
+		count_abandoned(from, 1, k && k->progress.state == HANDSHAKE_REFUSED);
 	count_move(from);
 	trace_move();
 	return 0;
@@ -193,6 +195,7 @@ __noinline int note_move(__u32 from)
 /* Moves the entry that classify_syn() has seen; to 0: deletes it. */
 __noinline int move_half_open(struct opening *o, __u32 to)
 {
+	struct handshake *k;
 	struct holder h;
 
 	if (!o || !find_holder(&o->flow, &h))
@@ -201,12 +204,43 @@ __noinline int move_half_open(struct opening *o, __u32 to)
 		delete_conn(h.conn, o->flow.key);
 	} else if (!ASKS && change_server(h.conn, o->meta, to, o->flow.now)) {
 		write_given(h.given, 0, 0, 0);
-		note_attempt(handshake_of(o), to, o->flow.now);
+		k = handshake_of(o);
+		note_move(k, o->meta & REAL_MASK);
+		note_attempt(k, to, o->flow.now);
 		count_connection(to);
 		watch_syn(to, o->flow.now, 0);
-		note_move(o->meta & REAL_MASK);
 	}
 	return 0;
+}
+
+/* Counts a server as one that has refused, so that the next attempt goes to another. */
+__noinline int skip_server(struct opening *o, __u32 number)
+{
+	struct handshake *k = o && !ASKS ? handshake_of(o) : 0;
+
+	if (k) {
+		note_attempt(k, number, o->flow.now);
+		k->refusers |= tried_bit(k, number);
+	}
+	return 0;
+}
+
+/* Does the client reach this server from the same port through another service? Then the server is skipped. */
+static __always_inline int skip_colliding(struct opening *o, __u32 number)
+{
+	if (!collides(o, number))
+		return 0;
+	skip_server(o, number);
+	return 1;
+}
+
+/* Only a record that has its answer cannot move the entry. */
+static __always_inline void forget_unanswered(struct opening *o)
+{
+	struct handshake *k = ASKS ? 0 : find_handshake(&o->flow);
+
+	if (k && k->progress.state != HANDSHAKE_ANSWERED)
+		WRITE(k->key, 0);
 }
 
 /* A packet whose flow may have an entry. FLOW_THERE: go on as usual; else FLOW_OPENS, a real's number or -verdict. */
@@ -226,6 +260,7 @@ __noinline int redispatch_syn(HOOK_CTX *ctx, struct opening *o)
 		if (!o->has_data)
 			begin_handshake(ctx, &o->flow, o->meta & REAL_MASK, o->l4, HANDSHAKE_REUSED);
 	} else if (meaning == SYN_DOUBTFUL) {
+		forget_unanswered(o);
 		set_half_open(o);
 		watch_syn(o->meta & REAL_MASK, o->flow.now, 0);
 	} else if (meaning == SYN_WAITS) {
@@ -239,7 +274,7 @@ __noinline int redispatch_syn(HOOK_CTX *ctx, struct opening *o)
 		result = FLOW_OPENS;
 	} else if (meaning == SYN_MOVES) {
 		to = next_server(o, handshake_of(o));
-		if (to && to != (o->meta & REAL_MASK) && !collides(o, to))
+		if (to && to != (o->meta & REAL_MASK) && !skip_colliding(o, to))
 			move_half_open(o, to);
 	}
 	unlock_key(lock);
@@ -271,9 +306,9 @@ __noinline int note_opened(HOOK_CTX *ctx, struct opening *o, int real)
 	}
 	if (o->has_data || config.knobs & KNOB_SECURE_TCP)
 		set_half_open(o);
-	if (o->from && o->from != real)
-		note_move(o->from);
 	k = o->from ? handshake_of(o) : 0;
+	if (o->from && o->from != real)
+		note_move(k, o->from);
 	note_attempt(k, real, o->flow.now);
 	if (k || o->has_data)
 		watch_syn(real, o->flow.now, 0);

@@ -98,6 +98,10 @@ __noinline int move_back(struct opening *o, struct handshake *k, __u32 number)
 		write_given(h.given, at->port, at->local & ~TOLD_ALL, h.owner);
 	else
 		write_given(h.given, 0, 0, 0);
+	if (k->progress.kind != HANDSHAKE_PROXIED) {
+		count_abandoned(o->meta & REAL_MASK, 1, 0);
+		count_abandoned(number, -1, 0);
+	}
 	return 1;
 }
 

@@ -143,7 +143,7 @@ __noinline int move_proxied(struct mover *m, struct local_port *old)
 	    proxy_state(waiting) != PROXY_WAITING || !is_current(o, old->real) || !is_undecided(k, o->meta))
 		return 0;
 	to = next_proxied_server(o, k, old->real);
-	if (!to || to == old->real || collides(o, to) || !plan_port(m, old, to) || !acquire_port(g))
+	if (!to || to == old->real || skip_colliding(o, to) || !plan_port(m, old, to) || !acquire_port(g))
 		return 0;
 	if (!copy_waiting(m, old, waiting) || !find_holder(&o->flow, &h) ||
 	    !change_server(h.conn, o->meta, to, o->flow.now))

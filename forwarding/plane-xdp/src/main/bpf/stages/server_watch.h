@@ -98,6 +98,19 @@ __noinline int watch_refusal(__u32 real, __u32 now)
 	return READ(s->retries) < RETRIES_AT_ONCE && __sync_fetch_and_add(&s->retries, 1) < RETRIES_AT_ONCE;
 }
 
+/* The sweep finds failed handshakes by their entries, and would take one that has moved for established. */
+__noinline int count_abandoned(__u32 real, int by, int refused)
+{
+	struct streak *s = AT(streaks, real);
+
+	if (ASKS || !s)
+		return 0;
+	__sync_fetch_and_add(&s->abandoned, by);
+	if (refused)
+		__sync_fetch_and_add(&s->refused, 1);
+	return 0;
+}
+
 /* A connection has left this server. No server has the number 0: there Java sees that it has to look. */
 static __always_inline void count_move(__u32 real)
 {

@@ -45,6 +45,7 @@ final class RedispatchRig {
   final Rig rig;
   final VirtualServer.Key service;
   final Map<Integer, Real> servers = new TreeMap<>();
+  List<ServiceTable.Service> otherServices = List.of();
   String scheduler = "rr";
   Persistence persistence = Persistence.NONE;
   Features features = Features.NONE.withRedispatch(true);
@@ -106,15 +107,15 @@ final class RedispatchRig {
   }
 
   private void apply() {
-    rig.apply(
-        new ServiceTable(
-            List.of(
-                new ServiceTable.Service(
-                    service,
-                    Scheduling.of(scheduler),
-                    persistence,
-                    features,
-                    List.copyOf(servers.values())))));
+    List<ServiceTable.Service> all = new ArrayList<>(otherServices);
+    all.add(
+        new ServiceTable.Service(
+            service,
+            Scheduling.of(scheduler),
+            persistence,
+            features,
+            List.copyOf(servers.values())));
+    rig.apply(new ServiceTable(all));
   }
 
   void sysctl(String name, int value) {

@@ -15,7 +15,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Command;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.Trace;
@@ -516,6 +518,55 @@ class RedispatchTest {
           assertThat(server(r.forward(refusal(again))))
               .isNotEqualTo(hashed)
               .isEqualTo(r.serverOf(r.syn(1001)));
+        });
+  }
+
+  /** {@code passive_check} and the symptoms judge by these counts. */
+  @Test
+  void aConnectionIsEstablishedOnlyAtTheServerThatAccepts() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.scheduler = "fo";
+          r.serve(3);
+          for (int winner = 0; winner < 2; winner++) {
+            Segment syn = r.syn(1000 + winner);
+            Segment second = r.forward(refusal(r.forward(syn)));
+            r.pass(1);
+            Segment third = r.forward(syn);
+            r.tick();
+            assertConnects(r, winner == 0 ? second : third);
+          }
+          r.tick();
+          assertThat(r.rig.plane.handshakes(Set.of(r.service)).get(r.service))
+              .extracting(h -> List.of(h.real(), h.opened(), h.established(), h.refused()))
+              .containsExactlyInAnyOrder(
+                  List.of(r.key(3), 2L, 0L, 2L),
+                  List.of(r.key(2), 2L, 1L, 0L),
+                  List.of(r.key(1), 2L, 1L, 0L));
+        });
+  }
+
+  @Test
+  void aServerThatHasTheClientsPortThroughAnotherServiceIsSkipped() {
+    with(
+        List.of(NAT),
+        r -> {
+          r.scheduler = "fo";
+          r.otherServices =
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.key(Protocol.TCP, family.vip, 81),
+                      "rr",
+                      List.of(new ServiceTable.Real(r.key(2), 1, NAT))));
+          r.serve(3);
+          Segment syn = r.syn(1000);
+          r.forward(
+              new Segment(
+                  syn.from(), 1000, syn.to(), 81, 7, 0, Frame.SYN, new byte[0], new byte[0]));
+          Segment sent = r.forward(refusal(r.forward(refusal(r.forward(syn)))));
+          assertThat(server(sent)).isEqualTo(1);
+          assertConnects(r, sent);
         });
   }
 

@@ -109,6 +109,14 @@ public final class ServerCounts {
     unpublished.set(number & (counters.length - 1));
   }
 
+  /** Adds half-open entries that have moved to another server, and those of them it had refused. */
+  public void abandoned(int real, int all, int refused) {
+    Counter counter = counter(real);
+    counter.expiredUnanswered += all;
+    counter.expiredRefused += refused;
+    unpublished.set(real);
+  }
+
   /** The result of the last sweep, for the thread that sweeps. */
   public Counts latest(int real) {
     Counter c = counters[real];

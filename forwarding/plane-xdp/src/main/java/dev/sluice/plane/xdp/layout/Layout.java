@@ -205,8 +205,10 @@ public final class Layout {
   public static final int LOAD_OVERLOADED = 24;
   public static final int LOAD_SAME = 28;
 
-  public static final int STREAK_BYTES = 32;
+  public static final int STREAK_BYTES = 40;
   public static final int STREAK_MOVED = 0;
+  public static final int STREAK_ABANDONED = 32;
+  public static final int STREAK_REFUSED = 36;
   public static final int HANDSHAKES = 16384;
   public static final int HANDSHAKE_BYTES = 64;
   public static final int REPLAY_BYTES = 104;

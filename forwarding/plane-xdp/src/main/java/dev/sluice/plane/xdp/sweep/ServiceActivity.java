@@ -6,11 +6,14 @@ import dev.sluice.lvs.Plane.Handshakes;
 import dev.sluice.plane.xdp.connection.ServerCounts;
 import dev.sluice.plane.xdp.connection.ServerCounts.Counts;
 import dev.sluice.plane.xdp.inspect.TableReader;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.service.ActiveServices;
 import dev.sluice.plane.xdp.service.ServiceSnapshot;
 import dev.sluice.plane.xdp.service.ServiceSnapshot.RealView;
 import dev.sluice.plane.xdp.service.TrafficCounters;
+import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -30,6 +33,7 @@ public final class ServiceActivity {
   private final TrafficCounters counting;
   private final ServerCounts main;
   private final ServerCounts embryonic;
+  private final MemorySegment streaks;
 
   // The sweep's state.
   private final ActiveServices active = new ActiveServices();
@@ -60,6 +64,7 @@ public final class ServiceActivity {
     this.counting = counting;
     this.main = main;
     this.embryonic = embryonic;
+    streaks = maps.map("streaks").mmap();
     byNumber = new ServiceSnapshot[maps.serviceLimit()];
     opened = new long[maps.realLimit()];
     Arrays.fill(opened, -1);
@@ -113,11 +118,23 @@ public final class ServiceActivity {
   }
 
   void endSweep() {
+    examined.forEach(service -> service.all().forEach(real -> takeAbandoned(real.number())));
     forwarded = false;
     if (servicesChanged) {
       active.look(all, counting::dropped, this::movement);
     } else {
       active.lookOnlyAt(examined, counting::dropped, this::movement);
+    }
+  }
+
+  /** After the half-open entries were counted, so that none that moves meanwhile is missed. */
+  private void takeAbandoned(int real) {
+    long at = (long) real * Layout.STREAK_BYTES;
+    if (SharedMemory.getInt(streaks, at + Layout.STREAK_ABANDONED) != 0) {
+      embryonic.abandoned(
+          real,
+          SharedMemory.exchangeInt(streaks, at + Layout.STREAK_ABANDONED, 0),
+          SharedMemory.exchangeInt(streaks, at + Layout.STREAK_REFUSED, 0));
     }
   }
 

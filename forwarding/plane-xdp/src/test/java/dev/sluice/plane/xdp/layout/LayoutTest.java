@@ -444,7 +444,17 @@ class LayoutTest {
     struct(e, "real", Layout.REAL_BYTES, Map.of("paused", Layout.REAL_PAUSED));
     struct(
         e, "trace_record", Layout.TRACE_RECORD_BYTES, Map.of("moved", Layout.TRACE_RECORD_MOVED));
-    struct(e, "streak", Layout.STREAK_BYTES, Map.of("moved", Layout.STREAK_MOVED));
+    struct(
+        e,
+        "streak",
+        Layout.STREAK_BYTES,
+        Map.of(
+            "moved",
+            Layout.STREAK_MOVED,
+            "abandoned",
+            Layout.STREAK_ABANDONED,
+            "refused",
+            Layout.STREAK_REFUSED));
     struct(e, "handshake", Layout.HANDSHAKE_BYTES, Map.of());
     struct(e, "replay", Layout.REPLAY_BYTES, Map.of());
     put(e, "HANDSHAKES", Layout.HANDSHAKES);
