@@ -607,6 +607,32 @@ class RedispatchTest {
   }
 
   @Test
+  void aServerThatDiesAgainIsReportedAsSoon() {
+    with(
+        List.of(DR),
+        r -> {
+          r.serve(1);
+          for (int port = 1000; port < 1040; port += 10) {
+            r.serverOf(r.syn(port));
+            r.serverOf(r.syn(port).next(FIRST + 1, 1, Frame.ACK));
+            assertThat(r.failing()).isEmpty();
+            for (int i = 1; i <= 2; i++) {
+              r.pass(0.06);
+              r.serverOf(r.syn(port + i));
+            }
+            assertThat(r.failing()).containsExactly(r.key(1));
+            if (port % 20 == 0) {
+              r.lose(1, Lost.PAUSED);
+            } else {
+              r.remove(1);
+            }
+            r.pass(1);
+            r.serve(1);
+          }
+        });
+  }
+
+  @Test
   void overlappingHandshakesOfDistantClientsSoonRaiseNoAlarm() {
     with(
         List.of(DR),

@@ -207,6 +207,7 @@ public final class Layout {
 
   public static final int STREAK_BYTES = 40;
   public static final int STREAK_MOVED = 0;
+  public static final int STREAK_PENDING = 4;
   public static final int STREAK_ABANDONED = 32;
   public static final int STREAK_REFUSED = 36;
   public static final int HANDSHAKES = 16384;

@@ -1,10 +1,14 @@
 package dev.sluice.plane.xdp.service;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.Service.Real;
+import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 
@@ -23,12 +27,18 @@ final class RealServers {
 
   private final ServerForwarding forwarding;
   private final TrafficCounters counting;
+  private final MemorySegment streaks;
   private int foreign;
 
-  RealServers(RealServerRecords lines, ServerForwarding forwarding, TrafficCounters counting) {
+  RealServers(
+      RealServerRecords lines,
+      ServerForwarding forwarding,
+      TrafficCounters counting,
+      MemorySegment streaks) {
     this.lines = lines;
     this.forwarding = forwarding;
     this.counting = counting;
+    this.streaks = streaks;
   }
 
   /** Whether {@link #edit} has something to do. */
@@ -53,6 +63,7 @@ final class RealServers {
       return add(service, want);
     }
     noLongerForeign(real);
+    forgetFailedHandshakes(real);
     if (!real.hadEntries) {
       counting.retire(service, real.number);
     }
@@ -77,6 +88,7 @@ final class RealServers {
     boolean fresh = lines.isFresh(real.number);
     if (!fresh) {
       counting.clear(real.number);
+      forgetFailedHandshakes(real);
     }
     forwarding.enter(service, real);
     if (!fresh || thresholdsDiffer(real, want)) {
@@ -94,6 +106,9 @@ final class RealServers {
   /** Changes a server as desired. */
   void edit(Service service, Real real, ServiceTable.Real want) {
     if (want.weight() != real.weight) {
+      if (real.weight == 0) {
+        forgetFailedHandshakes(real);
+      }
       weight(real, want.weight());
     }
     lost(real, want.lost());
@@ -104,6 +119,14 @@ final class RealServers {
   private void weight(Real real, int weight) {
     real.weight(weight);
     lines.weight(real.number, weight);
+  }
+
+  /**
+   * For a server that gets clients again. Its next handshake would make the old failures look like
+   * a false alarm, and the next alarm would come later (stages/server_watch.h).
+   */
+  private void forgetFailedHandshakes(Real real) {
+    streaks.set(JAVA_INT, (long) real.number * Layout.STREAK_BYTES + Layout.STREAK_PENDING, 0);
   }
 
   private void lost(Real real, ServiceTable.Lost lost) {

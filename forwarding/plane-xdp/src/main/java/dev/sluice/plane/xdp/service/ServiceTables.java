@@ -82,7 +82,7 @@ public final class ServiceTables {
     this.access = new AccessLists(maps.map("access"), maps.adopted());
     this.ipsec = new Ipsec(policies, access);
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
-    this.reals = new RealServers(realLines, forwarding, counting);
+    this.reals = new RealServers(realLines, forwarding, counting, maps.map("streaks").mmap());
     this.servers = new ServerChange(lines, rings, reals, options.compatibility());
     this.wildcards = new WildcardServices(maps, realLines, ipsec);
     if (maps.adopted()) {
