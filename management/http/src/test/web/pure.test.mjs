@@ -483,6 +483,13 @@ test("draining, drained and maintenance are told apart, whatever the checks say"
   assert.equal(shown("maintenance", "maintenance", 0), "maintenance: no connections left");
 });
 
+test("a paused server is shown with the reason, although its checks have it up", () => {
+  const real = { state: "up", paused: "connection refused" };
+  assert.deepEqual(ofReal(real), { word: "paused", tone: "warn" });
+  assert.equal(serverNote(real), "connection refused");
+  assert.deepEqual(firstServers([{ state: "up" }, real], 1), [real]);
+});
+
 test("healthy servers are the first to be left out, and the order stays", () => {
   const reals = [{ state: "up" }, { state: "draining", drain: { state: "drained" } }, { state: "up" }, { state: "down" }];
   assert.deepEqual(

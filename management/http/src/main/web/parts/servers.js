@@ -108,7 +108,7 @@ function Server({ service, real, rate: speed, override }) {
   const runs = real.checks.reduce((sum, one) => sum + one.runs, 0);
   const downtime = Math.max(0, ...real.checks.map((one) => one.downtime_seconds));
   const now = daemonNow.value;
-  const since = drain ? drain.since : check?.since;
+  const since = drain ? drain.since : !real.paused && check?.since;
   return html`<tr data-copy=${`sluice why real ${key}`}>
     <th scope="row">
       <a class="address" href=${link("server", key)}>${real.name ?? key}</a><${Copy} text=${key} />
@@ -119,7 +119,7 @@ function Server({ service, real, rate: speed, override }) {
       ${since && html`<span class="quiet since">for ${ago(since, now)}</span>`}
       ${drain && html`<div class="quiet small">${drainNote(real)}</div>`}
       ${override?.deadline && html`<div class="quiet small">${deadline(override, now)}</div>`}
-      ${(real.silent || real.paused) && html`<div class="quiet small">gets no new clients</div>`}
+      ${(real.silent || real.paused) && html`<div class="quiet small">${real.silent ? "gets no new clients" : real.paused}</div>`}
     </td>
     <td data-head="Last check" class="text">
       ${

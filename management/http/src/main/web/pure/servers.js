@@ -34,6 +34,7 @@ export function drainNote({ drain, state }) {
 export function serverNote(real) {
   if (real.drain) return drainNote(real);
   if (real.state === "down" && real.check) return real.check.evidence;
+  if (real.paused) return real.paused;
   return `${count(real.active, "connection")}, weight ${real.configured_weight}`;
 }
 

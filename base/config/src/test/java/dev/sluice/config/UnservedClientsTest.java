@@ -42,6 +42,23 @@ final class UnservedClientsTest {
     assertThat(codes(DRAINED.formatted("rr", ""))).isEmpty();
   }
 
+  @Test
+  void redispatchThatCannotMoveAnythingIsNamed() {
+    String text =
+        "virtual_server 192.0.2.1 80 {\nprotocol TCP\nredispatch\n%s\nreal_server 10.0.0.1 80 {\n}\n}";
+    assertThat(codes(text.formatted("lb_kind DR"))).contains("redispatch");
+    assertThat(codes(text.formatted("persistence_timeout 60"))).contains("redispatch");
+    assertThat(codes(text.formatted("lb_kind NAT"))).doesNotContain("redispatch");
+    assertThat(codes(text.formatted("lb_kind DR\nauto_check"))).doesNotContain("redispatch");
+  }
+
+  @Test
+  void haproxysSpellingOfRedispatchGetsAHint() {
+    assertThat(read(DRAINED.formatted("rr", "option redispatch")).diagnostics())
+        .map(Diagnostic::remedy)
+        .containsExactly("did you mean 'redispatch'?");
+  }
+
   /** A health port, or a service of its own next to UDP, is no mistake. */
   @Test
   void aWebServiceForUdpIsNamed() {

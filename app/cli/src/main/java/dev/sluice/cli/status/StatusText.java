@@ -461,6 +461,7 @@ public final class StatusText {
       up += real.carriesTraffic() ? 1 : 0;
       active += real.active();
     }
+    long paused = s.reals().stream().filter(Real::showsPause).count();
     return s.label()
         + "  "
         + s.scheduler()
@@ -472,6 +473,7 @@ public final class StatusText {
         + up
         + "/"
         + s.reals().size()
+        + (paused == 0 ? "" : ", " + paused + " paused")
         + (TroubleText.forwardsNothing(report.plane())
             ? ", clients not served"
             : s.notForwarded() != null && !report.plane().kind().equals("none")

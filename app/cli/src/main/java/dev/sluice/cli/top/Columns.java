@@ -103,7 +103,7 @@ final class Columns {
                 cell(
                     r.shownState().toUpperCase(Locale.ROOT),
                     r.paused() == null ? howLong(service, r) : ""),
-                style(r.state())));
+                r.showsPause() ? Style.WARNING : style(r.state())));
       }
     }
     Counts rate = top.traffic().of(row.place());

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A service without its servers. The daemon writes these lines for {@code top}: of ten thousand
@@ -83,10 +84,10 @@ public record ServiceLine(
     int up = 0;
     long active = 0;
     for (Real real : s.reals()) {
-      up += real.carriesTraffic() ? 1 : 0;
+      up += real.carriesTraffic() && !real.showsPause() ? 1 : 0;
       active += real.active();
     }
-    Fault fault = fault(s.state(), signs);
+    Fault fault = fault(s, signs);
     return new ServiceLine(
         name(s),
         s.scheduler(),
@@ -114,19 +115,29 @@ public record ServiceLine(
         : Addresses.endpoint(s.vip(), s.port()) + "/" + s.protocol();
   }
 
-  private static Fault fault(String state, List<Symptom> signs) {
-    if (state.equals("down") || signs.stream().anyMatch(Symptom::nobody)) {
+  private static Fault fault(Service s, List<Symptom> signs) {
+    if (s.state().equals("down") || signs.stream().anyMatch(Symptom::nobody)) {
       return Fault.ALL;
     }
-    return switch (state) {
+    return switch (s.state()) {
       case "below_quorum" -> Fault.MANY;
-      case "up" -> signs.isEmpty() ? Fault.NONE : Fault.SOME;
+      case "up" ->
+          signs.isEmpty() && s.reals().stream().noneMatch(Real::showsPause)
+              ? Fault.NONE
+              : Fault.SOME;
       default -> Fault.SOME;
     };
   }
 
   private static String trouble(Service s, List<Symptom> signs) {
-    String servers = ServerTrouble.servers(s);
+    Stream<String> pauses =
+        s.reals().stream()
+            .filter(Real::showsPause)
+            .map(r -> r.label() + " is paused: " + r.pauseReason());
+    String servers =
+        Stream.concat(Stream.of(ServerTrouble.servers(s)), pauses)
+            .filter(text -> !text.isEmpty())
+            .collect(Collectors.joining("; "));
     if (!signs.isEmpty()) {
       return signs.getFirst().fact();
     }

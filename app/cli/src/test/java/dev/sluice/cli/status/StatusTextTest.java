@@ -261,6 +261,27 @@ public class StatusTextTest {
             """);
   }
 
+  /** The report with a JSON value for a field of each server. */
+  public static StatusReport withServers(String field, String value) {
+    String name = "\"" + field + "\":";
+    return Api.from(StatusReport.class, Api.toJson(REPORT).replace(name + "null", name + value));
+  }
+
+  @Test
+  void aPauseShowsInTheLinesOfServiceAndServer() {
+    assertThat(text(new StatusText(withServers("paused", "\"refused\""), NOW, false)))
+        .contains("DEGRADED 1/2, 1 paused", "10.1.0.11:443  PAUSED", "refused; before: HTTP_GET");
+  }
+
+  @Test
+  void withIpvsRedispatchIsSaidToBeMissing() {
+    StatusReport xdp = withServers("redispatched", "0");
+    StatusReport ipvs =
+        Api.from(StatusReport.class, Api.toJson(xdp).replace("\"xdp\"", "\"ipvs\""));
+    assertThat(text(new StatusText(xdp, NOW, false))).doesNotContain("redispatch");
+    assertThat(text(new StatusText(ipvs, NOW, false))).contains("no redispatch with IPVS");
+  }
+
   @Test
   void wideHasCounters() {
     String text = text(new StatusText(REPORT, NOW, true));

@@ -642,10 +642,15 @@ public record StatusReport(
       return ServerCondition.of(state);
     }
 
+    /** Whether a pause is all that keeps new clients from it. */
+    public boolean showsPause() {
+      return paused != null && drain == null && carriesTraffic();
+    }
+
     /** Its state for people: that of an operator's drain, and whether it is down besides. */
     public String shownState() {
       if (drain == null) {
-        return paused == null || !carriesTraffic() ? state : "paused";
+        return showsPause() ? "paused" : state;
       }
       return state.equals("down") ? "down, " + drain.state() : drain.state();
     }

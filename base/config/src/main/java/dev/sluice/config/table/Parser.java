@@ -527,7 +527,9 @@ public final class Parser {
       }
       consequence = "ignored";
     }
-    Suggestions.Meant meant = diagnostics.full() ? null : suggestions.meant(block, word.text());
+    // HAProxy's "option redispatch"
+    Word name = word.text().equals("option") && words.size() == 2 ? words.get(1) : word;
+    Suggestions.Meant meant = diagnostics.full() ? null : suggestions.meant(block, name.text());
     if (meant != null) {
       context.failed(builder, meant.keyword());
       if (words.size() > 1) {

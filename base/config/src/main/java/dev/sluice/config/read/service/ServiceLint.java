@@ -124,7 +124,27 @@ public final class ServiceLint {
               + " discard them",
           "lb_kind DR, or no ops");
     }
+    if (!checked) {
+      redispatchWithoutCheck(b);
+    }
     return !b.reals.isEmpty() && !checked && !Boolean.FALSE.equals(b.autoCheck);
+  }
+
+  private void redispatchWithoutCheck(VirtualServerBuilder b) {
+    VirtualServer server = b.server;
+    if (server != null
+        && b.isRedispatchWritten()
+        && server.limits().redispatch()
+        && server.realServers().stream()
+            .anyMatch(real ->
+                !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
+      diagnostics.lint(
+          b.redispatchAt,
+          "redispatch",
+          "redispatch needs a health check with DR, tunnels or persistence",
+          "no server is paused, so no connection moves",
+          "add 'auto_check', or a check in each real_server");
+    }
   }
 
   /** The hash leads a client to its server, whether that takes new ones or not. */

@@ -403,6 +403,7 @@ public final class VirtualServerTable {
         .row("auto_check", Types.optionalBool(), (b, v) -> b.autoCheck = v)
         .since("sluice")
         .standard("on in a cluster")
+        .faultMeans("it is off, unless the file has a cluster block")
         .meaning("Real servers of a TCP service that have no check get a TCP_CHECK.");
     TABLE
         .rowAt(
@@ -444,6 +445,7 @@ public final class VirtualServerTable {
             })
         .since("sluice")
         .standard("on in a cluster")
+        .faultMeans("it is off, unless the file has a cluster block")
         .fromOutside()
         .meaning(
             "TCP: a failed handshake goes to another server and triggers the checks. A server"

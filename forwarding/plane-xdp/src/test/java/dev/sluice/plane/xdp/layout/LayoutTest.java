@@ -450,7 +450,9 @@ class LayoutTest {
         Layout.STREAK_BYTES,
         Map.of(
             "moved",
-            Layout.STREAK_MOVED, "pending", Layout.STREAK_PENDING,
+            Layout.STREAK_MOVED,
+            "pending",
+            Layout.STREAK_PENDING,
             "abandoned",
             Layout.STREAK_ABANDONED,
             "refused",
