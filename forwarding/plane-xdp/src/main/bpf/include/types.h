@@ -796,7 +796,7 @@ struct config {
 	__u32 ports_crowded; /* programs set it, Java clears it: free ports had no free slot in local_ports */
 	__u64 awaiting_from; /* CLOCK_MONOTONIC, ns: from then on as with KNOB_AWAITING; 0: never */
 	__u32 quiet; /* jiffies: stages/changes.h; 0: nobody reads changes */
-	__u32 spare;
+	__u32 evicted_at; /* programs: when a live entry of the main table was last evicted */
 };
 
 #endif

@@ -5,7 +5,7 @@
  * in:       a flow, its real server and state
  * out:      an entry; an evicted one is no longer counted
  * maps:     conns, embryos, clients6, embryos6 (write), loads (atomics), locks, config (read;
- *           spilled); presence
+ *           spilled, full_at, evicted_at); presence
  * verdicts: none
  */
 #ifndef SLUICE_CLAIM_H
@@ -31,6 +31,9 @@ const __u8 victim_class[STATES] = {
 	[ST_SCTP_CLOSED] = 1,			       [ST_SCTP_ESTABLISHED_NEW] = 4,
 };
 #define CLASS_LOCKED 7
+
+/* The highest class of connections that are closing, or were never established. */
+#define CLASS_CLOSING 3
 
 /* The place of the class in a score; below it are the age, the turn and the rank. */
 #define CLASS_SHIFT 44
@@ -334,6 +337,8 @@ static __always_inline int claim_in(enum table table, struct flow *f, __u32 real
 			leave_load(old & REAL_MASK, state_of(old));
 			if (w.class > 1)
 				count_event(EVENT_EVICTED);
+			if (table == MAIN && w.class > CLASS_CLOSING)
+				WRITE_IF_OTHER(config.evicted_at, f->now);
 		}
 		if (!(state & COUNTED))
 			enter_load(real, state);

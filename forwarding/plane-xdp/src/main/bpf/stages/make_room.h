@@ -4,7 +4,7 @@
  *
  * in:       a flow, which is locked, and its state
  * out:      a free way in one of its sets
- * maps:     conns (read, write), loads (atomics), config (full_at)
+ * maps:     conns (read, write), loads (atomics), config (full_at, evicted_at)
  * verdicts: none
  *
  * The other director does not say what it has evicted, and its hashes differ from ours. So all of the flow's sets are
@@ -18,9 +18,6 @@
 #define SLUICE_MAKE_ROOM_H
 
 #include "claim.h"
-
-/* The highest victim_class of connections that are closing, or were never established. */
-#define CLASS_CLOSING 3
 
 /* UDP flows and templates, as bits: only their timeout ends them. */
 #define ENDLESS_STATES (1U << ST_UDP | 1U << ST_TEMPLATE | 1U << ST_TEMPLATE_ASSURED)
@@ -74,6 +71,8 @@ __noinline int evict_at(struct flow *f, __u32 place, __u32 highest)
 		delete_conn(c, key);
 	if (class > 1)
 		count_event(EVENT_EVICTED);
+	if (class > CLASS_CLOSING)
+		WRITE_IF_OTHER(config.evicted_at, f->now);
 	if (place)
 		WRITE(config.full_at, f->now - 1); /* find_room() has to search again */
 	return 1;
@@ -119,6 +118,7 @@ __noinline int evict_idlest(struct flow *f, __u32 states, __u32 least)
 		return 0;
 	delete_conn(&set->way[s.way & (WAYS - 1)], s.key);
 	count_event(EVENT_EVICTED);
+	WRITE_IF_OTHER(config.evicted_at, f->now);
 	WRITE(config.full_at, f->now - 1); /* as in evict_at() */
 	return 1;
 }

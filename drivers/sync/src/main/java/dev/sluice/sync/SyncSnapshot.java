@@ -34,8 +34,8 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
 
   /**
    * Why a receiver cannot continue some of the connections that it got. This holds back no move:
-   * the fitness test compares the services of just the addresses that move, and a clash can last as
-   * long as a connection.
+   * the fitness test compares the services of just the addresses that move, a clash can last as
+   * long as a connection, and evictions as long as the load.
    */
   public enum Gap {
     NONE,
@@ -43,6 +43,8 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
     SERVERS,
     /** Other connections have their full NAT ports there. */
     PORTS,
+    /** Its table overflows, and has evicted entries that the sender may still have. */
+    EVICTED,
     /** A reason of a later version. */
     OTHER
   }
@@ -93,6 +95,7 @@ public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers
             case NONE -> null;
             case SERVERS -> "lacks the service or server of some connections";
             case PORTS -> "has lost connections to port clashes";
+            case EVICTED -> "has evicted connections from its full table";
             case OTHER -> "cannot continue some connections";
           };
     }

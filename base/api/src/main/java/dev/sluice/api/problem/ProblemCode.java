@@ -167,7 +167,7 @@ public enum ProblemCode {
       "check the CPU load of both directors, and the bandwidth and packet loss between them"),
   SYNC_NO_ROOM(
       WARNING,
-      "A director has had no room for live connections of its peer, so a failover would break them. Planned moves and preemption are held back until a full copy succeeds.",
+      "A director has had no room for live connections of its peer, so a failover would break them. Planned moves and preemption are held back until a full copy succeeds, unless the message says that connections were evicted.",
       "raise 'connections' in lvs_settings to the same value on all directors, and reload"),
   PEER_SERVICES_DIFFER(
       WARNING,

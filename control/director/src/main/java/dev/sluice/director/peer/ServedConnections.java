@@ -50,6 +50,11 @@ public final class ServedConnections implements ConnectionStore {
   }
 
   @Override
+  public int lastEviction() {
+    return of.lastEviction();
+  }
+
+  @Override
   public long holding() {
     return of.holding();
   }

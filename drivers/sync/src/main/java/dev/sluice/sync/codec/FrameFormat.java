@@ -27,7 +27,7 @@ final class FrameFormat {
   static final int MAX_REASON = 300;
 
   /** By their numbers in a HAVE. */
-  static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER);
+  static final List<Gap> GAPS = List.of(Gap.NONE, Gap.SERVERS, Gap.PORTS, Gap.OTHER, Gap.EVICTED);
 
   static final int HELLO = 1;
   static final int HAVE = 2;

@@ -21,8 +21,13 @@ final class MissingConnections {
   private final InetAddress peer;
   private final Refusals room = new Refusals();
   private final Refusals ports = new Refusals();
+  private final Refusals evictions = new Refusals();
   private Round round = new Round(0, 0, 0);
   private long copiedAt;
+  private int lastEviction;
+
+  /** Whether connections have come since the last copy began, or an eviction was counted. */
+  private boolean received;
 
   /** When one came last whose service is configured, but not in the plane; null: none did. */
   private @Nullable Long unknownAt;
@@ -37,6 +42,9 @@ final class MissingConnections {
     if (round.snapshot()) {
       room.onCopyBegun();
       ports.onCopyBegun();
+      evictions.onCopyBegun();
+      lastEviction = host.reader().lastEviction();
+      received = false;
       unknownAt = null;
       host.onSnapshot(peer);
     }
@@ -48,6 +56,8 @@ final class MissingConnections {
     boolean largeEnough = round.slots() != 0 && host.reader().slots() >= round.slots();
     int homeless = result.homeless() + (largeEnough ? 0 : result.recycled());
     room.onEntered(homeless, now);
+    evictions.onEntered(result.recycled(), now);
+    received |= result.taken() > 0;
     // Not result.clashed(), which leaves repetitions out.
     ports.onEntered(page.size() - result.taken() - result.unknown() - result.homeless(), now);
     if (result.unknown() > 0
@@ -59,10 +69,25 @@ final class MissingConnections {
   }
 
   void onEnd() {
+    checkEvictions();
     if (round.snapshot()) {
       room.onCopyEnded();
       ports.onCopyEnded();
+      evictions.onCopyEnded();
       copiedAt = host.nanos();
+    }
+  }
+
+  /**
+   * Our own clients and other peers may evict this peer's connections, too. If it has stopped
+   * sending, that counts only once, so that a copy follows and shows whether it still has any.
+   */
+  private void checkEvictions() {
+    int before = lastEviction;
+    lastEviction = host.reader().lastEviction();
+    if (received && lastEviction != before) {
+      evictions.onEntered(1, host.nanos());
+      received = false;
     }
   }
 
@@ -71,6 +96,7 @@ final class MissingConnections {
     Long usedAt = serverUsedAt();
     return room.wantsCopy(now)
         || ports.wantsCopy(now)
+        || (room.count() == 0 && evictions.wantsCopy(now))
         || (usedAt != null && now - usedAt >= QUIET && now - copiedAt >= QUIET);
   }
 
@@ -82,7 +108,10 @@ final class MissingConnections {
     if (serverUsedAt() != null) {
       return Gap.SERVERS;
     }
-    return ports.count() > 0 ? Gap.PORTS : Gap.NONE;
+    if (ports.count() > 0) {
+      return Gap.PORTS;
+    }
+    return evictions.count() > 0 ? Gap.EVICTED : Gap.NONE;
   }
 
   private @Nullable Long serverUsedAt() {

@@ -54,6 +54,17 @@ public final class StoreReader {
     return store == null ? 0 : store.slots();
   }
 
+  /** See {@link ConnectionStore#lastEviction}. */
+  int lastEviction() {
+    reading.lock();
+    try {
+      ConnectionStore store = stores.get();
+      return store == null ? 0 : store.lastEviction();
+    } finally {
+      reading.unlock();
+    }
+  }
+
   /** A page of a round; null: our tables are others. */
   @Nullable Page page(Round round, long from) {
     reading.lock();

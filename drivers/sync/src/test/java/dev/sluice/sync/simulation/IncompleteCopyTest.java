@@ -73,13 +73,47 @@ class IncompleteCopyTest implements Transport {
 
   @ParameterizedTest
   @CsvSource({"0.5, true", "1, true", "2, false", "0, false"})
-  void evictedFlowsAreALossUnlessTheSendersTableIsNoLarger(double size, boolean inSync)
+  void evictedFlowsHoldBackMovesUnlessTheSendersTableIsNoLarger(double size, boolean movable)
       throws IOException {
     sendersSlots = (long) (size * MemoryStore.SLOTS);
     round(new Entered(1, 0, 0, 0, 1));
 
-    assertThat(way().isInSync()).isEqualTo(inSync);
-    assertThat(said.withoutRoom()).isEqualTo(inSync ? 0 : 1);
+    assertThat(way().isInSync()).isFalse();
+    assertThat(way().keepsUp()).isEqualTo(movable);
+    assertThat(said.withoutRoom()).isEqualTo(movable ? 0 : 1);
+  }
+
+  @Test
+  void anOverflowLastsUntilAFullCopyEvictsNothing() throws IOException {
+    for (int second = 0; second < 300; second++) {
+      now += SECOND;
+      round(new Entered(1, 0, 0, 0, 1));
+      assertThat(said.gap()).isEqualTo(Gap.EVICTED);
+      assertThat(way().keepsUp()).as("no copy delays a switchover").isTrue();
+    }
+
+    awaitRetry(20);
+    round(TAKEN);
+    assertThat(way().isInSync()).isTrue();
+  }
+
+  @Test
+  void ourOwnEvictionsCountWhileThePeerHasConnections() throws IOException {
+    round(TAKEN);
+    evictWithoutNews();
+    assertThat(said.gap()).isEqualTo(Gap.EVICTED);
+
+    for (int second = 0; second < 15; second++) {
+      evictWithoutNews();
+    }
+    assertThat(way().isInSync()).as("its copy was empty, as a backup's is").isTrue();
+  }
+
+  private void evictWithoutNews() throws IOException {
+    now += SECOND;
+    var _ = link.onMessage(new Message.Round(1, said.scan(), sender.look(), sendersSlots), this);
+    host.store.noteEviction();
+    var _ = link.onMessage(new Message.End(), this);
   }
 
   @Test

@@ -32,6 +32,8 @@ public final class MemoryStore implements ConnectionStore {
 
   private static final int PAGE = 1_000;
 
+  private int evictions;
+
   private static final class Row {
     SharedConnection connection;
     long changed;
@@ -119,6 +121,16 @@ public final class MemoryStore implements ConnectionStore {
     return all;
   }
 
+  /** Reports an eviction, without losing anything. */
+  synchronized void noteEviction() {
+    evictions++;
+  }
+
+  @Override
+  public synchronized int lastEviction() {
+    return evictions;
+  }
+
   /** Number of connections. */
   public synchronized int size() {
     return rows.size();
@@ -134,6 +146,11 @@ public final class MemoryStore implements ConnectionStore {
     @Override
     public long slots() {
       return SLOTS;
+    }
+
+    @Override
+    public int lastEviction() {
+      return of.lastEviction();
     }
 
     @Override

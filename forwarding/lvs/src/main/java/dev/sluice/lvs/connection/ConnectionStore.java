@@ -35,6 +35,14 @@ public interface ConnectionStore {
     return 0;
   }
 
+  /**
+   * Another number when a full table has evicted a live connection, ours or another director's. It
+   * may change only once in a clock tick.
+   */
+  default int lastEviction() {
+    return 0;
+  }
+
   /** Finds what has changed. Returns this look's number. */
   long look();
 

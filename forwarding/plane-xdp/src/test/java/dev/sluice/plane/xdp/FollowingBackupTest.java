@@ -183,6 +183,7 @@ class FollowingBackupTest {
     pass(1);
 
     assertThat(live(master)).hasSizeGreaterThan(SLOTS / 3).isSubsetOf(live(backup));
+    assertThat(backup.plane.connectionStore().lastEviction()).isZero();
     assertThat(homeless).isZero();
   }
 
@@ -203,6 +204,32 @@ class FollowingBackupTest {
         .hasSizeGreaterThan(SLOTS / 5)
         .allMatch(i -> sctp(backup, i, SCTP_DATA));
     assertThat(homeless).isZero();
+  }
+
+  /** Closed connections and single datagrams fill both tables; live ones reach the nominal size. */
+  @Test
+  void overflowingTablesAgreeOnAsManyLiveEntriesAsTheyAreMadeFor() {
+    int each = SLOTS / 2 / 32 / 4;
+    for (int round = 0; round < 32; round++) {
+      for (int i = OTHERS + round * SLOTS; i < OTHERS + round * SLOTS + SLOTS / 16; i++) {
+        udp(i);
+        connect(i);
+        assertThat(tcp(master, i, Frame.FIN | Frame.ACK)).isTrue();
+      }
+      IntStream.range(round * each, (round + 1) * each).forEach(this::udp);
+      pass(1);
+      for (int i = round * each; i < (round + 1) * each; i++) {
+        udp(i);
+        connect(SLOTS + i);
+        associate(2 * SLOTS + i);
+        sticky(3 * SLOTS + i, Frame.SYN, Frame.ACK, Frame.FIN | Frame.ACK);
+      }
+    }
+    pass(1);
+
+    assertThat(all(backup)).hasSizeGreaterThan(SLOTS * 9 / 10);
+    assertThat(live(master)).hasSizeGreaterThan(SLOTS * 2 / 5).isSubsetOf(live(backup));
+    assertThat(backup.plane.connectionStore().lastEviction()).isZero();
   }
 
   /** The table turns over in 32 s. */
@@ -233,6 +260,7 @@ class FollowingBackupTest {
 
     assertThat(homeless).isZero();
     assertThat(recycled).isGreaterThan(SLOTS / 2);
+    assertThat(backup.plane.connectionStore().lastEviction()).isNotZero();
     Set<Long> copied = new HashSet<>(live(backup));
     assertThat(all(master).stream().filter(c -> c.state() == filler && c.idle() < 1600))
         .hasSizeGreaterThan(SLOTS / 8)
@@ -247,6 +275,7 @@ class FollowingBackupTest {
     for (int i = 0; i < 2 * SLOTS; i++) {
       assertThat(tcp(backup, i, Frame.SYN) && tcp(backup, i, Frame.ACK)).isTrue();
     }
+    assertThat(backup.plane.connectionStore().lastEviction()).as("by its own clients").isNotZero();
     List<Long> before = live(backup);
     for (int datagram = 0; datagram < 2; datagram++) {
       IntStream.range(OTHERS, OTHERS + SLOTS / 2).forEach(this::udp);

@@ -11,6 +11,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.SyncSnapshot;
+import dev.sluice.sync.SyncSnapshot.Gap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,6 +101,12 @@ public final class PeerReports {
           p.giving().withoutRoom() > 0
               ? "%s has had no room for some connections, which would break if this director failed"
               : "this director has had no room for some connections, which would break if %s failed";
+      all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
+    } else if (p.giving().gap() == Gap.EVICTED || p.taking().gap() == Gap.EVICTED) {
+      String text =
+          p.giving().gap() == Gap.EVICTED
+              ? "%s has evicted connections from its full table, which would break if this director failed"
+              : "this director has evicted connections from its full table, which would break if %s failed";
       all.add(ProblemCode.SYNC_NO_ROOM.of(subject, PREFIX + text.formatted(p.label())));
     }
     if (p.giving().lagging() || p.taking().lagging()) {

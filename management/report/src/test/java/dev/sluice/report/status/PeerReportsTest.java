@@ -204,18 +204,11 @@ class PeerReportsTest {
                 "cool it"));
   }
 
-  private void hearBehind(boolean lagging, long withoutRoom) {
+  private void hearBehind(boolean lagging, long withoutRoom, SyncSnapshot.Gap gap) {
     SyncSnapshot.Peer well = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair.b.told());
     var giving =
         new SyncSnapshot.Way(
-            SyncSnapshot.Stage.IN_STEP,
-            "",
-            0,
-            null,
-            null,
-            lagging,
-            withoutRoom,
-            SyncSnapshot.Gap.NONE);
+            SyncSnapshot.Stage.IN_STEP, "", 0, null, null, lagging, withoutRoom, gap);
     pair.a.hear(
         new SyncSnapshot.Peer(well.address(), true, well.taking(), giving, 0, 0, well.summary()));
   }
@@ -231,9 +224,11 @@ class PeerReportsTest {
 
   @Test
   void aBackupThatLagsOrHasNoRoomIsNotInSync() {
-    hearBehind(true, 0);
+    hearBehind(true, 0, SyncSnapshot.Gap.NONE);
     assertBehind(raised(ProblemCode.SYNC_LAGGING, this::problems));
-    hearBehind(false, 7);
+    hearBehind(false, 7, SyncSnapshot.Gap.NONE);
+    assertBehind(raised(ProblemCode.SYNC_NO_ROOM, this::problems));
+    hearBehind(false, 0, SyncSnapshot.Gap.EVICTED);
     assertBehind(raised(ProblemCode.SYNC_NO_ROOM, this::problems));
   }
 

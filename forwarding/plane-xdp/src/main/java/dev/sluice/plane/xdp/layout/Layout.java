@@ -345,6 +345,7 @@ public final class Layout {
   public static final int CONFIG_PORTS_CROWDED = 268;
   public static final int CONFIG_AWAITING_FROM = 272;
   public static final int CONFIG_QUIET = 280;
+  public static final int CONFIG_EVICTED_AT = 284;
 
   public static final int WAY_FLAGS_BYTES = 16;
   public static final int WAY_FLAGS_CHANGED = 0;

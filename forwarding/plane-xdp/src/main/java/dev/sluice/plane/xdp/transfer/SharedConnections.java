@@ -152,6 +152,11 @@ public final class SharedConnections implements ConnectionStore {
   }
 
   @Override
+  public synchronized int lastEviction() {
+    return closed ? 0 : SharedMemory.getInt(maps.config, Layout.CONFIG_EVICTED_AT);
+  }
+
+  @Override
   public long holding() {
     return holding;
   }

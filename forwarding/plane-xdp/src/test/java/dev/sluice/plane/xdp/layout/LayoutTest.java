@@ -143,6 +143,7 @@ class LayoutTest {
     put(e, "offsetof(struct config, ports_crowded)", Layout.CONFIG_PORTS_CROWDED);
     put(e, "offsetof(struct config, awaiting_from)", Layout.CONFIG_AWAITING_FROM);
     put(e, "offsetof(struct config, quiet)", Layout.CONFIG_QUIET);
+    put(e, "offsetof(struct config, evicted_at)", Layout.CONFIG_EVICTED_AT);
     put(e, "BLOCK_WAYS", Layout.BLOCK_WAYS);
     put(e, "BLOCK_WORDS", Layout.BLOCK_WORDS);
     struct(
