@@ -11,6 +11,10 @@ import dev.sluice.linux.process.RealTime;
 import dev.sluice.linux.socket.PacketRing;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +33,13 @@ final class DriverPacketRates {
 
   /** The number of packets that a veth device queues. */
   private static final int PACKETS = 256;
+
+  private static final int CPU = Runtime.getRuntime().availableProcessors() - 1;
+
+  /** The column of softirq time in /proc/stat, and its unit: proc_stat(5). */
+  private static final int SOFTIRQ = 7;
+
+  private static final double USER_HZ = 100;
 
   /**
    * A director and the packets that pass it.
@@ -82,7 +93,10 @@ final class DriverPacketRates {
                     BpfLink.attachXdp(programs.reference(name), ifindex, BpfLink.Mode.NATIVE)));
   }
 
-  /** Packets a second that the director forwarded. */
+  /**
+   * Packets that the director forwarded per second of softirq time. The clock would also count the
+   * processes with which ksoftirqd shares its processor.
+   */
   private static double rate(String name, Circle circle) {
     circle.way.tick().run();
     circle.start.circling(circle.frames.getFirst());
@@ -98,11 +112,20 @@ final class DriverPacketRates {
             return circle.start.turns() - before > 100 * PACKETS;
           });
       int before = circle.start.turns();
-      long start = System.nanoTime();
+      double start = softirqSeconds();
       Run.pass(Duration.ofSeconds(1));
-      return Integer.toUnsignedLong(circle.start.turns() - before) / (Run.millisSince(start) / 1e3);
+      return Integer.toUnsignedLong(circle.start.turns() - before) / (softirqSeconds() - start);
     } finally {
       circle.start.circling(null);
+    }
+  }
+
+  private static double softirqSeconds() {
+    try {
+      String line = Files.readAllLines(Path.of("/proc/stat")).get(1 + CPU);
+      return Long.parseLong(line.split(" ", -1)[SOFTIRQ]) / USER_HZ;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -111,7 +134,7 @@ final class DriverPacketRates {
     return Forwarders.in(
         circle.way.net().client,
         () -> {
-          RealTime.affinity(List.of(Runtime.getRuntime().availableProcessors() - 1));
+          RealTime.affinity(List.of(CPU));
           try (PacketRing ring = PacketRing.open(circle.ifindex, circle.frames)) {
             ring.send();
           }
