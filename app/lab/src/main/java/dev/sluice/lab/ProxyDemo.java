@@ -182,7 +182,7 @@ final class ProxyDemo {
         () -> probe.summary(since).toString());
   }
 
-  private static Nginx proxy(Host host, String name) {
+  static Nginx proxy(Host host, String name) {
     var servers = new StringBuilder();
     for (String web : DemoNetwork.WEBS) {
       servers.append("server ").append(web).append(":80; ");
@@ -204,7 +204,7 @@ final class ProxyDemo {
   }
 
   /** The configuration of docs/how-to/proxies.md, for one of the machines. */
-  private static String configuration(String nginx, int priority, String peer) {
+  static String configuration(String nginx, int priority, String peer) {
     return """
     global_defs {
         enable_script_security

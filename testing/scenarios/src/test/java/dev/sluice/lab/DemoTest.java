@@ -77,7 +77,10 @@ class DemoTest {
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 
-  /** The show itself is right when real keepalived plays the part. */
+  /**
+   * With the demo's configuration, real keepalived moves the VIP at the same events. The demo's
+   * client and web servers are left out: their four JVMs are too much for an emulated processor.
+   */
   @Test
   @Tag("netns")
   @Tag("nginx")
@@ -87,9 +90,35 @@ class DemoTest {
   void proxiesWatchedByKeepalived(Lab lab) throws IOException {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
-    var demo = new ProxyDemo(lab, keepalivedThatSeesProcesses(lab), new DemoOutput(out, false));
-    assertThat(demo.run()).as(shown.toString(StandardCharsets.UTF_8)).isZero();
-    System.out.println(shown.toString(StandardCharsets.UTF_8));
+    Director.Program keepalived = keepalivedThatSeesProcesses(lab);
+    Segment lan = lab.segment("lan");
+    Host first = lan.join(lab.host("director1"), DemoNetwork.DIRECTOR1 + "/24");
+    Host second = lan.join(lab.host("director2"), DemoNetwork.DIRECTOR2 + "/24");
+    Nginx nginx = ProxyDemo.proxy(first, "nginx1");
+    ProxyDemo.proxy(second, "nginx2");
+    String preferred = ProxyDemo.configuration("nginx1", 150, DemoNetwork.DIRECTOR2);
+    String other = ProxyDemo.configuration("nginx2", 100, DemoNetwork.DIRECTOR1);
+    LabProcess watcher = Director.of(first, keepalived, preferred).start().process();
+    Director.of(second, keepalived, other).start();
+    awaitVip("at first", first, second);
+
+    nginx.process().kill();
+    // The script alone would move the VIP, too.
+    lab.await("track_process to notice", () -> watcher.log().contains("Quorum lost"));
+    awaitVip("after nginx died", second, first);
+
+    nginx.restart();
+    awaitVip("after nginx returned", first, second);
+
+    nginx.process().freeze();
+    awaitVip("while nginx hangs", second, first);
+  }
+
+  private static void awaitVip(String when, Host master, Host backup) {
+    Lab lab = master.lab();
+    lab.await(
+        "only " + master + " to hold the VIP " + when,
+        () -> master.holds(DemoNetwork.VIP) && !backup.holds(DemoNetwork.VIP));
   }
 
   /**
