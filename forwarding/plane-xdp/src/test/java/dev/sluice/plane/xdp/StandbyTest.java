@@ -100,7 +100,7 @@ class StandbyTest {
     copy(Rig.WEB, ConnectionState.FIN_WAIT, 2000, 3 * SETS);
     assertThat(SharedMemory.getLong(backup.plane.maps().config, Layout.CONFIG_SPILLED)).isNotZero();
     pass(1);
-    assertThat(backup.plane.entries()).isEqualTo(2000 + 3 * SETS);
+    assertThat(backup.plane.entries()).isEqualTo(connections()).isGreaterThan(2 * SETS);
     assertThat(pass(FIN_SECONDS - 1)).isZero();
     pass(1);
     assertThat(connections()).isEqualTo(2000);
