@@ -58,6 +58,9 @@ static __always_inline int look_again(enum table table, struct opening *o, int a
 		return -1;
 	if (is_usable(c, meta, o->event, o->flow.now))
 		return meta & REAL_MASK;
+	/* A paused server has weight 0, too, and redispatch_syn() has to see its entry first. */
+	if (o->unseen && config.features & FEATURE_REDISPATCH && state_of(meta) != ST_TIME_WAIT)
+		return meta & REAL_MASK;
 	if (is_reusable(meta, o->event))
 		count_event(EVENT_REUSED);
 	delete_conn(c, o->flow.key);

@@ -140,7 +140,7 @@ __noinline int classify_reuse(struct opening *o, struct conn *c)
 	k = find_handshake(&o->flow);
 	doubtful = state_of(o->meta) != ST_TIME_WAIT && (!k || k->first == o->first) &&
 		   (__s32)(o->flow.now - READ(c->seen)) < (__s32)DUPLICATES_WITHIN;
-	if (doubtful && real->paused && !is_down(real))
+	if (doubtful && real->flags & REAL_DRAINED && !is_down(real)) /* either kind of pause */
 		return SYN_WAITS;
 	if (!is_usable(c, o->meta, EV_SYN, o->flow.now))
 		return SYN_ORDINARY;

@@ -67,6 +67,7 @@ final class RedispatchRig {
     rig.keep(Part.REPLAY_XDP, Part.REPLAY_TC);
     service = Rig.key(Protocol.TCP, family.vip, 80);
     rig.plane.listen(events::add);
+    sysctl("expire_nodest_conn", 1); // the daemon's default
   }
 
   RealKey key(int server) {

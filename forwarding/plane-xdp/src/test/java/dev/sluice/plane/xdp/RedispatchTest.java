@@ -335,6 +335,26 @@ class RedispatchTest {
   }
 
   @Test
+  void aPausedServerKeepsAHalfClosedConnectionThoughItsWeightIsZero() {
+    with(
+        ALL,
+        r -> {
+          for (Lost pause : List.of(Lost.PAUSED, Lost.DRAINED_WITH_FLOWS)) {
+            r.serve(3);
+            Segment syn = r.syn(pause == Lost.PAUSED ? 1000 : 1001);
+            int server = r.serverOf(syn);
+            r.serverOf(syn.next(FIRST + 1, 1, Frame.ACK));
+            r.serverOf(syn.next(FIRST + 1, 1, Frame.FIN | Frame.ACK));
+            r.lose(server, pause);
+            assertThat(r.serverOf(syn)).isZero();
+            assertThat(r.serverOf(syn.next(FIRST + 2, 1, Frame.ACK))).isEqualTo(server);
+            r.pass(3);
+            assertThat(r.serverOf(syn.next(FIRST + 9000, 0, Frame.SYN))).isNotIn(0, server);
+          }
+        });
+  }
+
+  @Test
   void aServerThatHasAnsweredKeepsItsClientThoughItRefusesADuplicate() {
     with(
         TRANSLATING,
