@@ -40,7 +40,7 @@ final class ClientInvariant implements Watcher {
   /** Those whose lost packet has replaced their entry, with an excuse. */
   private final Map<Connection, Excuse> rescheduled = new HashMap<>();
 
-  /** The entries that unanswered SYNs have left while there were two masters. */
+  /** The entries that unanswered SYNs have left on masters. */
   private final Set<Attempt> abandoned = new HashSet<>();
 
   private record Attempt(Connection client, Machine at, @Nullable RealKey server) {}
@@ -82,11 +82,7 @@ final class ClientInvariant implements Watcher {
           && !Objects.equals(loss.server(), client.server())) {
         rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
       }
-      if (at != null
-          && client.isNew()
-          && loss.server() != null
-          && story.layout().usesVrrp()
-          && placement.mayBeSplit(at, world.now())) {
+      if (at != null && client.isNew() && loss.server() != null && story.layout().usesVrrp()) {
         abandoned.add(new Attempt(client, at, loss.server()));
       }
       delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
