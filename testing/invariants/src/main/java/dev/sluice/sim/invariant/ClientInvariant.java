@@ -4,18 +4,18 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Loss.Cause;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Wants an {@link Excuse} for each failed client: a fault that explains where its packet died. */
 final class ClientInvariant implements Watcher {
+  /** With NAT, a plane that holds resets back does not follow an older half-open entry. */
+  private static final long STALE_HANDSHAKE = 500 * Time.MILLI;
+
   private final World world;
   private final Story story;
   private final Windows windows;
@@ -40,8 +43,8 @@ final class ClientInvariant implements Watcher {
   /** Those whose lost packet has replaced their entry, with an excuse. */
   private final Map<Connection, Excuse> rescheduled = new HashMap<>();
 
-  /** The entries that unanswered SYNs have left on masters. */
-  private final Set<Attempt> abandoned = new HashSet<>();
+  /** The entries that unanswered SYNs have left on masters, and when. */
+  private final Map<Attempt, Long> abandoned = new HashMap<>();
 
   private record Attempt(Connection client, Machine at, @Nullable RealKey server) {}
 
@@ -83,7 +86,7 @@ final class ClientInvariant implements Watcher {
         rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
       }
       if (at != null && client.isNew() && loss.server() != null && story.layout().usesVrrp()) {
-        abandoned.add(new Attempt(client, at, loss.server()));
+        abandoned.put(new Attempt(client, at, loss.server()), world.now());
       }
       delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
       return;
@@ -139,7 +142,10 @@ final class ClientInvariant implements Watcher {
 
   /** Whether two masters gave a repeated SYN two servers, and sync could not settle that yet. */
   private boolean wasScheduledTwice(Connection client, Machine at) {
-    return abandoned.contains(new Attempt(client, at, client.entry()))
+    Long sent = abandoned.get(new Attempt(client, at, client.entry()));
+    boolean translates = story.layout().has(Option.NAT) || story.layout().has(Option.FULL_NAT);
+    return sent != null
+        && !(translates && world.now() - sent > STALE_HANDSHAKE)
         && placement.mayBeSplit(at, world.now() + windows.failover - Contact.RECONNECT);
   }
 

@@ -223,6 +223,12 @@ final class DrainInvariant implements Watcher {
       return;
     }
     var server = new RealKey(story.layout().servers().get(fault.detail()), service.port());
+    // A reload that removes the server ends a drain that is not shared. SERVERS judges that.
+    if (world.machines().stream()
+        .filter(one -> !story.layout().usesVrrp() || world.isMaster(one, service.address()))
+        .anyMatch(one -> !drained(one).contains(server))) {
+      return;
+    }
     for (Machine machine : world.machines()) {
       if (drained(machine).contains(server)
           && !isEmpty(machine, server)
