@@ -76,7 +76,7 @@ public final class Fitness {
       long returned,
       List<Claim> claims,
       List<DirectorSummary> answers,
-      List<InetAddress> inStep,
+      List<InetAddress> answering,
       Map<InetAddress, String> shortfalls) {}
 
   /**
@@ -143,6 +143,11 @@ public final class Fitness {
         .anyMatch(peer -> peer.address().equals(address) && peer.taking().stage() == Stage.IN_STEP);
   }
 
+  /** Whether its last answer is what it says now. */
+  private boolean isAnswering(Peer peer) {
+    return peer.equals(answers.get(peer.address()));
+  }
+
   private void listen(long number, Moment time) {
     for (Peer peer : now.peers().all()) {
       ServiceHealth health = Inquiry.health(peer);
@@ -178,7 +183,7 @@ public final class Fitness {
             now.services().returnedNanos(),
             wanted,
             answers.values().stream().map(peer -> Objects.requireNonNull(peer.summary())).toList(),
-            answers.keySet().stream().filter(this::isSettled).toList(),
+            now.peers().all().stream().filter(this::isAnswering).map(Peer::address).toList(),
             shortfalls());
     if (next.equals(basis)) {
       return;
@@ -240,7 +245,7 @@ public final class Fitness {
     for (Peer peer : now.peers().all()) {
       ServiceHealth health = Inquiry.health(peer);
       if (health != null
-          && peer.equals(answers.get(peer.address()))
+          && isAnswering(peer)
           && Objects.equals(peer.site(), now.drains().siteName())) {
         Set<InetAddress> addresses = claims.servedBy(peer);
         health.services().stream()

@@ -92,6 +92,15 @@ class CoincidenceStoriesTest {
   }
 
   @Test
+  void verdictsAreTakenFromAPeerThatRepeatsItsOldAnswerLater() {
+    assertHolds(
+        Layout.of(ANNOUNCE, 3, Option.CONNECTION_SYNC, Option.PERSISTENCE),
+        new Delays(3_000_016_545L, 100, 20, 1828, 0),
+        Fault.of(Kind.BLIND, B, Fault.ALL_SERVERS, 10.672, 28.209),
+        Fault.of(Kind.ISOLATION, B, 17.103, 24.864));
+  }
+
+  @Test
   void gatewaysReturnFromASecondMasterThatLeftUnheard() {
     assertHolds(
         Layout.of(VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.UNICAST),
