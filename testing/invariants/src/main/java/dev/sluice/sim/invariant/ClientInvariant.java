@@ -40,7 +40,10 @@ final class ClientInvariant implements Watcher {
   /** The clients that retransmit with an excuse. One that gives up would not have without it. */
   private final Map<Connection, Excuse> delayed = new HashMap<>();
 
-  /** Those whose lost packet has replaced their entry, with an excuse. */
+  /**
+   * Those whose lost packet has replaced their entry by a closed one or one of another server, with
+   * an excuse.
+   */
   private final Map<Connection, Excuse> rescheduled = new HashMap<>();
 
   /** The entries that unanswered SYNs have left on masters, and when. */
@@ -82,7 +85,8 @@ final class ClientInvariant implements Watcher {
       Machine at = loss.at();
       if (at != null
           && loss.cause() == Cause.NOT_ROUTED
-          && !Objects.equals(loss.server(), client.server())) {
+          && (!Objects.equals(loss.server(), client.server())
+              || (client.entry() == null && client.isClosing()))) {
         rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
       }
       if (at != null && client.isNew() && loss.server() != null && story.layout().usesVrrp()) {
@@ -128,7 +132,7 @@ final class ClientInvariant implements Watcher {
       case NOT_FORWARDED -> ofUnforwarded(client, at);
       case NOT_ROUTED -> ofUnable(client, at, fault -> fault.kind() == Kind.FORWARDING_OFF);
       case NO_SERVER -> servers.ofShortage(client, at, 0);
-      case RESET -> ofBroken(client, at);
+      case RESET -> either(rescheduled.get(client), () -> ofBroken(client, at));
       case DROPPED -> either(ofBroken(client, at), () -> servers.ofStalledHandshake(client, at));
       case OTHER_SERVER ->
           wasScheduledTwice(client, at)
