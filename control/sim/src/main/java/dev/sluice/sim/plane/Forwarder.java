@@ -56,6 +56,11 @@ final class Forwarder {
     if (moved != null) {
       return moved;
     }
+    if (before != null
+        && before.isHalfOpen()
+        && (before.server.removed || before.server.real.lost() == Lost.FAILED)) {
+      table.remove(before); // even where the service keeps the connections of lost servers
+    }
     Verdict verdict = dispatch(service, flow, segment, now);
     Entry entry = table.find(flow, now);
     if (entry != null && verdict instanceof Verdict.Forwarded) {
