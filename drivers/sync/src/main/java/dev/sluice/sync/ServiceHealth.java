@@ -53,7 +53,7 @@ public record ServiceHealth(
   /**
    * A real server of a service.
    *
-   * @param busy it has established connections
+   * @param busy it has established connections, and keeps them
    * @param presumed it is up only because its first checks have no verdict yet
    * @param scheduled it is alive and gets new clients; false from a version that does not say
    * @param alive what its checks say. Unlike {@code up}, which holds during a drain and not right

@@ -164,6 +164,14 @@ public final class ServiceSurvey {
         scheduled.add(real.key());
       }
     }
+    // The entries of a failed server are no clients; those of one that waits for a check are.
+    Set<RealKey> busy = new HashSet<>();
+    Plane.ServiceCounters counted = counters.get(key);
+    if (counted != null) {
+      counted.reals().stream()
+          .filter(r -> r.active() > 0 && up.getOrDefault(r.key(), false))
+          .forEach(r -> busy.add(r.key()));
+    }
     Map<RealKey, Boolean> alive = new HashMap<>(up);
     if (pool != null && !unknown) {
       pool.kept()
@@ -176,11 +184,6 @@ public final class ServiceSurvey {
       // They look drained in the table, but a peer must not conclude that they can serve.
       pool.waiting()
           .forEach(server -> up.put(catalog.plan().groups().place(pool.key(), key, server), false));
-    }
-    Set<RealKey> busy = new HashSet<>();
-    Plane.ServiceCounters counted = counters.get(key);
-    if (counted != null) {
-      counted.reals().stream().filter(r -> r.active() > 0).forEach(r -> busy.add(r.key()));
     }
     boolean quorum =
         pool == null

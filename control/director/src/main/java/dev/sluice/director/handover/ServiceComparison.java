@@ -54,9 +54,7 @@ final class ServiceComparison {
     List<Server> living = here.servers().stream().filter(Server::up).toList();
     boolean same = depth == Depth.SERVERS && here.quorum();
     List<Server> busy =
-        here.servers().stream()
-            .filter(s -> hasClients(s) || (same && s.up() && s.scheduled()))
-            .toList();
+        here.servers().stream().filter(s -> s.busy() || (same && s.up() && s.scheduled())).toList();
     if (there == null) {
       return here.quorum() || !busy.isEmpty() ? "has no service " + names.label(here.key()) : null;
     }

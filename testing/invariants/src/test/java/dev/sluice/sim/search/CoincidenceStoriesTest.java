@@ -101,6 +101,25 @@ class CoincidenceStoriesTest {
   }
 
   @Test
+  void aBusyServerThatWaitsForItsCheckMustNotBeMissingAtTheSuccessor() {
+    assertHolds(
+        Layout.of(
+            VRRP,
+            2,
+            Option.CONNECTION_SYNC,
+            Option.SYNC_GROUP,
+            Option.NOPREEMPT,
+            Option.UNICAST,
+            Option.IPV6,
+            Option.ALPHA,
+            Option.SORRY_SERVER),
+        new Delays(3_000_047_911L, 2000, 100, 1732, 0),
+        Fault.of(Kind.MAINTAIN_ADDRESS, A, 2, 11.982, 24.154),
+        Fault.of(Kind.SERVER_REMOVED, B, 2, 14.057, FOR_GOOD),
+        Fault.of(Kind.DRAIN, A, 22.651, 30.119));
+  }
+
+  @Test
   void gatewaysReturnFromASecondMasterThatLeftUnheard() {
     assertHolds(
         Layout.of(VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.UNICAST),
