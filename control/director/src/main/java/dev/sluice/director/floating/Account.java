@@ -58,7 +58,8 @@ record Account(List<AddressLoop> loops) {
   private static boolean isThrottled(AddressLoop loop) {
     Refused last = loop.failures.last(ProviderCall.TAKE);
     // Also during its next attempt.
-    return loop.nextCall() != ProviderCall.READ
+    return loop.role() == AddressLoop.Role.MASTER
+        && loop.nextCall() != ProviderCall.READ
         && last != null
         && last.reason() == Reason.RATE_LIMITED;
   }

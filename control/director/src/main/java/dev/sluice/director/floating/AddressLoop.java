@@ -271,6 +271,9 @@ final class AddressLoop {
         return retry;
       }
       case TAKE -> {
+        if (role == Role.OTHER) {
+          failures.clear(call); // its term has ended meanwhile, so no later move would
+        }
         delayTake(retry);
         // A question in between would use up the call that the limit allows next.
         if (refused.reason() == ProviderAnswer.Reason.RATE_LIMITED && takes > 0) {

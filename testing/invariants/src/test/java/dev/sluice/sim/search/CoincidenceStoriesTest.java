@@ -120,6 +120,23 @@ class CoincidenceStoriesTest {
   }
 
   @Test
+  void aMoveThatIsRefusedAfterItsTermDoesNotBlockLaterCalls() {
+    assertHolds(
+        Layout.of(
+            VRRP,
+            2,
+            Option.CONNECTION_SYNC,
+            Option.CROSSED,
+            Option.SLOPPY_TCP,
+            Option.FAST_FAILOVER,
+            Option.FLOATING_ADDRESS),
+        new Delays(3_000_058_269L, 2000, 20, 1191, 0),
+        Fault.of(Kind.SERVER_REMOVED, B, 0, 10.896, 21.11),
+        Fault.of(Kind.SERVICE_ADDED, B, 11.587, 12.946),
+        Fault.of(Kind.TRACKED_LINK, A, 12.759, 16.205));
+  }
+
+  @Test
   void gatewaysReturnFromASecondMasterThatLeftUnheard() {
     assertHolds(
         Layout.of(VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.UNICAST),
