@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Time;
@@ -27,6 +28,9 @@ final class Orders implements Watcher {
     long answeredAt = Time.NEVER;
     boolean refused;
     boolean done;
+
+    /** Whether another daemon has started on its machine since. */
+    boolean restarted;
 
     Given(Machine machine, Order order, long at) {
       this.machine = machine;
@@ -62,6 +66,13 @@ final class Orders implements Watcher {
   }
 
   @Override
+  public void input(Machine machine, Input input) {
+    if (input instanceof Input.Restored) {
+      all.forEach(given -> given.restarted |= given.machine == machine);
+    }
+  }
+
+  @Override
   public void answered(Machine machine, int number, Order.Outcome outcome) {
     Given given = all.get(number);
     given.answeredAt = world.now();
@@ -87,12 +98,13 @@ final class Orders implements Watcher {
   }
 
   private boolean diedWithItsDaemon(Given given) {
-    return world
-        .story()
-        .any(
-            given.at - Time.SECOND,
-            world.now(),
-            fault -> fault.kind().restarts() && fault.director() == given.machine.index());
+    return (given.restarted || !given.machine.runs())
+        && world
+            .story()
+            .any(
+                given.at - Time.SECOND,
+                world.now(),
+                fault -> fault.kind().restarts() && fault.director() == given.machine.index());
   }
 
   /** The order that moves addresses now; null: there is none, or one has {@code --force}. */
