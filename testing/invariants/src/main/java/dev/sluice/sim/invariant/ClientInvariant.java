@@ -98,7 +98,9 @@ final class ClientInvariant implements Watcher {
     findings.apply(Invariant.CLIENTS);
     Excuse earlier = delayed.remove(loss.connection());
     Excuse excuse = earlier != null && isTimeout(loss) ? earlier : excuse(loss);
-    if (excuse == null && loss.at() != null && delivery.wasForcedOn(loss.at())) {
+    if (excuse == null
+        && loss.at() != null
+        && (delivery.wasForcedOn(loss.at()) || delivery.hasSpoiledUpgrade())) {
       excuse = Excuse.FORCED;
     }
     if (excuse == null) {

@@ -7,6 +7,7 @@ import dev.sluice.director.handover.FloatingRules;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
@@ -29,6 +30,8 @@ final class DeliveryInvariant implements Watcher {
 
   /** The last master that gave way after a failed move; null: none has. */
   private @Nullable Machine gaveWay;
+
+  private boolean spoiledUpgrade;
 
   /** Of one daemon. */
   private static final class Knowledge {
@@ -68,6 +71,19 @@ final class DeliveryInvariant implements Watcher {
    */
   boolean wasForcedOn(Machine machine) {
     return gaveWay != null && gaveWay != machine;
+  }
+
+  /** Whether such a director was then upgraded as master, without a fit peer to hand over to. */
+  boolean hasSpoiledUpgrade() {
+    return spoiledUpgrade;
+  }
+
+  @Override
+  public void fault(Fault fault, boolean begins) {
+    if (begins && fault.isUpgrade()) {
+      spoiledUpgrade |=
+          daemons[fault.director()].master && wasForcedOn(world.machines().get(fault.director()));
+    }
   }
 
   @Override
