@@ -218,7 +218,8 @@ final class Placement implements Watcher {
     if (layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC)) {
       return Excuse.NO_FAILOVER_CONFIGURED;
     }
-    if (now < Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window) {
+    long due = Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window;
+    if (now < due || (layout.usesVrrp() && awaitsSilentBackup(at, due))) {
       return Excuse.GIVING_WAY;
     }
     if (isStale(client.gateway(), client.service().address(), at)) {
@@ -231,6 +232,23 @@ final class Placement implements Watcher {
         world.machines().stream()
             .anyMatch(other -> other != at && couldTakeOver(other, at, address, now - window));
     return successor ? null : Excuse.NO_FIT_DIRECTOR;
+  }
+
+  /**
+   * A master asks the next backup before it gives way, and only a timeout shows that it is gone.
+   */
+  private boolean awaitsSilentBackup(Machine master, long due) {
+    long since = world.now() - Timing.SILENCE - layout.advertNanos() - windows.margin;
+    return story.any(
+        since,
+        world.now(),
+        fault ->
+            fault.from() > since
+                && fault.from() < due
+                && fault.director() != master.index()
+                && (fault.kind().cutsOff()
+                    || fault.kind() == Kind.POWER_CUT
+                    || fault.kind() == Kind.FREEZE));
   }
 
   /** A master that gives way stays until it hears another one, which a fault may have prevented. */
