@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
-import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -41,10 +40,7 @@ class FreePortTest {
   private static Rig open(int size, List<Real> servers) {
     Rig rig = Rig.open(Rig.options().withTables(size, 1 << 15).withFullNat(true));
     rig.apply(Rig.table(Rig.WEB, "rr", servers));
-    MemorySegment sources = rig.plane.maps().sources;
-    for (long at = 0; at < sources.byteSize(); at += Layout.SOURCE_BYTES) {
-      sources.set(JAVA_INT, at + Layout.SOURCE_NEXT, 0);
-    }
+    PortRig.startAtFirstPort(rig.plane);
     return rig;
   }
 

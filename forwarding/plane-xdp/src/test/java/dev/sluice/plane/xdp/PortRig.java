@@ -99,13 +99,17 @@ final class PortRig {
                         protocol == Protocol.TCP ? features : Features.NONE,
                         server))
                 .toList()));
-    // The plane draws its first port; every run of a test should get the same ones.
-    MemorySegment sources = rig.plane.maps().sources;
+    startAtFirstPort(rig.plane);
+    ports = portsEach;
+    rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_PORTS, ports);
+  }
+
+  /** The plane draws its first port; every run of a test should get the same ones. */
+  static void startAtFirstPort(XdpPlane plane) {
+    MemorySegment sources = plane.maps().sources;
     for (long at = 0; at < sources.byteSize(); at += Layout.SOURCE_BYTES) {
       sources.set(JAVA_INT, at + Layout.SOURCE_NEXT, 0);
     }
-    ports = portsEach;
-    rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_PORTS, ports);
   }
 
   void serve(int portsInAll) {

@@ -128,6 +128,8 @@ class PortUpgradeTest {
   private static List<Row> lostInUpgrade() {
     Map<PortConnection, Row> open = new LinkedHashMap<>();
     try (DetachedPlane before = pinned()) {
+      // With random ports, another server may take the slot of a finished connection.
+      PortRig.startAtFirstPort(before.plane());
       for (Family family : Family.values()) {
         for (Row row : PortTransitions.all()) {
           PortConnection connection = connection(family, row.kind, 4000 + open.size());
