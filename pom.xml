@@ -51,6 +51,8 @@
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
     <!-- JaCoCo fills this when it is on. -->
     <argLine/>
+    <!-- Most tests end before the optimising JIT compiler (level 4) has paid for its own CPU time. -->
+    <jit.level>1</jit.level>
     <!-- Tests of one module can be narrowed by tag: -Dgroups=netns, -DexcludedGroups=long -->
     <excludedGroups>long</excludedGroups>
     <!-- ./dev test has three stages (tools/tests.sh). A module chooses its stage by its skipTests. -->
@@ -334,7 +336,7 @@
         <configuration>
           <!-- Tests run on the class path: the module arrows are proved by the compiler and by ArchUnit. -->
           <useModulePath>false</useModulePath>
-          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED</argLine>
+          <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sluice.root>${maven.multiModuleProjectDirectory}</sluice.root>

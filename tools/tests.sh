@@ -81,17 +81,18 @@ run_stage() {
   return $status
 }
 
-# VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack.
+# VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
+# clock follows its instructions, so other tests may run beside it.
 run_guest() {
   local begun=$SECONDS status=0
   if [ "$HOSTTYPE" != x86_64 ] || ! is_root || ! grep -qx ID=debian /etc/os-release; then
-    notes+=("stage guest: skipped, as it needs root on Debian for x86-64")
+    echo "stage guest: skipped, as it needs root on Debian for x86-64"
     [ "${CI:-}" != true ]
     return
   fi
   packaging/trial/kernel --only quick 13 7<&- || status=$?
-  notes+=("stage guest: $((SECONDS - begun)) s")
-  [ $status = 0 ] || notes+=("FAILED stage guest: './dev dist kernel --only quick 13' repeats it")
+  echo "stage guest: $((SECONDS - begun)) s"
+  [ $status = 0 ] || echo "FAILED stage guest: './dev dist kernel --only quick 13' repeats it"
   return $status
 }
 
@@ -103,7 +104,7 @@ report_tests() {
 
 # run_suite VERB OPTION...
 run_suite() {
-  local verb=$1 status=0 notes=()
+  local verb=$1 status=0 notes=() guest
   shift
   prepare_machine
   lock_tests
@@ -120,10 +121,13 @@ run_suite() {
   wait
   notes+=("set-up, build and static checks: $SECONDS s")
   rm -rf ./*/*/target/surefire-reports
-  run_stage shared 3 "$@" || status=1
+  { [ "$verb" = golden ] || run_guest; } >.build/guest.log 2>&1 &
+  guest=$!
   run_stage timed 2 "$@" || status=1
+  run_stage shared 3 "$@" || status=1
+  wait $guest || status=1
   run_stage exclusive 1 "$@" || status=1
-  [ "$verb" = golden ] || run_guest || status=1
+  cat .build/guest.log
   printf '%s\n' "${notes[@]}"
   report_tests || status=1
   return $status

@@ -9,6 +9,11 @@
   </parent>
   <artifactId>sluice-config</artifactId>
 
+  <properties>
+    <!-- Its tests read millions of lines. -->
+    <jit.level>4</jit.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -12,6 +12,8 @@
   <properties>
     <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
     <forkCount>2</forkCount>
+    <!-- A test counts what optimised code allocates. -->
+    <jit.level>4</jit.level>
   </properties>
 
   <build>

@@ -12,6 +12,8 @@
   <properties>
     <!-- Its sessions keep times: no busy module is tested meanwhile. -->
     <skipTests>${skip.timed}</skipTests>
+    <!-- A test counts what optimised code allocates. -->
+    <jit.level>4</jit.level>
   </properties>
 
   <dependencies>

@@ -14,6 +14,8 @@
     <forkCount>2</forkCount>
     <!-- Its tests keep both processors busy: no other module is tested meanwhile. -->
     <skipTests>${skip.exclusive}</skipTests>
+    <!-- Its tests walk large tables. -->
+    <jit.level>4</jit.level>
   </properties>
 
   <dependencies>

@@ -9,6 +9,11 @@
   </parent>
   <artifactId>sluice-invariants</artifactId>
 
+  <properties>
+    <!-- Its tests compute for minutes. -->
+    <jit.level>4</jit.level>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

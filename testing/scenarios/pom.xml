@@ -12,8 +12,6 @@
   <properties>
     <!-- Its scenarios keep both processors busy, and some keep times: no other module is tested meanwhile. -->
     <skipTests>${skip.exclusive}</skipTests>
-    <!-- The scenarios' own JVM only waits and asks; the processors are for the daemons. -->
-    <argLine>-XX:TieredStopAtLevel=1</argLine>
   </properties>
 
   <dependencies>
