@@ -283,7 +283,7 @@ final class Placement implements Watcher {
   @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
     long now = world.now();
     long since = now - (hasBfd() ? windows.fastFailover : windows.failover);
-    // The failure of a successor begins the window anew.
+    // The failure of a successor restarts the window.
     if (story.any(since, now, fault -> fault.from() > since && silences(fault))
         && (at == null
             || story.any(

@@ -188,10 +188,11 @@ final class ConnectionChanges {
   /**
    * Finds what has changed.
    *
-   * @param anew whether {@link Rules#isNeedless} may have another answer for an entry than before
+   * @param rulesChanged whether {@link Rules#isNeedless} may have another answer for an entry than
+   *     before
    * @return the number of this look
    */
-  int look(int jiffies, boolean anew) {
+  int look(int jiffies, boolean rulesChanged) {
     int elapsed = jiffies - now;
     int openedBefore = opened;
     boolean scans = !complete;
@@ -210,7 +211,7 @@ final class ConnectionChanges {
     } else {
       flags.drain(this::visit);
     }
-    for (int way = anew ? withheld.nextSetBit(0) : -1;
+    for (int way = rulesChanged ? withheld.nextSetBit(0) : -1;
         way >= 0;
         way = withheld.nextSetBit(way + 1)) {
       withheld.clear(way);
