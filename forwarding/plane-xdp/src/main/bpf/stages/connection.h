@@ -138,7 +138,7 @@ __noinline int find_flow(struct opening *o)
 	struct service *service;
 	struct conn *c;
 	struct real *real;
-	__u32 meta, number, next;
+	__u32 meta, number;
 
 	if (!o)
 		return -VERDICT_BROKEN;
@@ -158,8 +158,7 @@ __noinline int find_flow(struct opening *o)
 		o->side = client_side(real);
 		if (table == EMBRYONIC && is_stale_handshake(o, c, meta))
 			return -VERDICT_CONTENDED;
-		next = has_states(o->protocol) ? state_after(o->side, state_of(meta), o->event) : 0;
-		o->ripe = table == EMBRYONIC && is_young(next);
+		o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
 		if (!o->ripe)
 			follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);
 		if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK)

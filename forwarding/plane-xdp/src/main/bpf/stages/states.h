@@ -174,17 +174,16 @@ static __always_inline int redispatches(__u32 number)
 
 /*
  * state_after() of an entry. With redispatch, SYNACK says that a SYN had data. The server's packets may get lost, so
- * only the client shows that it will not repeat that SYN. With secure_tcp only the server establishes a connection.
+ * only the client shows that it will not repeat that SYN. That overrides secure_tcp, which waits for the server.
  */
 static __always_inline __u32 next_state_of(struct conn *c, __u32 side, __u32 state, __u32 event)
 {
-	__u32 next = state_after(side, state, event);
+	__u32 next;
 
 	if (likely(state != ST_SYNACK) || !redispatches(READ(c->key) >> SERVICE_SHIFT))
-		return next;
-	if (side != SIDE_SERVER)
-		return next == ST_SYN_RECV ? state : next;
-	return is_young(next) && config.knobs & KNOB_SECURE_TCP ? next : state;
+		return state_after(side, state, event);
+	next = next_state[side & SIDE_CLIENT][ST_SYNACK][event & 7];
+	return side == SIDE_SERVER || next == ST_SYN_RECV ? state : next;
 }
 
 /* A packet of an existing connection: updates its state and time. */

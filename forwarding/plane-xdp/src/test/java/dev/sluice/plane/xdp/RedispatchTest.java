@@ -399,8 +399,10 @@ class RedispatchTest {
     with(
         TRANSLATING,
         r -> {
+          for (int secure : new int[] {0, 3}) {
           r.serve(3);
-          Segment bare = r.syn(1000);
+          r.sysctl("secure_tcp", secure);
+          Segment bare = r.syn(1000 + secure);
           Segment sent = r.forward(bare.next(FIRST, 0, Frame.SYN, DATA));
           r.forward(acceptance(sent));
           for (int flags : new int[] {Frame.ACK, Frame.FIN | Frame.ACK, REFUSED}) {
@@ -413,6 +415,23 @@ class RedispatchTest {
             assertThat(again.to()).isEqualTo(sent.to());
             assertThat(r.forward(refusal(again)).flags()).isEqualTo(REFUSED);
           }
+          }
+        });
+  }
+
+  @Test
+  void withSecureTcpAConnectionIsEstablishedOnlyAfterItsSynAck() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(1);
+          r.sysctl("secure_tcp", 3);
+          r.forward(r.syn(1000));
+          r.forward(r.syn(1000).next(FIRST + 1, 1, Frame.ACK));
+          Segment data = assertConnects(r, r.forward(r.syn(1001)));
+          r.pass(200);
+          assertThat(r.serverOf(r.syn(1000).next(FIRST + 1, 1, Frame.ACK))).as("expired").isZero();
+          r.forward(data.answer(SERVER_FIRST + 1, data.sequence() + DATA.length, Frame.ACK));
         });
   }
 
