@@ -157,7 +157,7 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 	struct proxied_port *proxied = d ? proxied_of(at) : 0;
 	int complete;
 
-	if (!proxied)
+	if (!proxied || is_stale_syn_ack(skb, at))
 		return TC_ACT_SHOT;
 	complete = is_complete(skb, d, family, h);
 	d->tcp.source = h->source_port;

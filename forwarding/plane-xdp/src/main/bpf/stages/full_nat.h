@@ -438,7 +438,7 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	a->key.protocol = p->protocol;
 	if (!is_still_port(at, key))
 		return VERDICT_CONTENDED; /* the port has just got another flow */
-	if (!admit_reply(p->ctx, at))
+	if (is_stale_syn_ack(p->ctx, at) || !admit_reply(p->ctx, at))
 		return VERDICT_UNSOLICITED;
 	*o = (struct opening){
 		.event = p->event,

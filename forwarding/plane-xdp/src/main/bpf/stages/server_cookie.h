@@ -28,6 +28,29 @@
 /* Jiffies after a SYN-ACK for which its cookie is guarded: three minutes. */
 #define COOKIE_LIFETIME (3 * PORT_RESTS)
 
+/* One step of port_age(): about a second. */
+#define REORDERED_WITHIN (1 << PORT_TIME_SHIFT)
+
+static __always_inline __u32 cookie_in(const struct tcphdr *syn_ack)
+{
+	return bpf_ntohl(syn_ack->seq) + 1 - bpf_ntohl(syn_ack->ack_seq);
+}
+
+/*
+ * Is the packet of head_space() a SYN-ACK for another SYN, which the right one has just overtaken? It would displace
+ * the PROXY header and the server's numbers. If the client has really connected again, the server repeats it.
+ */
+__noinline int is_stale_syn_ack(HOOK_CTX *ctx, struct local_port *at)
+{
+	struct headers *h = at && at->header ? head_space() : 0;
+	struct tcphdr *tcp = h && h->event == EV_SYN ? tcp_at(ctx, h->l4) : 0;
+
+	if (!tcp || life_of(at) != LIFE_OPEN || delivery_of(at) == DELIVERY_UNCONFIRMED || either_has_ended(at) ||
+	    port_age(at, clock_now()) > REORDERED_WITHIN)
+		return 0;
+	return awaits_address(at) ? bpf_ntohl(tcp->ack_seq) != first_for_server(at) : cookie_in(tcp) != cookie_of(at);
+}
+
 /* A SYN-ACK, with the server's numbers; confirm_first() follows. */
 __noinline int note_cookie(HOOK_CTX *ctx, struct local_port *at, __u32 l4)
 {
@@ -36,7 +59,7 @@ __noinline int note_cookie(HOOK_CTX *ctx, struct local_port *at, __u32 l4)
 
 	if (!at || !tcp || !told_by(at))
 		return 0;
-	cookie = bpf_ntohl(tcp->seq) + 1 - bpf_ntohl(tcp->ack_seq);
+	cookie = cookie_in(tcp);
 	/* The SYN proxy's own cookie is the offset of its first handshake. */
 	if (at->header && (delivery_of(at) == DELIVERY_UNCONFIRMED || cookie != cookie_of(at)) &&
 	    proxy_state(proxied_of(at)) != PROXY_WAITING)

@@ -165,6 +165,43 @@ class PortStatesTest {
   }
 
   @Test
+  void aLateSynAckAfterTheRightOneBreaksNoConnection() {
+    List<String> broken = new ArrayList<>();
+    run((plane, slot) -> {
+      for (Row row : PortTransitions.all()) {
+        serve(plane, row.kind);
+        PortConnection connection = reach(plane, slot, row);
+        if (slot.read().life() != Life.OPEN) {
+          continue;
+        }
+        connection.play(plane::sendOrHandUp, Event.SERVER_LATE_SYN_ACK);
+        String header = row.kind.tells == ClientAddress.PROXY_V1 ? connection.header() : "";
+        if (!connection.finish(plane::sendOrHandUp)
+            || !(header + connection.client.sent).contentEquals(connection.server.received)) {
+          broken.add(row.toString());
+        }
+      }
+    });
+    assertThat(broken).isEmpty();
+  }
+
+  @Test
+  void aClientReconnectsThoughNeitherSideHasClosed() {
+    run((plane, _) -> {
+      serve(plane, Kind.HEADER);
+      new PortConnection(plane.syn(1, 4001, 100))
+          .play(
+              plane::sendOrHandUp,
+              List.of(Event.CLIENT_SYN, Event.SERVER_SYN_ACK, Event.CLIENT_ACK, Event.SERVER_DATA));
+      plane.rig.plane.setClock(plane.seconds() + 6);
+      var again = new PortConnection(plane.syn(1, 4001, 1 << 29));
+      again.play(plane::sendOrHandUp, Event.CLIENT_SYN);
+      assertThat(again.finish(plane::sendOrHandUp)).isTrue();
+      assertThat(again.server.received).hasToString(again.header() + again.client.sent);
+    });
+  }
+
+  @Test
   void datagramsOpenAPortAndLeaveItsDeliveryNew() {
     run((plane, slot) -> {
       plane.serve(1, 1, Persistence.NONE, Features.NONE, ClientAddress.PROXY_V2);

@@ -143,13 +143,17 @@ final class PortTransitions {
             .does(Action.STRIP, CLIENT_DATA, CLIENT_FIN)
             .does(Action.DROP, SERVER_DATA),
         new Row(header, Delivery.DUE, SYN, SERVER_SYN_ACK)
+            .does(Action.DROP, SERVER_LATE_SYN_ACK)
             .to(Delivery.SENT, REQUESTS)
             .does(Action.ADD_ADDRESS, REQUESTS),
         new Row(header, Delivery.SENT, HANDSHAKE)
-            .to(Delivery.DUE, SERVER_SYN_ACK, SERVER_LATE_SYN_ACK, SERVER_DUPLICATE_ACK)
+            .to(Delivery.DUE, SERVER_SYN_ACK, SERVER_DUPLICATE_ACK)
+            .does(Action.DROP, SERVER_LATE_SYN_ACK)
             .to(Delivery.DONE, SERVER_ACK, SERVER_DATA, SERVER_FIN)
             .does(Action.ADD_ADDRESS, REQUESTS),
-        new Row(header, Delivery.DONE, HANDSHAKE, SERVER_DATA).to(Delivery.DUE, SYN_ACKS),
+        new Row(header, Delivery.DONE, HANDSHAKE, SERVER_DATA)
+            .to(Delivery.DUE, SERVER_SYN_ACK)
+            .does(Action.DROP, SERVER_LATE_SYN_ACK),
         new Row(header, Delivery.DONE, HANDSHAKE, SERVER_DATA, SERVER_RST)
             .to(Delivery.UNCONFIRMED, CLIENT_SYN)
             .to(Delivery.DUE, SYN_ACKS));
@@ -191,6 +195,7 @@ final class PortTransitions {
         new Row(Kind.PROXIED, Proxy.OPEN, COOKIE, SERVER_SYN_ACK, SERVER_RST)
             .to(Proxy.NONE, CLIENT_SYN),
         new Row(Kind.PROXIED_HEADER, Proxy.OPEN, COOKIE, SERVER_SYN_ACK)
+            .does(Action.DROP, SERVER_LATE_SYN_ACK)
             .does(Action.ADD_ADDRESS, REQUESTS),
         new Row(Kind.PROXIED_TOA, Proxy.OPEN, COOKIE, SERVER_SYN_ACK)
             .does(Action.ADD_ADDRESS, REQUESTS));

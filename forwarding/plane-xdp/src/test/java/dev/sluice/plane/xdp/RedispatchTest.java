@@ -400,21 +400,21 @@ class RedispatchTest {
         TRANSLATING,
         r -> {
           for (int secure : new int[] {0, 3}) {
-          r.serve(3);
-          r.sysctl("secure_tcp", secure);
-          Segment bare = r.syn(1000 + secure);
-          Segment sent = r.forward(bare.next(FIRST, 0, Frame.SYN, DATA));
-          r.forward(acceptance(sent));
-          for (int flags : new int[] {Frame.ACK, Frame.FIN | Frame.ACK, REFUSED}) {
-            r.forward(sent.answer(SERVER_FIRST + 1, sent.sequence() + 1 + DATA.length, flags));
-          }
-          for (Lost lost : List.of(Lost.NO, Lost.PAUSED)) {
-            r.lose(server(sent), lost);
-            r.pass(4);
-            Segment again = r.forward(bare);
-            assertThat(again.to()).isEqualTo(sent.to());
-            assertThat(r.forward(refusal(again)).flags()).isEqualTo(REFUSED);
-          }
+            r.serve(3);
+            r.sysctl("secure_tcp", secure);
+            Segment bare = r.syn(1000 + secure);
+            Segment sent = r.forward(bare.next(FIRST, 0, Frame.SYN, DATA));
+            r.forward(acceptance(sent));
+            for (int flags : new int[] {Frame.ACK, Frame.FIN | Frame.ACK, REFUSED}) {
+              r.forward(sent.answer(SERVER_FIRST + 1, sent.sequence() + 1 + DATA.length, flags));
+            }
+            for (Lost lost : List.of(Lost.NO, Lost.PAUSED)) {
+              r.lose(server(sent), lost);
+              r.pass(4);
+              Segment again = r.forward(bare);
+              assertThat(again.to()).isEqualTo(sent.to());
+              assertThat(r.forward(refusal(again)).flags()).isEqualTo(REFUSED);
+            }
           }
         });
   }
