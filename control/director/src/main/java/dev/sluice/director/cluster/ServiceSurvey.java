@@ -122,6 +122,11 @@ public final class ServiceSurvey {
     return counters.values().stream().filter(s -> which.test(s.key()));
   }
 
+  /** Whether the clients of a service surely fail here. An older table or plane may serve them. */
+  public boolean failsClients(VirtualServer.Key service) {
+    return plane.unattached(service.address()) != null || plane.obstacle(service) != null;
+  }
+
   /** The peers' questions that {@link #all} answers. */
   public Set<Long> questions() {
     return questions;

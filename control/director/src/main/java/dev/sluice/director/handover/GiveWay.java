@@ -105,8 +105,12 @@ final class GiveWay {
     heldUntil = time.nanos() + RETRY_NANOS;
   }
 
-  /** The plan for all groups that a backup would serve better; null: there is none, or not yet. */
-  @Nullable Plan judge(Inquiry inquiry) {
+  /**
+   * The plan for all groups that a backup would serve better; null: there is none, or not yet.
+   *
+   * @param patient whether the peers still have time to answer
+   */
+  @Nullable Plan judge(Inquiry inquiry, boolean patient) {
     List<Group> groups = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
     Map<String, String> held = new HashMap<>();
@@ -119,6 +123,9 @@ final class GiveWay {
                   && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
         groups.add(group);
         successors.add(backup.address());
+      } else if (backup != null && !patient && isBarred(group) && inquiry.forwardsNothing(group)) {
+        // A stalled backup neither answers nor prepares, but its VRRP and its plane go on.
+        groups.add(group);
       } else if (rival != null && isBetter(rival, group, inquiry)) {
         groups.add(group);
         successors.add(rival.address());

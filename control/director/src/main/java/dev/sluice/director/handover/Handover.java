@@ -165,7 +165,7 @@ public final class Handover {
     }
     var inquiry = new Inquiry(judging.question(), now);
     if (ordered == null) {
-      Plan plan = giveWay.judge(inquiry);
+      Plan plan = giveWay.judge(inquiry, patient);
       giveWay.tried(time);
       return plan != null ? start(plan, time) : patient && giveWay.awaits(inquiry) ? judging : null;
     }

@@ -288,6 +288,12 @@ final class Inquiry {
             .anyMatch(theirs -> isServed(theirs) && here.get(theirs.key()) == null);
   }
 
+  /** Whether this director forwards no service of a group, so that a move can cost no client. */
+  boolean forwardsNothing(Group group) {
+    ServiceIndex here = services(null);
+    return here != null && here.of(group.addresses(), finder).stream().map(Service::key).allMatch(survey::failsClients);
+  }
+
   /** Servers that are only presumed alive do not make a director the better one. */
   private static boolean isServed(@Nullable Service service) {
     return service != null

@@ -128,11 +128,22 @@ class HandoverTest {
   @Test
   void aBackupThatAnswersLateIsAskedAgainWithoutAPause() {
     pair.fromB = s -> TestPair.with(s, new ServiceHealth(Set.of(), 0, Set.of(), List.of()));
-    pair.a.interfaces = NOWHERE;
+    pair.a.tableRefusal = "no memory";
+    pair.a.check(false, ONE);
     pair.pass(7_000);
-    assertThat(pair.isAtA()).isTrue();
+    assertThat(pair.isAtA()).as("its older table still serves").isTrue();
     pair.fromB = s -> s;
     pair.pass(1_000);
+    assertThat(pair.isAtA()).isFalse();
+  }
+
+  @Test
+  void aMasterThatForwardsNothingAsksOnlyOnce() {
+    pair.fromB = s -> TestPair.with(s, new ServiceHealth(Set.of(), 0, Set.of(), List.of()));
+    pair.a.interfaces = NOWHERE;
+    pair.pass(4_500);
+    assertThat(pair.isAtA()).isTrue();
+    pair.pass(2_500);
     assertThat(pair.isAtA()).isFalse();
   }
 

@@ -137,6 +137,15 @@ class CoincidenceStoriesTest {
   }
 
   @Test
+  void aMasterThatForwardsNothingGivesWayToAStalledBackup() {
+    assertHolds(
+        Layout.of(VRRP, 3, Option.CONNECTION_SYNC),
+        new Delays(1, 100, 20, 500, 0),
+        Fault.of(Kind.SLOW_DIRECTOR, B, 11, 26),
+        Fault.of(Kind.HOOKS_REFUSED, A, 12, 30));
+  }
+
+  @Test
   void gatewaysReturnFromASecondMasterThatLeftUnheard() {
     assertHolds(
         Layout.of(VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.UNICAST),
