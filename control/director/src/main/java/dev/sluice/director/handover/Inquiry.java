@@ -291,7 +291,10 @@ final class Inquiry {
   /** Whether this director forwards no service of a group, so that a move can cost no client. */
   boolean forwardsNothing(Group group) {
     ServiceIndex here = services(null);
-    return here != null && here.of(group.addresses(), finder).stream().map(Service::key).allMatch(survey::failsClients);
+    return here != null
+        && here.of(group.addresses(), finder).stream()
+            .map(Service::key)
+            .allMatch(survey::failsClients);
   }
 
   /** Servers that are only presumed alive do not make a director the better one. */

@@ -1,12 +1,14 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
+import dev.sluice.director.handover.Handover;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Network;
 import dev.sluice.sim.world.Watcher;
@@ -27,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Says why a client was sent to no director, or to one that a fault keeps from serving it. */
 final class Placement implements Watcher {
+  /** A master that has heard nobody take its offer repeats it after this time. */
+  private static final long NEXT_OFFER = 5 * Time.SECOND;
+
   private final World world;
   private final Story story;
   private final Layout layout;
@@ -111,6 +116,7 @@ final class Placement implements Watcher {
                 other != machine
                     && serves(other, address)
                     && !hasLostSuccessor(other, machine, address)
+                    && !hasMissedOffer(other, address)
                     && !story.any(
                         now - windows.failover,
                         now,
@@ -131,10 +137,8 @@ final class Placement implements Watcher {
 
   /** To a backup an offer looks like a stop, so it takes over if the chosen one has just failed. */
   private boolean hasLostSuccessor(Machine master, Machine backup, InetAddress address) {
-    InstanceState state = master.vrrp(address);
     long since = world.now() - Timing.SILENCE - layout.advertNanos() - windows.margin;
-    return state != null
-        && state.offering()
+    return isOffering(master, address)
         && story.any(
             since,
             world.now(),
@@ -143,6 +147,23 @@ final class Placement implements Watcher {
                     && silences(fault)
                     && fault.director() != master.index()
                     && fault.director() != backup.index());
+  }
+
+  /** A second master answers an offer at once, and so stops the backups, unless it is lost. */
+  private boolean hasMissedOffer(Machine master, InetAddress address) {
+    long now = world.now();
+    return world.machines().stream()
+        .filter(other -> other != master && isOffering(other, address))
+        .anyMatch(other ->
+            story.any(
+                now - layout.advertNanos() - windows.margin,
+                now,
+                fault -> fault.dropsAdverts(other.index(), master.index())));
+  }
+
+  private static boolean isOffering(Machine machine, InetAddress address) {
+    InstanceState state = machine.vrrp(address);
+    return state != null && state.offering();
   }
 
   private boolean serves(Machine machine, InetAddress address) {
@@ -219,7 +240,8 @@ final class Placement implements Watcher {
       return Excuse.NO_FAILOVER_CONFIGURED;
     }
     long due = Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window;
-    if (now < due || (layout.usesVrrp() && awaitsSilentBackup(at, due))) {
+    if (now < due
+        || (layout.usesVrrp() && (awaitsSilentBackup(at, due) || awaitsStalledBackup(at, due)))) {
       return Excuse.GIVING_WAY;
     }
     if (isStale(client.gateway(), client.service().address(), at)) {
@@ -245,16 +267,36 @@ final class Placement implements Watcher {
         fault ->
             fault.from() > since
                 && fault.from() < due
-                && fault.director() != master.index()
-                && (fault.kind().cutsOff()
-                    || fault.kind() == Kind.POWER_CUT
-                    || fault.kind() == Kind.FREEZE));
+                && world.machines().stream()
+                    .anyMatch(backup ->
+                        backup != master && stallsLink(fault, master.index(), backup.index())));
+  }
+
+  private static boolean stallsLink(Fault fault, int master, int backup) {
+    return fault.dropsSync(master, backup)
+        || fault.dropsSync(backup, master)
+        || fault.is(Kind.POWER_CUT, backup)
+        || fault.is(Kind.FREEZE, backup);
+  }
+
+  /** A stalled backup would win the election. Only a master with nothing to lose risks that. */
+  private boolean awaitsStalledBackup(Machine master, long due) {
+    long now = world.now();
+    boolean mayServe = master.routes() && !world.has(Kind.HOOKS_REFUSED, master);
+    return (mayServe || now < due + Handover.PEER_NANOS)
+        && story.any(
+            now - windows.giveWay,
+            now,
+            fault ->
+                fault.kind() == Kind.SLOW_DIRECTOR
+                    && fault.director() != master.index()
+                    && fault.from() < due);
   }
 
   /** A master that gives way stays until it hears another one, which a fault may have prevented. */
   private boolean missedMaster(Machine at, InetAddress address, long since) {
     return world.machines().stream()
-        .filter(other -> other != at && masters.servedSince(other, address, since))
+        .filter(other -> other != at && masters.servedSince(other, address, since - NEXT_OFFER))
         .anyMatch(other ->
             story.any(
                 since,

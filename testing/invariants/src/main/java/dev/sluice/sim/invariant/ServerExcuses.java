@@ -48,7 +48,7 @@ final class ServerExcuses {
     if (death == null) {
       return null;
     }
-    if (server < 0 || (client.server() != null && client.server().address().equals(address))) {
+    if (server < 0 || isBoundTo(client, address)) {
       return Excuse.SERVER_DOWN;
     }
     // An order that ends later needs a check that begins later.
@@ -82,6 +82,15 @@ final class ServerExcuses {
                 || (hasStarted(director, since) && !told))
         ? Excuse.FIRST_CHECK
         : null;
+  }
+
+  /** A UDP flow that two directors have scheduled stays with the entry that sync leaves. */
+  private static boolean isBoundTo(Connection client, InetAddress server) {
+    return client.server() != null
+        && (client.server().address().equals(server)
+            || (client.isUdp()
+                && client.entry() != null
+                && client.entry().address().equals(server)));
   }
 
   /** Only a director that has served with a quorum of checked servers knows better than a peer. */
