@@ -111,6 +111,11 @@ public final class GroupAddresses {
         });
   }
 
+  /** Whether that offer is a guess: the provider has named no other holder. */
+  public boolean isOfferAGuess() {
+    return isOfferDue() && loops.stream().allMatch(AddressLoop::mayBeHere);
+  }
+
   /** This master offers its role. */
   public void onOffered() {
     loops.forEach(loop -> loop.offers.onOffered(loop, now));

@@ -104,7 +104,10 @@ public final class Fitness {
     List<Claim> wanted = runs ? withSilentPeers(claims.find(), time) : List.of();
     // An order may bring addresses here, too.
     boolean blind = now.services().suspendsChecks() && (!wanted.isEmpty() || asked != 0);
-    boolean asks = !wanted.isEmpty() || (runs && (blind || now.services().wantsVerdicts()));
+    boolean asks =
+        !wanted.isEmpty()
+            || (runs
+                && (blind || now.services().wantsVerdicts() || FloatingRules.needsAnswers(now)));
     if (!asks && question == 0) {
       return;
     }

@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.director.floating.GroupAddresses;
 import dev.sluice.director.port.Moment;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,7 +105,22 @@ public final class FloatingRules {
   private boolean givesWay(Group group) {
     return addresses(group).isOfferDue()
         && !hasOwner(group)
-        && (!now.peers().runs() || SwitchoverRules.ableBackup(group, now.peers()) != null);
+        && (!now.peers().runs() || hasSuccessor(group));
+  }
+
+  /** Clients may still come here, so a backup that would fail them all is not worth a guess. */
+  private boolean hasSuccessor(Group group) {
+    Peer backup = SwitchoverRules.ableBackup(group, now.peers());
+    return backup != null
+        && (!addresses(group).isOfferAGuess()
+            || new Inquiry(Inquiry.ANY, now).servesAny(group, backup));
+  }
+
+  /** Whether an offer depends on the peers' services, for which {@link Fitness} then asks. */
+  static boolean needsAnswers(Situation now) {
+    return !now.floating().instances().isEmpty()
+        && now.groups().stream()
+            .anyMatch(group -> now.floating().of(group.names()).isOfferAGuess());
   }
 
   private static boolean hasOwner(Group group) {

@@ -288,6 +288,17 @@ final class Inquiry {
             .anyMatch(theirs -> isServed(theirs) && here.get(theirs.key()) == null);
   }
 
+  /** Whether a backup reports a working service of a group, or none works here either. */
+  boolean servesAny(Group leaving, Peer taking) {
+    return hasWorkingService(taking, leaving) || !hasWorkingService(null, leaving);
+  }
+
+  private boolean hasWorkingService(@Nullable Peer director, Group group) {
+    ServiceIndex its = services(director);
+    return its != null
+        && its.of(group.addresses(), finder).stream().anyMatch(s -> s.forwarded() && s.quorum());
+  }
+
   /** Whether this director forwards no service of a group, so that a move can cost no client. */
   boolean forwardsNothing(Group group) {
     ServiceIndex here = services(null);

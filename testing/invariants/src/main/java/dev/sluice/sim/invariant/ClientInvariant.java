@@ -98,9 +98,7 @@ final class ClientInvariant implements Watcher {
     findings.apply(Invariant.CLIENTS);
     Excuse earlier = delayed.remove(loss.connection());
     Excuse excuse = earlier != null && isTimeout(loss) ? earlier : excuse(loss);
-    if (excuse == null
-        && loss.at() != null
-        && (delivery.wasForcedOn(loss.at()) || delivery.hasSpoiledUpgrade())) {
+    if (excuse == null && delivery.explains(loss)) {
       excuse = Excuse.FORCED;
     }
     if (excuse == null) {

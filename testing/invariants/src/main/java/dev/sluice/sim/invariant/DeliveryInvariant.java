@@ -10,6 +10,7 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import dev.sluice.vrrp.VrrpState;
@@ -31,6 +32,9 @@ final class DeliveryInvariant implements Watcher {
   /** The last master that gave way after a failed move; null: none has. */
   private @Nullable Machine gaveWay;
 
+  /** It held the address by its last read, which was older than its term. */
+  private boolean guessed;
+
   private boolean spoiledUpgrade;
 
   /** Of one daemon. */
@@ -48,6 +52,9 @@ final class DeliveryInvariant implements Watcher {
 
     /** It has been MASTER without an offer since the request to stop. */
     boolean clings;
+
+    /** The provider has named it in its present term as MASTER. */
+    boolean confirmed;
   }
 
   DeliveryInvariant(World world, Findings findings) {
@@ -69,13 +76,19 @@ final class DeliveryInvariant implements Watcher {
   /**
    * Whether a director has had to take over untested, as the provider sends it the clients anyway.
    */
-  boolean wasForcedOn(Machine machine) {
+  private boolean wasForcedOn(Machine machine) {
     return gaveWay != null && gaveWay != machine;
   }
 
-  /** Whether such a director was then upgraded as master, without a fit peer to hand over to. */
-  boolean hasSpoiledUpgrade() {
-    return spoiledUpgrade;
+  /**
+   * Whether a client failed at such a director, or after its upgrade as master without a fit peer.
+   * A guess does not justify a successor without servers.
+   */
+  boolean explains(Loss loss) {
+    Machine at = loss.at();
+    return at != null
+        && (spoiledUpgrade
+            || (wasForcedOn(at) && !(guessed && loss.cause() == Loss.Cause.NO_SERVER)));
   }
 
   @Override
@@ -91,8 +104,9 @@ final class DeliveryInvariant implements Watcher {
     if (effect instanceof Effect.MoveInstances it
         && it.move() == Effect.MoveInstances.Move.GIVE_WAY
         && daemons[machine.index()].moveFailed
-        && !daemons[machine.index()].here) {
+        && !daemons[machine.index()].confirmed) {
       gaveWay = machine;
+      guessed = daemons[machine.index()].here;
     }
   }
 
@@ -144,6 +158,7 @@ final class DeliveryInvariant implements Watcher {
     boolean master = instance.state() == VrrpState.MASTER;
     its.leftAt = master ? Time.NEVER : its.master ? world.now() : its.leftAt;
     its.master = master;
+    its.confirmed &= master;
     its.clings &= master && !instance.offering();
     its.hasOffered |= instance.offering() || its.leftAt != Time.NEVER;
   }
@@ -153,6 +168,7 @@ final class DeliveryInvariant implements Watcher {
       case ProviderAnswer.Holder read -> {
         its.here = read.self().equals(read.holder());
         its.elsewhere = !its.here && read.holder() != null;
+        its.confirmed = its.here && its.master;
         its.mayPreempt |= its.here;
         its.leftAt = its.elsewhere ? Time.NEVER : its.leftAt;
         its.clings &= its.here;

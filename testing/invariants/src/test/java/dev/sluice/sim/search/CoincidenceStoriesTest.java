@@ -146,6 +146,21 @@ class CoincidenceStoriesTest {
   }
 
   @Test
+  void aMasterThatMayHoldTheFloatingAddressKeepsItFromABackupWithoutServers() {
+    assertHolds(
+        Layout.of(
+            VRRP,
+            3,
+            Option.CONNECTION_SYNC,
+            Option.UNICAST,
+            Option.FLOATING_ADDRESS,
+            Option.FULL_NAT),
+        new Delays(4_000_027_444L, 100, 1, 551, 1377),
+        Fault.of(Kind.POWER_CUT, A, 9.069, 14.962),
+        Fault.of(Kind.BLIND, A, Fault.ALL_SERVERS, 10.219, 34.038));
+  }
+
+  @Test
   void gatewaysReturnFromASecondMasterThatLeftUnheard() {
     assertHolds(
         Layout.of(VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.UNICAST),
