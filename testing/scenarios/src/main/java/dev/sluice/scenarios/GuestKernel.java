@@ -191,6 +191,7 @@ public final class GuestKernel implements AutoCloseable {
           "%s: the kernel has ended: %s%n%s".formatted(what, e.getCause(), text));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
+      close();
       throw new LabException("interrupted while waiting for " + what);
     }
   }
@@ -229,6 +230,6 @@ public final class GuestKernel implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     parts.forEach(ProcessHandle::destroyForcibly);
-    process.destroyForcibly();
+    process.destroyForcibly().onExit().join();
   }
 }

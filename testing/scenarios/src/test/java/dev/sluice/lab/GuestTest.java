@@ -19,6 +19,7 @@ final class GuestTest {
           "-XX:TieredStopAtLevel=1",
           "-XX:-UsePerfData",
           "--enable-native-access=ALL-UNNAMED",
+          "-Dsluice.guest=true",
           "-Dsluice.root=" + Requirements.repository());
 
   private static final int LOG_LINES = 60;

@@ -79,6 +79,7 @@ final class InKernelWithIpvs
       ExtensionContext context) {
     invocation.skip();
     Requirements.root();
+    var _ = Requirements.launcher();
     GuestKernel.lacking().ifPresent(reason -> Assumptions.abort("needs " + reason));
     Guest guest =
         context

@@ -49,6 +49,10 @@ public final class Requirements {
   }
 
   public static Path launcher() {
+    if (Boolean.getBoolean("sluice.guest")) {
+      // Comparing the build with the sources takes a guest longer than the command itself.
+      return repository().resolve("packaging/trial/kernel-sluice");
+    }
     Path launcher = repository().resolve("sluice");
     Assumptions.assumeTrue(Files.isExecutable(launcher), () -> "needs the launcher " + launcher);
     Assumptions.assumeTrue(
