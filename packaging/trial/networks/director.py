@@ -11,6 +11,7 @@ from layouts import Layout
 from network import inside, ip, read, run, wait_for, write
 
 SLUICE = os.path.normpath(os.path.join(os.path.dirname(__file__), "../kernel-sluice"))
+VRRP_NICE = -20
 
 
 class Director:
@@ -64,7 +65,8 @@ class Director:
         assert self.process
         for thread in os.listdir(f"/proc/{self.process.pid}/task"):
             with contextlib.suppress(ProcessLookupError):
-                os.setpriority(os.PRIO_PROCESS, int(thread), 10)
+                if os.getpriority(os.PRIO_PROCESS, int(thread)) != VRRP_NICE:
+                    os.setpriority(os.PRIO_PROCESS, int(thread), 10)
 
     def map_sizes(self) -> set[int]:
         assert self.process

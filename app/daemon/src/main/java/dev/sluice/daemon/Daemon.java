@@ -105,7 +105,7 @@ public final class Daemon {
   private int live() throws StartException {
     // Every thread, not only VRRP's: it waits for all of them at each safepoint.
     boolean _ = RealTime.nice(NICE);
-    boolean _ = RealTime.hastenPauses(PAUSE_PRIORITY);
+    boolean _ = RealTime.isSafe() && RealTime.hastenPauses(PAUSE_PRIORITY);
     makeRuntimeDirectory();
     String rival = options.conflictingDaemon();
     if (rival != null) {

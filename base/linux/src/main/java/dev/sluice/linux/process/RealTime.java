@@ -30,6 +30,7 @@ public final class RealTime {
   private static final int SCHED_RESET_ON_FORK = 0x40000000;
 
   private static final int PRIO_PROCESS = 0;
+  private static final int LOWEST_NICE = -20;
   private static final int PR_SET_TIMERSLACK = 29;
   private static final int MCL_CURRENT = 1;
   private static final int MCL_FUTURE = 2;
@@ -48,6 +49,24 @@ public final class RealTime {
   private static final CFunction SETAFFINITY = Sys.bind("sched_setaffinity");
 
   private RealTime() {}
+
+  /**
+   * Whether a real-time thread leaves a CPU to the others. HotSpot waits for some of its locks in
+   * sleeps of a microsecond (SpinYield), which end before their holder can run. On a single CPU
+   * that would stop the whole machine.
+   */
+  public static boolean isSafe() {
+    return Runtime.getRuntime().availableProcessors() > 1;
+  }
+
+  /**
+   * Gives the calling platform thread the highest priority that is not real-time.
+   *
+   * @return false when not permitted
+   */
+  public static boolean lowestNice() {
+    return nice(0, LOWEST_NICE);
+  }
 
   /** Lets the calling platform thread run on these CPUs only, numbered from 0. */
   public static void affinity(List<Integer> cpus) {

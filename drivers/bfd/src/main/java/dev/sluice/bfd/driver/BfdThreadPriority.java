@@ -12,10 +12,16 @@ final class BfdThreadPriority {
 
   private BfdThreadPriority() {}
 
-  /** Returns whether it worked; if not, the listener hears what that means. */
+  /**
+   * Returns whether it is real-time now; if that is refused, the listener hears what that means.
+   */
   static boolean realTime(BfdListener listener) {
     String reason = "it needs CAP_SYS_NICE or an rtprio limit";
     try {
+      if (!RealTime.isSafe()) {
+        boolean _ = RealTime.lowestNice();
+        return false;
+      }
       RealTime.timerSlack(1);
       if (RealTime.roundRobin(PRIORITY)) {
         return true;

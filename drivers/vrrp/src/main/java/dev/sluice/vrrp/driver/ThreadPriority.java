@@ -34,9 +34,15 @@ final class ThreadPriority {
     listener.on(new VrrpEvent.Warning("", keyword + " has no effect: it needs " + capability));
   }
 
-  /** Returns whether it worked; if not, the listener hears what that means. */
+  /**
+   * Returns whether it is real-time now; if that is refused, the listener hears what that means.
+   */
   static boolean realTime(VrrpListener listener) {
     try {
+      if (!RealTime.isSafe()) {
+        boolean _ = RealTime.lowestNice();
+        return false;
+      }
       RealTime.timerSlack(1);
       if (RealTime.roundRobin(PRIORITY)) {
         return true;
