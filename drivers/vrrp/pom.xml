@@ -12,6 +12,8 @@
   <properties>
     <!-- Its routers keep times: no busy module is tested meanwhile. -->
     <skipTests>${skip.timed}</skipTests>
+    <!-- Its tests simulate many clusters. -->
+    <jit.level>4</jit.level>
   </properties>
 
   <dependencies>
