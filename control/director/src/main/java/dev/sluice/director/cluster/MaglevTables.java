@@ -48,6 +48,7 @@ public final class MaglevTables {
   private SufficientTables settings = SufficientTables.NONE;
   private @Nullable String site;
   private long version = -1;
+  private @Nullable ServiceTable digested;
   private List<TableDigest> digests = List.of();
   private @Nullable List<DirectorSummary.Table> told;
   private Set<VirtualServer.Key> sufficient = Set.of();
@@ -92,7 +93,7 @@ public final class MaglevTables {
   /** Compares, if that is due. */
   public void reconcile(Moment now) {
     // Only this director knows of a pause, so its table leads elsewhere than those of its peers.
-    due |= catalog.hasPaused() && !sufficient.isEmpty() && version != services.version();
+    due |= catalog.hasPaused() && !sufficient.isEmpty() && !services.inForce().equals(digested);
     if (!due) {
       return;
     }
@@ -104,6 +105,7 @@ public final class MaglevTables {
     }
     if (version != services.version()) {
       version = services.version();
+      digested = services.inForce();
       digests = digests();
       told = List.copyOf(digests.stream().map(TableDigest::told).toList());
     }

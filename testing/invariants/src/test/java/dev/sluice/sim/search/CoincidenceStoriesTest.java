@@ -1,11 +1,13 @@
 package dev.sluice.sim.search;
 
+import static dev.sluice.sim.search.Stories.assertHolds;
 import static dev.sluice.sim.story.Layout.Kind.ANNOUNCE;
 import static dev.sluice.sim.story.Layout.Kind.SITES;
 import static dev.sluice.sim.story.Layout.Kind.VRRP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.sim.cluster.Physics;
+import dev.sluice.sim.search.Stories.Delays;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
@@ -20,31 +22,6 @@ class CoincidenceStoriesTest {
   private static final int A = 0;
   private static final int B = 1;
   private static final double FOR_GOOD = Double.POSITIVE_INFINITY;
-
-  /** The seed decides when the daemons start, and so the phases of their timers. */
-  private record Delays(
-      long seed, long jitterMicros, long queueMillis, long planeMillis, long checkMillis) {}
-
-  private static void assertHolds(Layout layout, Delays delays, Fault... faults) {
-    var physics =
-        new Physics(
-            100_000,
-            delays.jitterMicros * 1_000,
-            0,
-            delays.queueMillis * Time.MILLI,
-            delays.planeMillis * Time.MILLI,
-            0.001);
-    for (int i = 0; i < 5; i++) {
-      var _ =
-          Stories.told(
-              new Story(
-                  delays.seed + i,
-                  layout,
-                  physics,
-                  delays.checkMillis * Time.MILLI,
-                  List.of(faults)));
-    }
-  }
 
   @Test
   void directorsThatAreElectedTogetherResetNothing() {
@@ -328,5 +305,22 @@ class CoincidenceStoriesTest {
         Fault.of(Kind.SLOW_DIRECTOR, A, 10, 13),
         Fault.of(Kind.SERVER_REMOVED, A, 1, 11, 12),
         Fault.of(Kind.RELOAD, B, 30, 31));
+  }
+
+  @Test
+  void aPauseComparesMaglevTablesOnlyAfterAChange() {
+    assertHolds(
+        Layout.of(
+            ANNOUNCE,
+            2,
+            Option.CONNECTION_SYNC,
+            Option.SLOPPY_TCP,
+            Option.SCHEDULE_ICMP,
+            Option.IPV6,
+            Option.ALPHA,
+            Option.REDISPATCH),
+        new Delays(6_000_032_722L, 2000, 100, 183, 0),
+        Fault.of(Kind.SERVER_DIES, A, 1, 9.521, 10.0),
+        Fault.of(Kind.STOP, A, 10.085, 11.484));
   }
 }
