@@ -2,6 +2,8 @@ package dev.sluice.director;
 
 import dev.sluice.director.peer.PeerProblems;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceHealth;
 import java.util.List;
@@ -19,7 +21,7 @@ final class OwnSummary {
         hostName,
         handsOver,
         parts.sharing().follows(),
-        parts.instances().routers(),
+        routers(parts),
         parts.announcements().offered(),
         parts.tables().told(),
         parts.drains().siteName(),
@@ -41,5 +43,19 @@ final class OwnSummary {
             parts.quorums().told(),
             stopping ? null : parts.kubernetes().told()),
         parts.shared().told());
+  }
+
+  /** A daemon that only waits for its providers before it stops is nobody's successor. */
+  private static List<Router> routers(Parts parts) {
+    List<Router> all = parts.instances().routers();
+    return parts.floatingRules().isStopRequested()
+        ? all.stream().map(OwnSummary::withoutBackupRole).toList()
+        : all;
+  }
+
+  private static Router withoutBackupRole(Router one) {
+    return one.state() == State.BACKUP
+        ? new Router(one.id(), State.INIT, one.priority(), one.addresses(), one.fullPriority())
+        : one;
   }
 }

@@ -116,7 +116,7 @@ final class DirectorRules {
   }
 
   private SwitchoverAnswer leave(Group group) {
-    return switch (SuccessorChoice.of(group.routers(), now.peers().all(), null)) {
+    return switch (SuccessorChoice.forOrder(group.routers(), now.peers().all(), null)) {
       case SuccessorChoice.Refusal refusal -> {
         known = false;
         passes |= refusal.passes();

@@ -238,8 +238,7 @@ public final class Handover {
     if (!ready && time.nanos() < flushing.deadline()) {
       return flushing;
     }
-    // Nobody has tested the successor of an instance that was elected meanwhile.
-    return plan.hasElected(now.instances().all()) ? inquire(time) : moveInstances(plan, time);
+    return now.hasUntestedSuccessor(plan) ? inquire(time) : moveInstances(plan, time);
   }
 
   private Stage moveInstances(Plan plan, Moment time) {

@@ -129,6 +129,21 @@ public record Situation(
     return instance.state() == VrrpState.BACKUP && instance.priority() > instance.masterPriority();
   }
 
+  /** Whether an instance was elected since a plan was judged, or another backup may win by now. */
+  boolean hasUntestedSuccessor(Plan plan) {
+    return plan.hasElected(instances.all())
+        || (plan.preparation() instanceof Plan.Followers(List<InetAddress> tested, boolean required)
+            && required
+            && plan.reported().stream().anyMatch(group -> mayGoElsewhere(group, tested)));
+  }
+
+  private boolean mayGoElsewhere(Group group, List<InetAddress> tested) {
+    return SuccessorChoice.inTransition(group.routers(), peers.all()) != null
+        || (SuccessorChoice.of(group.routers(), peers.all(), null)
+                instanceof SuccessorChoice.Successor(Peer _, List<Peer> possible)
+            && !possible.stream().map(Peer::address).allMatch(tested::contains));
+  }
+
   /** Has the peers prepare for our return; one that does not tell of itself cannot. */
   Plan.Preparation forReturn(boolean unasked) {
     return unasked || !peers.runs() ? new Plan.Unprepared() : new Plan.Followers(heard(), false);

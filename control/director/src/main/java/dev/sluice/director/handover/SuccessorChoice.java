@@ -83,9 +83,11 @@ sealed interface SuccessorChoice {
     }
 
     private static String silence(Peer peer) {
-      return peer.taking().stage() == Stage.APART
-          ? "does not answer: " + peer.taking().reason()
-          : "does not report its VRRP state: upgrade its sluice, or use --force";
+      return switch (peer.taking().stage()) {
+        case APART -> "does not answer: " + peer.taking().reason();
+        case SNAPSHOT -> "has only just connected";
+        case IN_STEP -> "does not report its VRRP state: upgrade its sluice, or use --force";
+      };
     }
 
     private static String missing(Router router) {
@@ -101,7 +103,7 @@ sealed interface SuccessorChoice {
       return switch (there.state()) {
         case BACKUP -> null;
         case FAULT -> "is in FAULT: 'sluice status' there says why";
-        case INIT -> "has not started yet";
+        case INIT -> "is starting or stopping";
         case MASTER -> "is MASTER, too: 'sluice status' says why";
       };
     }
@@ -120,6 +122,10 @@ sealed interface SuccessorChoice {
       String lower = wanted.toLowerCase(Locale.ROOT);
       return Addresses.text(peer.address()).equals(lower)
           || (!host.isEmpty() && (host.equals(lower) || host.startsWith(lower + ".")));
+    }
+
+    private String asRival() {
+      return name + " might take over instead, as it " + obstacle;
     }
 
     private Refusal refusal() {
@@ -148,6 +154,32 @@ sealed interface SuccessorChoice {
       }
     }
     return to == null ? best(all) : named(all, to);
+  }
+
+  /** The choice for an order, which can wait until no untested director may win the election. */
+  static SuccessorChoice forOrder(List<Router> leaving, List<Peer> peers, @Nullable String to) {
+    SuccessorChoice choice = of(leaving, peers, to);
+    Peer untested = inTransition(leaving, peers);
+    if (untested == null || choice instanceof Refusal) {
+      return choice;
+    }
+    return new Refusal(Candidate.of(untested, leaving).asRival() + SiteMove.FORCE, true);
+  }
+
+  /** A peer that is connected but has not reported yet, or is stopping; null: there is none. */
+  static @Nullable Peer inTransition(List<Router> leaving, List<Peer> peers) {
+    return peers.stream().filter(peer -> isInTransition(peer, leaving)).findFirst().orElse(null);
+  }
+
+  private static boolean isInTransition(Peer peer, List<Router> leaving) {
+    DirectorSummary summary = peer.summary();
+    Stage taking = peer.taking().stage();
+    return summary == null
+        ? taking == Stage.SNAPSHOT
+            || (taking == Stage.APART && peer.giving().stage() != Stage.APART)
+        : summary.routers().stream()
+            .filter(there -> there.state() == DirectorSummary.State.INIT)
+            .anyMatch(there -> leaving.stream().anyMatch(there::isSame));
   }
 
   private static SuccessorChoice best(List<Candidate> all) {
@@ -187,8 +219,7 @@ sealed interface SuccessorChoice {
     others.remove(wanted);
     for (Candidate other : others) {
       if (other.priority() < 0) {
-        return new Refusal(
-            other.name() + " might take over instead, as it " + other.obstacle(), other.passes());
+        return new Refusal(other.asRival(), other.passes());
       }
       if (other.priority() >= wanted.priority()) {
         return new Refusal(

@@ -80,6 +80,21 @@ class SuccessorChoiceTest {
         .isEqualTo(new Refusal("lb2.example (192.0.2.2) does not know all connections yet", true));
   }
 
+  @Test
+  void anOrderWaitsForAPeerThatStartsOrStopsButNotForADeadOne() {
+    Peer ready = peer(2, State.BACKUP, 100, Stage.IN_STEP);
+    Peer stopping = peer(3, State.INIT, 120, Stage.IN_STEP);
+    refused(order(ready, stopping), "might take over instead, as it is starting or stopping");
+    refused(order(ready, peer(3, Stage.SNAPSHOT, null)), "as it has only just connected");
+    assertThat(order(ready, peer(3, Stage.APART, null))).isEqualTo(new Successor(ready));
+    // A master that has to give way does not wait.
+    assertThat(choose(null, ready, stopping)).isEqualTo(new Successor(ready));
+  }
+
+  private static SuccessorChoice order(Peer... peers) {
+    return SuccessorChoice.forOrder(List.of(OURS), List.of(peers), null);
+  }
+
   /** VRRP would give it the addresses all the same. */
   @Test
   void aBetterOneThatIsNotReadyCannotBePassedOver() {
