@@ -19,12 +19,15 @@ final class CountableConnections {
   static final long COUNTED = 1_600 * Time.MILLI;
 
   private final World world;
+  private final Masters masters;
 
   /** By connection, since when its directors have had it. */
   private final Map<Integer, Long> since = new HashMap<>();
 
   CountableConnections(World world) {
     this.world = world;
+    this.masters = new Masters(world);
+    world.watch(masters);
   }
 
   /** Those that go on through their director now; to be asked at each moment that matters. */
@@ -56,8 +59,13 @@ final class CountableConnections {
   }
 
   /** Whether a backup has no master to ask but this one, which it has to wait for then. */
-  boolean isOnlyMaster(Machine machine, InetAddress address) {
+  boolean isOnlyMaster(Machine machine, InetAddress address, Machine backup) {
+    // A third director's last report may still say that it serves.
+    long reported = world.now() - Contact.SCAN;
     return world.machines().stream()
-        .noneMatch(other -> other != machine && world.isMaster(other, address));
+        .filter(other -> other != machine)
+        .noneMatch(other ->
+            world.isMaster(other, address)
+                || (other != backup && masters.servedSince(other, address, reported)));
   }
 }

@@ -35,6 +35,10 @@ final class DeliveryInvariant implements Watcher {
   /** It held the address by its last read, which was older than its term. */
   private boolean guessed;
 
+  /** That master, if the address had been forced on it before. Its offer takes a moment. */
+  private @Nullable Machine returning;
+
+  private long returningSince;
   private boolean spoiledUpgrade;
 
   /** Of one daemon. */
@@ -88,6 +92,7 @@ final class DeliveryInvariant implements Watcher {
     Machine at = loss.at();
     return at != null
         && (spoiledUpgrade
+            || (at == returning && world.now() < returningSince + 2 * world.layout().advertNanos())
             || (wasForcedOn(at) && !(guessed && loss.cause() == Loss.Cause.NO_SERVER)));
   }
 
@@ -105,6 +110,8 @@ final class DeliveryInvariant implements Watcher {
         && it.move() == Effect.MoveInstances.Move.GIVE_WAY
         && daemons[machine.index()].moveFailed
         && !daemons[machine.index()].confirmed) {
+      returning = wasForcedOn(machine) && !guessed ? machine : null;
+      returningSince = world.now();
       gaveWay = machine;
       guessed = daemons[machine.index()].here;
     }

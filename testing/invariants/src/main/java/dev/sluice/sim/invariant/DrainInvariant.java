@@ -178,7 +178,7 @@ final class DrainInvariant implements Watcher {
             && ((story.layout().usesVrrp()
                     && !emptyAsMaster.contains(machine)
                     && isDrainedOn(via, connection)
-                    && connections.isOnlyMaster(via, service.address()))
+                    && connections.isOnlyMaster(via, service.address(), machine))
                 || contact.unbroken(via.index(), machine.index(), now - Contact.RECONNECT, now)));
   }
 

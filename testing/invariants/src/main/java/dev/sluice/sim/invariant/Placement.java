@@ -117,6 +117,7 @@ final class Placement implements Watcher {
                     && serves(other, address)
                     && !hasLostSuccessor(other, machine, address)
                     && !hasMissedOffer(other, address)
+                    && !hasJoinedOffer(machine, other, address)
                     && !story.any(
                         now - windows.failover,
                         now,
@@ -149,6 +150,25 @@ final class Placement implements Watcher {
                     && fault.director() != backup.index());
   }
 
+  /** A third director that recovers just as the master makes its offer may win it untested. */
+  private boolean hasJoinedOffer(Machine backup, Machine master, InetAddress address) {
+    long now = world.now();
+    long since = now - layout.advertNanos() - windows.notice;
+    return layout.directors() > 2
+        && isOffering(master, address)
+        && story.any(
+            since,
+            now,
+            fault -> fault.director() == backup.index() && fault.until() <= now && bars(fault));
+  }
+
+  private static boolean bars(Fault fault) {
+    return switch (fault.kind()) {
+      case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF, TRACKED_LINK, CABLE, ISOLATION -> true;
+      default -> false;
+    };
+  }
+
   /** A second master answers an offer at once, and so stops the backups, unless it is lost. */
   private boolean hasMissedOffer(Machine master, InetAddress address) {
     long now = world.now();
@@ -168,6 +188,11 @@ final class Placement implements Watcher {
 
   private boolean serves(Machine machine, InetAddress address) {
     return world.isMaster(machine, address) || machine.announced().get(address) == RouteClass.UP;
+  }
+
+  /** When a director last got the clients of an address. */
+  long arrivedAt(Machine machine, InetAddress address) {
+    return arrival(machine, address).at;
   }
 
   /** Whether a director has had an address all the time since then. */

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.linux.Addresses;
@@ -67,7 +68,10 @@ final class SenderInvariant implements Watcher {
     }
     // The entries of a service that a reload has removed linger, and belong to no address.
     MemoryPlane plane = from.plane();
-    if (plane != null && plane.service(connection.server().service()) == null) {
+    VirtualServer.Key service = connection.server().service();
+    if ((plane != null && plane.service(service) == null)
+        || from.setup().configuration().virtualServers().stream()
+            .noneMatch(configured -> configured.key().equals(service))) {
       return;
     }
     // The news passes two queues on its way to the director.

@@ -186,6 +186,7 @@ final class ServerExcuses {
       if ((removes || fails)
           && fault.overlaps(since, now)
           && !(own
+              && !wasDownAtTakeover(client, at, server)
               && placement.tookKnowingly(
                   at,
                   client.service().address(),
@@ -199,6 +200,13 @@ final class ServerExcuses {
       }
     }
     return null;
+  }
+
+  /** A successor need not have a server that has failed on all directors. */
+  private boolean wasDownAtTakeover(Connection client, Machine at, int server) {
+    long arrived = placement.arrivedAt(at, client.service().address());
+    return !layout.has(Option.INHIBIT_ON_FAILURE)
+        && story.any(arrived - windows.rise, arrived, fault -> fault.failsChecks(server, -1));
   }
 
   /**

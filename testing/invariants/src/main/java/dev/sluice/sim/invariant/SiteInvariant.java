@@ -179,7 +179,7 @@ final class SiteInvariant implements Watcher {
       return other == machine && (!layout.usesVrrp() || world.isMaster(machine, address));
     }
     return other == machine
-        || (layout.usesVrrp() && connections.isOnlyMaster(other, address))
+        || (layout.usesVrrp() && connections.isOnlyMaster(other, address, machine))
         || contact.unbroken(other.index(), machine.index(), now - Contact.RECONNECT, now);
   }
 
