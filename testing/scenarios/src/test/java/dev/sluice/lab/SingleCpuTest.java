@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -10,20 +11,39 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 class SingleCpuTest {
+  private static final String CONFIGURATION =
+      """
+      global_defs {
+        vrrp_rt_priority 50
+      }
+      bfd_instance router {
+        neighbor_ip 10.90.0.2
+      }
+      """
+          + ConfigBlocks.instance(255, "1", "10.90.0.100/24");
+
   @Test
-  void vrrpComesFirstWithoutARealTimeThread(Lab lab) {
+  void vrrpAndBfdComeFirstWithoutARealTimeThread(Lab lab) {
     Requirements.tool("ps", "procps");
     Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
     Director director =
-        Director.of(host, Requirements.sluice(), ConfigBlocks.instance(255, "1", "10.90.0.100/24"))
+        Director.of(host, Requirements.sluice(), CONFIGURATION)
             .environment("SLUICE_JAVA_OPTS", "-XX:ActiveProcessorCount=1")
             .start();
     director.process().awaitLog("-> MASTER", Lab.PATIENCE);
+    director.process().awaitLog("vrrp_rt_priority has no effect", Lab.PATIENCE);
 
+    Await.until(
+        "both threads have nice -20",
+        Lab.PATIENCE,
+        () -> threads(director).containsAll(List.of("TS -20 vrrp", "TS -20 bfd")));
+    assertThat(threads(director)).allMatch(thread -> thread.startsWith("TS "));
+    assertThat(director.process().log()).doesNotContain("runs without");
+  }
+
+  private static List<String> threads(Director director) {
     String pid = Long.toString(director.process().pid());
-    assertThat(host.exec("ps", "-L", "-o", "cls=,ni=,comm=", pid).lines().map(String::strip))
-        .contains("TS -20 vrrp")
-        .allMatch(thread -> thread.startsWith("TS "));
-    assertThat(director.process().log()).doesNotContain("real-time");
+    String table = director.host().exec("ps", "-L", "-o", "cls=,ni=,comm=", pid);
+    return table.lines().map(String::strip).toList();
   }
 }

@@ -19,7 +19,12 @@ final class BfdThreadPriority {
     String reason = "it needs CAP_SYS_NICE or an rtprio limit";
     try {
       if (!RealTime.isSafe()) {
-        boolean _ = RealTime.lowestNice();
+        if (!RealTime.lowestNice()) {
+          listener.on(
+              new BfdEvent.Warning(
+                  "the BFD thread runs without raised priority (it needs CAP_SYS_NICE): on a busy"
+                      + " machine peers may declare us down"));
+        }
         return false;
       }
       RealTime.timerSlack(1);

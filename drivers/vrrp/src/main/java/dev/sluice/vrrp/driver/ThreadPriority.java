@@ -16,7 +16,9 @@ final class ThreadPriority {
   /** Applies the configured priorities: {@code vrrp_rt_priority} and its like. */
   static void apply(ChildProcess wanted, VrrpListener listener) {
     try {
-      if (wanted.realTime() > 0 && !RealTime.roundRobin(wanted.realTime())) {
+      if (wanted.realTime() > 0 && !RealTime.isSafe()) {
+        refused("vrrp_rt_priority", "a second CPU, or it could stop the machine", listener);
+      } else if (wanted.realTime() > 0 && !RealTime.roundRobin(wanted.realTime())) {
         refused("vrrp_rt_priority", "CAP_SYS_NICE", listener);
       }
       if (wanted.noSwap() && !RealTime.lockMemory()) {
@@ -30,8 +32,8 @@ final class ThreadPriority {
     }
   }
 
-  private static void refused(String keyword, String capability, VrrpListener listener) {
-    listener.on(new VrrpEvent.Warning("", keyword + " has no effect: it needs " + capability));
+  private static void refused(String keyword, String need, VrrpListener listener) {
+    listener.on(new VrrpEvent.Warning("", keyword + " has no effect: it needs " + need));
   }
 
   /**
@@ -40,7 +42,13 @@ final class ThreadPriority {
   static boolean realTime(VrrpListener listener) {
     try {
       if (!RealTime.isSafe()) {
-        boolean _ = RealTime.lowestNice();
+        if (!RealTime.lowestNice()) {
+          listener.on(
+              new VrrpEvent.Warning(
+                  "",
+                  "the VRRP thread runs without raised priority (needs CAP_SYS_NICE): on a busy"
+                      + " machine adverts may be late"));
+        }
         return false;
       }
       RealTime.timerSlack(1);
