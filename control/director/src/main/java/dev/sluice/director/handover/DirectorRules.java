@@ -116,7 +116,8 @@ final class DirectorRules {
   }
 
   private SwitchoverAnswer leave(Group group) {
-    return switch (SuccessorChoice.forOrder(group.routers(), now.peers().all(), null)) {
+    return switch (SuccessorChoice.forOrder(
+        group.routers(), now.peers().all(), null, order.force())) {
       case SuccessorChoice.Refusal refusal -> {
         known = false;
         passes |= refusal.passes();

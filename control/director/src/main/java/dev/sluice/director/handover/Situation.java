@@ -138,10 +138,9 @@ public record Situation(
   }
 
   private boolean mayGoElsewhere(Group group, List<InetAddress> tested) {
-    return SuccessorChoice.inTransition(group.routers(), peers.all()) != null
-        || (SuccessorChoice.of(group.routers(), peers.all(), null)
-                instanceof SuccessorChoice.Successor(Peer _, List<Peer> possible)
-            && !possible.stream().map(Peer::address).allMatch(tested::contains));
+    return !(SuccessorChoice.forOrder(group.routers(), peers.all(), null, false)
+            instanceof SuccessorChoice.Successor(Peer _, List<Peer> possible)
+        && possible.stream().map(Peer::address).allMatch(tested::contains));
   }
 
   /** Has the peers prepare for our return; one that does not tell of itself cannot. */

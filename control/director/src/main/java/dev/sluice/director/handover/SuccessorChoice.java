@@ -157,20 +157,21 @@ sealed interface SuccessorChoice {
   }
 
   /** The choice for an order, which can wait until no untested director may win the election. */
-  static SuccessorChoice forOrder(List<Router> leaving, List<Peer> peers, @Nullable String to) {
+  static SuccessorChoice forOrder(
+      List<Router> leaving, List<Peer> peers, @Nullable String to, boolean force) {
     SuccessorChoice choice = of(leaving, peers, to);
-    Peer untested = inTransition(leaving, peers);
-    if (untested == null || choice instanceof Refusal) {
+    if (force || choice instanceof Refusal) {
       return choice;
     }
-    return new Refusal(Candidate.of(untested, leaving).asRival() + SiteMove.FORCE, true);
+    for (Peer peer : peers) {
+      if (isInTransition(peer, leaving)) {
+        return new Refusal(Candidate.of(peer, leaving).asRival() + SiteMove.FORCE, true);
+      }
+    }
+    return choice;
   }
 
-  /** A peer that is connected but has not reported yet, or is stopping; null: there is none. */
-  static @Nullable Peer inTransition(List<Router> leaving, List<Peer> peers) {
-    return peers.stream().filter(peer -> isInTransition(peer, leaving)).findFirst().orElse(null);
-  }
-
+  /** Whether a peer is connected but has not reported yet, or its VRRP is starting or stopping. */
   private static boolean isInTransition(Peer peer, List<Router> leaving) {
     DirectorSummary summary = peer.summary();
     Stage taking = peer.taking().stage();

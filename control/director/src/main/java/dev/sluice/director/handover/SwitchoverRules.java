@@ -43,7 +43,8 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       return refused(group, "with --force the successor cannot be chosen: omit --to");
     }
     Set<InetAddress> addresses = group.addresses();
-    return switch (SuccessorChoice.forOrder(group.routers(), now.peers().all(), order.to())) {
+    return switch (SuccessorChoice.forOrder(
+        group.routers(), now.peers().all(), order.to(), order.force())) {
       case SuccessorChoice.Refusal(String reason, boolean passes) -> {
         if (!order.force()) {
           yield refused(group, reason).waitingIf(passes);
