@@ -245,6 +245,8 @@ public final class SharedOverrides {
     if (!returning.isEmpty()
         && (now.nanos() >= returnBy
             || returning.stream()
+                // An operator's undrain may have replaced it, and needs the same check.
+                .map(c -> known.set().byItem().getOrDefault(c.item(), c))
                 .flatMap(c -> serversOf(c).stream())
                 .allMatch(this::getsClients))) {
       returning = List.of();

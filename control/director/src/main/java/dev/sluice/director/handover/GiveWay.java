@@ -87,6 +87,11 @@ final class GiveWay {
         && masters().anyMatch(group -> backup(group) != null || rival(group) != null);
   }
 
+  /** Whether clients fail here until the next attempt, so that no order may wait for a provider. */
+  boolean isUrgent(Moment time) {
+    return time.nanos() >= dueAt && isDue(time);
+  }
+
   /** Whether an attempt that has found no plan may still find one. */
   boolean awaits(Inquiry inquiry) {
     return retries || !areRivalsHeard(inquiry);

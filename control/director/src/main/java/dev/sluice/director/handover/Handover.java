@@ -277,7 +277,8 @@ public final class Handover {
       return new Moving(plan, moving.since(), moving.deadline(), decided);
     }
     var decision = new Moving(plan, moving.since(), now.providersAwaitedUntil(plan), decided);
-    if (ordered != null && waits() && time.nanos() < decision.deadline()) {
+    boolean awaited = ordered != null && waits() && time.nanos() < decision.deadline();
+    if (awaited && !giveWay.isUrgent(time)) {
       return decision;
     }
     List<SwitchoverAnswer> moves = Outcomes.moves(decision, waits(), now, time);

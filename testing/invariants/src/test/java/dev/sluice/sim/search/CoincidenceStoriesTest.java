@@ -323,4 +323,34 @@ class CoincidenceStoriesTest {
         Fault.of(Kind.SERVER_DIES, A, 1, 9.521, 10.0),
         Fault.of(Kind.STOP, A, 10.085, 11.484));
   }
+
+  @Test
+  void aWaitForTheProviderDoesNotDelayGivingWay() {
+    assertHolds(
+        Layout.of(
+            VRRP,
+            2,
+            Option.CONNECTION_SYNC,
+            Option.UNICAST,
+            Option.FAST_ADVERTS,
+            Option.HA_SUSPEND,
+            Option.FLOATING_ADDRESS,
+            Option.PERSISTENCE),
+        new Delays(6_100_032_450L, 100, 1, 1316, 0),
+        Fault.of(Kind.DRAIN, A, 11.722, 15.116),
+        Fault.of(Kind.DRAIN, A, 13.443, 19.759),
+        Fault.of(Kind.HOOKS_REFUSED, A, 21.089, 32.38));
+  }
+
+  @Test
+  void anUndrainDoesNotEndTheWaitForAServerThatWasSetAside() {
+    assertHolds(
+        Layout.of(ANNOUNCE, 2, Option.CONNECTION_SYNC, Option.SLOPPY_TCP, Option.SHARE_CHANGES),
+        new Delays(6_100_023_979L, 2000, 100, 232, 0),
+        Fault.of(Kind.SYNC_FILTERED, A, 11.497, 19.12),
+        Fault.of(Kind.DRAIN_KEEPING, A, 2, 11.876, 28.184),
+        Fault.of(Kind.DRAIN_KEEPING, A, 14.023, 28.003),
+        Fault.of(Kind.DRAIN_KEEPING, B, 1, 14.464, 29.58),
+        Fault.of(Kind.SLOW_DIRECTOR, A, 17.334, 28.3));
+  }
 }
