@@ -152,7 +152,8 @@ public final class Announcements {
 
   /** An address gets its class at that time. */
   private void join(InetAddress address, long at) {
-    if (isAnnouncedByPeer(address)) {
+    // While all routes are of last resort, the peers have clients, too.
+    if (isAnnouncedByPeer(address) || (hasRoute(address) && peers.runs() && !peers.areAllApart())) {
       joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + JOINING_NANOS);
     }
   }

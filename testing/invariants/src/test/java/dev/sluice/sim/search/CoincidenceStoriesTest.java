@@ -353,4 +353,25 @@ class CoincidenceStoriesTest {
         Fault.of(Kind.DRAIN_KEEPING, B, 1, 14.464, 29.58),
         Fault.of(Kind.SLOW_DIRECTOR, A, 17.334, 28.3));
   }
+
+  @Test
+  void aRecoveredDirectorTakesOverFromARouteOfLastResort() {
+    assertHolds(
+        Layout.of(
+            ANNOUNCE,
+            2,
+            Option.CONNECTION_SYNC,
+            Option.SLOPPY_TCP,
+            Option.SCHEDULE_ICMP,
+            Option.SHARE_CHANGES,
+            Option.QUORUM_OF_TWO,
+            Option.REDISPATCH),
+        new Delays(6_200_011_875L, 2000, 100, 1498, 0),
+        Fault.of(Kind.SYNC_FILTERED, A, 9.96, 17.253),
+        Fault.of(Kind.DRAIN_KEEPING, B, 1, 10.109, 25.448),
+        Fault.of(Kind.DRAIN_KEEPING, A, 11.507, 26.266),
+        Fault.of(Kind.DRAIN_KEEPING, A, 2, 13.897, 25.443),
+        Fault.of(Kind.SERVER_REMOVED, B, 1, 17.16, 28.327),
+        Fault.of(Kind.DRAIN, A, 25.396, FOR_GOOD));
+  }
 }
