@@ -151,9 +151,15 @@ final class DrainInvariant implements Watcher {
             since,
             world.now(),
             fault ->
-                fault.from() > since
+                (fault.from() > since || hasJustWoken(machine, fault))
                     && Contact.separates(fault, via.index(), machine.index())
                     && mayBeIdle(connection, fault.from()));
+  }
+
+  /** A frozen daemon first reads the report that has waited in its socket. */
+  private boolean hasJustWoken(Machine machine, Fault fault) {
+    return fault.is(Fault.Kind.FREEZE, machine.index())
+        && fault.until() > world.now() - Contact.SCAN;
   }
 
   private void noteOverrides(Machine machine) {

@@ -371,8 +371,7 @@ final class Placement implements Watcher {
         fault ->
             fault.kind() == Kind.FREEZE
                 && fault.until() <= now
-                && story.lastChange(
-                        now, reload -> reload.is(Kind.PRIORITY_RAISED, fault.director()))
+                && story.lastChange(now, reload -> reload.kind() == Kind.PRIORITY_RAISED)
                     > fault.from())) {
       return Excuse.TWO_MASTERS;
     }
