@@ -281,7 +281,10 @@ final class Custodies implements Watcher {
       return Excuse.SYNC_INTERRUPTED;
     }
     if (!story.layout().usesVrrp()) {
-      return isUndisturbed(left) ? null : Excuse.REROUTED;
+      // A director that fails in the middle of its drain ends its peers' reset hold.
+      return isUndisturbed(left) && isUndisturbed(Math.min(now, left + Contact.SCAN))
+          ? null
+          : Excuse.REROUTED;
     }
     return placement.mayBeSplit(by, last.since) ? Excuse.TWO_MASTERS : null;
   }
