@@ -48,6 +48,9 @@ public final class RealTime {
 
   private static final CFunction SETAFFINITY = Sys.bind("sched_setaffinity");
 
+  /** Read once: a thread with {@link #affinity} would count only its own. */
+  private static final int CPUS = Runtime.getRuntime().availableProcessors();
+
   private RealTime() {}
 
   /**
@@ -56,7 +59,7 @@ public final class RealTime {
    * that would stop the whole machine.
    */
   public static boolean isSafe() {
-    return Runtime.getRuntime().availableProcessors() > 1;
+    return CPUS > 1;
   }
 
   /**

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
@@ -51,5 +52,17 @@ class RealTimeTest {
   private static String[] stat(Path task) throws IOException {
     String stat = Files.readString(task.resolve("stat"));
     return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+  }
+
+  @Test
+  void aPinnedThreadCountsTheCpusOfTheProcess() throws Exception {
+    boolean unpinned = RealTime.isSafe();
+    var pinned =
+        new FutureTask<Boolean>(() -> {
+          RealTime.affinity(List.of(0));
+          return RealTime.isSafe();
+        });
+    new Thread(pinned).start();
+    assertThat(pinned.get()).isEqualTo(unpinned);
   }
 }
