@@ -365,6 +365,7 @@ class AnnounceTest {
   }
 
   @Test
+  @Tag("rest")
   void connectionsAreSharedOnceTheTableDoesNotFindThem(Lab lab) throws IOException {
     Fabric fabric = fabric(lab);
     for (int number = 21; number <= 22; number++) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 @Order(1)
+@Tag("rest")
 class BfdNeighboursTest {
   private static final String VIP = "10.90.0.100";
 

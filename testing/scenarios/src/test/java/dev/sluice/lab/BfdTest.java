@@ -89,6 +89,7 @@ class BfdTest {
   }
 
   @Test
+  @Tag("rest")
   void aReloadKeepsTheSession(Lab lab) {
     Segment lan = lab.segment("lan");
     Director.of(

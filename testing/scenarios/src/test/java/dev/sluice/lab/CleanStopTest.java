@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class CleanStopTest {
 
   /** Prints all settings of the machine, without lifetimes and counters. */

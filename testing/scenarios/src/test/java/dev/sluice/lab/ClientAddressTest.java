@@ -179,6 +179,7 @@ class ClientAddressTest {
 
   /** It greets by name, and its client says nothing before. */
   @Test
+  @Tag("rest")
   void aServerThatSpeaksFirstKnowsWhomItGreets(Lab lab) throws Exception {
     Requirements.root();
     Net net = new Net(lab);

@@ -77,6 +77,7 @@ class ClientTroubleTest {
   }
 
   @Test
+  @Tag("rest")
   void answersOfNatThatTakeAnotherWay(Lab lab) {
     Requirements.nginx();
     var net = new NatNetwork(lab, "10.91.0", "10.92.0");
@@ -112,6 +113,7 @@ class ClientTroubleTest {
    * address.
    */
   @Test
+  @Tag("rest")
   void answersOfDirectRoutingThatComeThroughTheDirector(Lab lab) {
     Requirements.nginx();
     var net = new NatNetwork(lab, "10.91.0", "10.92.0");
@@ -159,6 +161,7 @@ class ClientTroubleTest {
 
   /** As a Kubernetes node does; then it loses the rule, and wlc soon avoids it. */
   @Test
+  @Tag("rest")
   void aServerThatTakesTheVipByARuleIsJudgedByItsService(Lab lab) {
     Requirements.nginx();
     Requirements.tool("nft", "nftables");
@@ -198,6 +201,7 @@ class ClientTroubleTest {
   }
 
   @Test
+  @Tag("rest")
   void clientsThatRepeatTheirSynAreReported(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
@@ -213,6 +217,7 @@ class ClientTroubleTest {
   }
 
   @Test
+  @Tag("rest")
   void aServerThatAnswersForTheVip(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
@@ -241,6 +246,7 @@ class ClientTroubleTest {
   }
 
   @Test
+  @Tag("rest")
   void aServerForDirectRoutingBehindARouter(Lab lab) {
     Requirements.nginx();
     String server = "192.0.2.11";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("a master that has no processor for 0.6 s may no longer be master")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class ClusterPairTest {
   private static final String FILE =
       """

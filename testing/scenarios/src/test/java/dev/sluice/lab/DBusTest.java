@@ -131,6 +131,7 @@ class DBusTest {
   }
 
   @Test
+  @Tag("rest")
   void theBusMayComeLateAndGoAgain(Lab lab) throws IOException {
     Host host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
     OwnBus bus = OwnBus.on(host);
@@ -155,6 +156,7 @@ class DBusTest {
   }
 
   @Test
+  @Tag("rest")
   void namesAreThoseOfTheFileAndOnlyRootGivesOrders(Lab lab) throws IOException {
     Host host = lab.segment("lan").join(lab.host("one"), "10.94.3.1/24");
     OwnBus bus = OwnBus.on(host);

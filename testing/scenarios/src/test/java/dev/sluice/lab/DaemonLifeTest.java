@@ -31,6 +31,7 @@ class DaemonLifeTest {
   }
 
   @Test
+  @Tag("rest")
   void aFullHeapIsACrashThatKeepsForwarding(Lab lab) throws IOException {
     DirectRouting net = DirectRouting.serving(lab);
     net.director.process().kill();
@@ -87,6 +88,7 @@ class DaemonLifeTest {
   }
 
   @Test
+  @Tag("rest")
   void aBrokenFileChangesNothing(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
     Probe probe = net.load();
@@ -150,6 +152,7 @@ class DaemonLifeTest {
   }
 
   @Test
+  @Tag("rest")
   void sigtermRemovesVipsAndServices(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
     assertThat(Probe.sequence(net.client, DirectRouting.VIP, 80, 6).failures()).isEmpty();
@@ -176,6 +179,7 @@ class DaemonLifeTest {
   }
 
   @Test
+  @Tag("rest")
   void anEmptyFileRemovesWhatAKilledDaemonLeft(Lab lab) {
     DirectRouting net = DirectRouting.serving(lab);
     net.director.process().kill();

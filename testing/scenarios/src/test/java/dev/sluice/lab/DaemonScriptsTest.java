@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The daemon's own scripts, and scripts that it does not wait for. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class DaemonScriptsTest {
   private static final String VIP = "10.90.0.100";
 

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("it moves much data")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class DatagramTest {
   private static final int STREAMS = 5201;
   private static final int RELOADS = 10;

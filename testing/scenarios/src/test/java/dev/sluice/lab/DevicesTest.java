@@ -20,6 +20,7 @@ class DevicesTest {
 
   /** NAT needs the program on both devices, so a request that is answered proves them. */
   @Test
+  @Tag("rest")
   void devicesThatAppearAreRenamedAndVanish(Lab lab) {
     Segment near = lab.segment("near");
     Segment far = lab.segment("far");
@@ -91,6 +92,7 @@ class DevicesTest {
 
   /** The plane works on eth1, so it has not failed; but the clients come by eth0. */
   @Test
+  @Tag("rest")
   void aMasterThatCannotForwardSaysSoEverywhere(Lab lab) {
     Host host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");
     lab.segment("far").join(host, "eth1", "10.95.2.1/24");
@@ -131,6 +133,7 @@ class DevicesTest {
 
   /** The warning in {@code status} about a rule that no packet of the service will meet. */
   @Test
+  @Tag("rest")
   void rulesOfTheFirewallThatNameTheServiceAreNamed(Lab lab) {
     Requirements.tool("nft", "nftables");
     Host host = lab.segment("near").join(lab.host("director"), "10.95.1.1/24");

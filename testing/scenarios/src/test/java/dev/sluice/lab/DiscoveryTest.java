@@ -153,6 +153,7 @@ class DiscoveryTest {
   }
 
   @Test
+  @Tag("rest")
   void aFallbackKeepsItsConnectionsAndDamagedStateIsTrouble(Lab lab) throws IOException {
     Requirements.tool("dnsmasq", "dnsmasq-base");
     Segment lan = lab.segment("lan");

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("netns")
 @Tag("keepalived")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class DropInTest {
   @ParameterizedTest
   @ValueSource(

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class DumpsTest {
   private static final String VIP = "10.90.0.100";
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class EventsTest {
   private static final String VIP = "10.90.0.100";
   private static final String CONFIGURATION =

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What {@code check} and {@code doctor} say: docs/how-to/active-active.md#full-nat. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class FabricWarningsTest {
   private static String service(String vip, String server, String line) {
     return ConfigBlocks.service(vip, "FNAT", "", server)

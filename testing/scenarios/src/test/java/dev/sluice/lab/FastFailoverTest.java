@@ -101,6 +101,7 @@ class FastFailoverTest {
   }
 
   @Test
+  @Tag("rest")
   void ofThreeBackupsOneIsLeft(Lab lab) {
     Segment lan = lab.segment("lan");
     List<Director> all = new ArrayList<>();
@@ -128,6 +129,7 @@ class FastFailoverTest {
 
   @Test
   @Tag("keepalived")
+  @Tag("rest")
   void withKeepalivedAllIsAsItWas(Lab lab) {
     Segment lan = lab.segment("lan");
     Director a =

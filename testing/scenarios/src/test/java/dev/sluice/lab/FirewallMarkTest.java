@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class FirewallMarkTest {
   private static final String VIP = "10.93.1.100";
   private static final String OTHER = "203.0.113.5";

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class FrameSizeTest {
   private static final int PORT = 5201;
   private static final int BYTES = 5_000_000;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class FrozenMasterTest {
   private static final String DEVICE = "vrrp.51";
   private static final int CONNECTIONS = 10;

@@ -188,6 +188,7 @@ class FullNatFailoverTest {
    * daemon is killed, servers see another address, and one is drained.
    */
   @Test
+  @Tag("rest")
   void connectionsOutliveTheDaemonAndReloads(Lab lab) throws IOException {
     Pair pair = new Pair(lab, false);
     pair.a.process().terminate(Lab.PATIENCE);
@@ -220,6 +221,7 @@ class FullNatFailoverTest {
    * nothing: a port that it gives again must not keep its client waiting.
    */
   @Test
+  @Tag("rest")
   void newConnectionsOfTheNewMasterFindTheirPorts(Lab lab) {
     Pair pair = new Pair(lab, false).withSpare();
     for (Host web : pair.webs) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class FullNatPathTest {
   private static final String IPV4 = "10.94.1.100";
   private static final String IPV6 = "fd94:1::100";

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 @Order(1)
+@Tag("rest")
 class GeneratedClientTest {
   /**
    * Filled by testing/scenarios/pom.xml. The generator's jar also has the JSON library of its

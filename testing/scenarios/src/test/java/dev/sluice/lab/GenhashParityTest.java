@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("keepalived")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class GenhashParityTest {
   @Test
   void genhashPrintsTheSame(Lab lab) throws Exception {

@@ -102,6 +102,7 @@ class HttpTest {
   }
 
   @Test
+  @Tag("rest")
   void aRenewedCertificateIsShownAndAReloadMovesThePort(Lab lab) throws IOException {
     Path folder = lab.folder("live");
     certificate(folder, "first", "rsa:2048");

@@ -39,6 +39,7 @@ class IpvsadmTest {
   private final List<String> environment = new ArrayList<>();
 
   @Test
+  @Tag("rest")
   void theFlowOfTheKernelsOwnTest(Lab lab) throws IOException {
     Segment near = lab.segment("near");
     Segment far = lab.segment("far");
@@ -123,6 +124,7 @@ class IpvsadmTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("rest")
   void nobodyIsRefusedWhileTheAddressComes(boolean forwards, Lab lab) throws Exception {
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.0.1.2/24");

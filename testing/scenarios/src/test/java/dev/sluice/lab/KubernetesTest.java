@@ -102,6 +102,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void typeAndPortsChangeAndNothingBlocksDeletion() {
     // Text outside ASCII breaks fabric8's watch, unless the plugin sees to it.
     cluster.service("mutable", "web", "'description':'\\u00e4\\u4e2d'", "");
@@ -145,6 +146,7 @@ class KubernetesTest {
 
   /** By node ports, for which kube-proxy does not enforce them. */
   @Test
+  @Tag("rest")
   void sourceRangesAreEnforced() {
     cluster.service(
         "ranges", "web", TO_NODE_PORTS, ",'loadBalancerSourceRanges':[' 192.0.2.9/32']");
@@ -160,6 +162,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void affinityIsSwitchedUnderBothPolicies() {
     for (String policy : List.of("", LOCAL)) {
       String name = policy.isEmpty() ? "sticky" : "sticky-local";
@@ -177,6 +180,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void fullNatGoesToPodsWithoutNodePortsAndCanSendProxyHeaders() {
     cluster.service(
         "natted", "web", TO_NODE_PORTS, LOCAL + ",'allocateLoadBalancerNodePorts':false");
@@ -201,6 +205,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void udpFromOnePortFollowsAReplacedPod() {
     KubernetesPod old = cluster.pod("dns1", 1, "dns");
     String ports = ",'ports':[{'port':53,'targetPort':8080,'protocol':'UDP'}]";
@@ -214,6 +219,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void policyLocalShowsClientsAndWeighsNodesInBothFamilies() {
     KubernetesPod _ = cluster.pod("local1", 1, "local");
     cluster.service("local", "local", "", LOCAL + ",'ipFamilyPolicy':'RequireDualStack'");
@@ -266,6 +272,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void cordonedAndExcludedNodesKeepTheirConnections() {
     cluster.service("nodes", "web", "", "");
     String address = cluster.awaitAddress("nodes");
@@ -294,6 +301,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void aFullPoolAndAConflictAreReported() {
     cluster.service("a-older", "web", "'metallb.io/address-pool':'tiny'", "");
     assertThat(cluster.awaitAddress("a-older")).isEqualTo("192.0.2.200");
@@ -339,6 +347,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void theAddressesOfMachinesArePassedOver() {
     cluster.service("among-hosts", "web", "'sluice.dev/pool':'hosts'", "");
     try {
@@ -349,6 +358,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void theDirectorsOwnPortsAreClosedAlsoAfterItsFirewallIsFlushed() throws IOException {
     cluster.service("ports", "web", "", ",'ipFamilyPolicy':'RequireDualStack'");
     try (var _ = LabSockets.open(first.host(), () -> new ServerSocket(22))) {
@@ -371,6 +381,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void anEditedServiceLeavesASharedAddress() {
     String key = "'sluice.dev/shared-address':'k'";
     cluster.service("share-a", "web", key, "");
@@ -389,6 +400,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void nodesWithAClosedHealthPortAreUp() throws IOException {
     cluster.service("k3s", "web", "", "");
     String address = cluster.awaitAddress("k3s");
@@ -414,6 +426,7 @@ class KubernetesTest {
   }
 
   @Test
+  @Tag("rest")
   void theApiServersHaveAnAddressAsTheManualPrintsIt() {
     Director director =
         Director.of(cluster.control(), Requirements.sluice(), printed("kubernetes-api.md", "conf"))
@@ -433,6 +446,7 @@ class KubernetesTest {
   /** A stopped process takes connections, and answers nothing. */
   @Test
   @Order(LAST)
+  @Tag("rest")
   void aSlowApiServerHoldsNothingUp() {
     cluster.service("slow", "web", "", LOCAL);
     String address = cluster.awaitAddress("slow");
@@ -460,6 +474,7 @@ class KubernetesTest {
 
   @Test
   @Order(LAST + 1)
+  @Tag("rest")
   void aMasterWithoutTheBlockGivesWay() throws IOException {
     cluster.service("carried", "web", "", "");
     String address = cluster.awaitAddress("carried");
@@ -484,6 +499,7 @@ class KubernetesTest {
 
   @Test
   @Order(LAST + 2)
+  @Tag("rest")
   void forwardingAndFailoverOutliveTheApiServerAndItsRestore() {
     KubernetesPod doomed = cluster.pod("last1", 1, "last");
     KubernetesPod _ = cluster.pod("last2", 2, "last");

@@ -44,6 +44,7 @@ class LastingConnectionsTest {
   private static final List<String> SERVICES6 = List.of("DR rr", "NAT rr", "TUN rr");
 
   @Test
+  @Tag("rest")
   void allGoOnWhileDirectorsComeAndGo(Lab lab) throws IOException {
     Segment near = lab.segment("near");
     Segment far = lab.segment("far");
@@ -139,6 +140,7 @@ class LastingConnectionsTest {
    * come.
    */
   @Test
+  @Tag("rest")
   void aDirectorWhoseCableIsBackHarmsNobody(Lab lab) throws IOException {
     Requirements.nginx();
     Requirements.tool("curl", "curl");

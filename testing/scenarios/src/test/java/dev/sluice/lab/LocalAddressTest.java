@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class LocalAddressTest {
   private static final String VIP = "10.94.1.100";
 

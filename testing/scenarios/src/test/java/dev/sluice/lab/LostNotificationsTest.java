@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The daemon stands still while more happens than the kernel keeps for it, and goes on. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class LostNotificationsTest {
   private static final String VIP = "10.91.0.100";
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("other daemons would lower the proportional set size by sharing pages")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class MemoryTest {
   private static final String VIP = "10.90.0.100";
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class MissingPlaneTest {
   /** All its addresses belong to virtual servers, and nothing can forward for them. */
   @Test

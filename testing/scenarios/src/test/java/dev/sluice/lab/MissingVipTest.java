@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class MissingVipTest {
   private static final String LOST = DirectRouting.REALS.get(1);
 

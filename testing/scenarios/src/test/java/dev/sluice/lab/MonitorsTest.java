@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The requests that an ordinary user may send to the daemon, by the groups that he is in. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class MonitorsTest {
   private static final String NOBODY = "65534";
   private static final String OPERATORS = "61233";

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class NamesTest {
   private static final String VIP = "10.149.1.100";
   private static final String CLIENT = "10.149.1.9";

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("nginx")
 @Isolated("it moves much data")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class NativeXdpRestartTest {
   private static final int PATIENCE_MILLIS = 60_000;
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class NativeXdpTest {
   private static final int BYTES = 4_000_000;
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** {@code net_namespace}: started outside, the daemon lives inside. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class NetNamespaceTest {
   private static final String VIP = "10.90.0.100";
 

@@ -42,6 +42,7 @@ class NotificationsTest {
 
   @Test
   @Tag("keepalived")
+  @Tag("rest")
   void keepalivedTellsTheSame(Lab lab) throws IOException {
     check(lab, Requirements.keepalived());
   }

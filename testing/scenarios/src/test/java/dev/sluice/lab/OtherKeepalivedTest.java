@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A daemon refuses to start and to reload only while root's own keepalived runs. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class OtherKeepalivedTest {
   private static final String VIP = "10.95.0.100";
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class OutgrownPlaneTest {
   private static String service(int port, String kind) {
     return """

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class OverviewTest {
   private static final String VIP = "10.95.0.100";
 

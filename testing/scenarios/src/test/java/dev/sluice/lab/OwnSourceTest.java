@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class OwnSourceTest {
 
   /**

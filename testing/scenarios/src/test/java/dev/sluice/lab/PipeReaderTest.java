@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A reader of a notify pipe dies, and its successor has to know how things stand. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class PipeReaderTest {
 
   private static final String CONFIGURATION =

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class ProblemsTest {
   /** Its checks ask the given ports of the two servers; only port 80 is open. */
   private static String service(int port, int... checked) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
 @Order(1)
+@Tag("rest")
 class ProxyDemoTest {
   @Test
   void theAddressFollowsALivingNginx(Lab lab) {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("nginx")
 @Isolated("it moves much data")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class RealTrafficTest {
   private static final int BIG = 100_000_000;
 

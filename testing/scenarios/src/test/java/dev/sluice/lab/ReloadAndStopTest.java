@@ -12,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** {@code sluice reload} and {@code sluice stop}: they wait for the result and print it. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class ReloadAndStopTest {
   private static final String VIP = "10.90.0.100";
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("with fast_failover, a master that has no processor for 0.15 s is no longer master")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class ReturningDirectorTest {
   private static final String FORWARDING = "net.ipv4.ip_forward";
   private static final String LOCAL = "10.98.0.102";

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** The capabilities of a daemon of root and of its scripts, and what it may write. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class RightsTest {
   private static final String SEE = "grep -E ^Cap /proc/self/status";
 

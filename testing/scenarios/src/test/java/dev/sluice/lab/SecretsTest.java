@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class SecretsTest {
   /** Hexadecimal, and with two more digits as long as a VRRP password may be. */
   private static final String MARKER = "5ec4e7";

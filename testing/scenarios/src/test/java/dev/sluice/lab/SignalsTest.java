@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Whatever way a daemon was started, every signal does what docs/reference/commands.md says. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class SignalsTest {
   private static final String VIP = "10.90.0.100";
   private static final String DEAF = "HUP,INT,QUIT,TERM,USR1,USR2,RTMIN+2,RTMAX-1";

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** On a single CPU, a real-time thread that waits for another thread would stop the machine. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class SingleCpuTest {
   private static final String CONFIGURATION =
       """

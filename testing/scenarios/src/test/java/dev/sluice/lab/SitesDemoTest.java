@@ -3,8 +3,10 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("rest")
 class SitesDemoTest {
   private static Probe.Sample answered(long millis) {
     return new Probe.Sample(0, millis * 1_000_000, "south-web1", "", 0);

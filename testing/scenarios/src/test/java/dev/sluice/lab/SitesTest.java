@@ -157,6 +157,7 @@ class SitesTest {
   }
 
   @Test
+  @Tag("rest")
   void aCopiedSiteBlockAndDrainingEverySiteAreTrouble(Lab lab) throws IOException {
     var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
     String north = sites.configuration(sites.north(), "", "TUN", "");

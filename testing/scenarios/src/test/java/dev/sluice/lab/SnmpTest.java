@@ -71,6 +71,7 @@ class SnmpTest {
   }
 
   @Test
+  @Tag("rest")
   void priorityPreemptionAndAcceptCanBeSetUntilAReload(Lab lab) throws IOException {
     Segment lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
@@ -110,6 +111,7 @@ class SnmpTest {
 
   @Test
   @Tag("xdp")
+  @Tag("rest")
   void countsConnectionsAndPersistentClientsAndSetsWeights(Lab lab) throws IOException {
     Segment lan = lab.segment("lan");
     SnmpMachine machine = SnmpMachine.on(lan.join(lab.host("one"), "10.94.1.1/24"));
@@ -151,6 +153,7 @@ class SnmpTest {
 
   /** More than fit into the agent's socket: it must not be left waiting for us, and we for it. */
   @Test
+  @Tag("rest")
   void aThousandNotificationsAtOnceAllArrive(Lab lab) throws IOException {
     SnmpMachine machine = SnmpMachine.in(lab);
     LabProcess heard = machine.trapReceiver();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("keepalived")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class SnmpVrrpWalkTest {
   private static final List<Explained> EXPLAINED =
       List.of(

@@ -33,6 +33,7 @@ class SplitTest {
   }
 
   @Test
+  @Tag("rest")
   void withVirtualMacs(Lab lab) throws IOException {
     splitAndFreeze(lab, "", "use_vmac");
   }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A command does what was written, or nothing; and a name is never more than text. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class StrictCommandsTest {
   private static final String NAME = "web\u001b[2J\u009b";
   private static final String BASE =

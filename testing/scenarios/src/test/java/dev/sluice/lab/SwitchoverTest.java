@@ -121,6 +121,7 @@ class SwitchoverTest {
   }
 
   @Test
+  @Tag("rest")
   void besideKeepalivedItIsForced(Lab lab) {
     Director.Program keepalived = Requirements.keepalived();
     Segment lan = lab.segment("lan");

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class SynProxyTest {
   private static final int PORT = 25;
   private static final int BYTES = 20_000_000;

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class TopTest {
   private static final String SERVICE =
       """

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class TraceTest {
   private static final String VIP = "10.90.0.100";
   private static final String CLIENT = "10.90.0.9";

@@ -58,6 +58,7 @@ class TrialTest {
 
   /** A container engine mounts the file over the container's own, and nothing can replace it. */
   @Test
+  @Tag("rest")
   void aFileThatIsMountedByItselfIsWrittenInPlace(Lab lab) throws IOException {
     Requirements.tool("unshare", "util-linux");
     String before = SERVICE.formatted(VIP, 80);

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class TwoMachineSiteTest {
   private static final String VIP = "10.92.0.100";
 

@@ -31,6 +31,7 @@ class UnreadyDirectorTest {
 
   /** Another program has the only hook that the preferred director may use. */
   @Test
+  @Tag("rest")
   void aDirectorThatCannotForwardIsMasterOnlyWhenAlone(Lab lab) {
     SyncedPair pair = pair(lab);
     Director a = pair.a.options("--xdp-mode", "native");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class WatchfulPairTest {
   private static final String SERVICE = "shop (" + VIP + ":80/tcp)";
 

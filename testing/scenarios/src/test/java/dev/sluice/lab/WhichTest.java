@@ -11,6 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class WhichTest {
   private static final String VIP = "10.103.1.100";
   private static final String CLIENT = "10.103.1.9";

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** {@code sluice why} of two routers of one group. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class WhyCommandTest {
   private static final String VIP = "10.90.0.100";
 

@@ -191,6 +191,7 @@ class FloatingAddressTest {
   }
 
   @Test
+  @Tag("rest")
   void anExpiredTokenShowsOnTheBackupAndAPowerCutOutlastsTheProvidersOutage(Lab of)
       throws Exception {
     startPair(of);
@@ -228,6 +229,7 @@ class FloatingAddressTest {
   }
 
   @Test
+  @Tag("rest")
   void aCommandMovesTheAddress(Lab of) throws IOException {
     lab = of;
     Path holder = Files.writeString(lab.folder("provider").resolve("holder"), "other\n");

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Elastic IPs and routes against moto, which also checks signatures and policies. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class MotoTest {
   private static final String MOTO = "http://" + Cloud.ROUTER + ":5000";
   private static final ProviderAnswer DONE = new ProviderAnswer.Done();

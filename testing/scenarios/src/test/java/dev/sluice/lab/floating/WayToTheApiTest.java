@@ -21,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class WayToTheApiTest {
   /** Wants the login me:pw, and leads to the double whatever it is asked for. */
   private static final String PROXY =

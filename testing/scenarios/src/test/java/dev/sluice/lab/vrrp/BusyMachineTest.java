@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lab.Lab;
 import dev.sluice.scenarios.Capture;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Other processes want all of the machine. No other test runs at the same time, as it would suffer.
  */
 @Isolated
+@Tag("rest")
 class BusyMachineTest {
   /** 100 adverts at 0.1 s: ten seconds. */
   private static final int ADVERTS = 100;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("netns")
 @Execution(ExecutionMode.CONCURRENT)
 @ExtendWith(LabExtension.class)
+@Tag("rest")
 class DynamicInterfaceTest {
   private static final String VIP = "10.90.0.100";
 

@@ -15,6 +15,7 @@ import dev.sluice.scenarios.Capture;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 
 /** Features that not every group uses: IPv6, virtual MACs, AH, auth_hmac, sync groups. */
 class FeatureTest {
@@ -27,6 +28,7 @@ class FeatureTest {
   @Scenario(
       value = {SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED},
       ordinary = 2)
+  @Tag("rest")
   void ipv6(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.3").vips("fe80::90:100/64", "fd00:90::100/64");
     RouterPair pair = RouterPair.of(lab, pairing, conf);
@@ -56,6 +58,7 @@ class FeatureTest {
    * with another list than its own, so both must count alike.
    */
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Tag("rest")
   void moreAddressesThanAPacketHolds(Lab lab, Pairing pairing) {
     String[] vips =
         Stream.concat(
@@ -95,6 +98,7 @@ class FeatureTest {
 
   /** V-35, with the hop limit that the system gives. */
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Tag("rest")
   void ipv6Unicast(Lab lab, Pairing pairing) {
     String one = "fd00:90::1";
     String two = "fd00:90::2";
@@ -157,6 +161,7 @@ class FeatureTest {
 
   /** V-80 with the other family: its virtual MAC is another one, and adverts carry it. */
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Tag("rest")
   void ipv6WithAVirtualMac(Lab lab, Pairing pairing) {
     RouterConfig conf =
         RouterConfig.v3("0.3").vips("fe80::90:100/64", "fd00:90::100/64").line("use_vmac");
@@ -191,6 +196,7 @@ class FeatureTest {
 
   /** V-04: one counter for the whole group, for both routers. */
   @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Tag("rest")
   void authenticationHeader(Lab lab, Pairing pairing) {
     RouterPair pair =
         RouterPair.of(lab, pairing, RouterConfig.v2("1").authentication("AH", "sesame"));
@@ -208,6 +214,7 @@ class FeatureTest {
 
   /** Debian's keepalived does not know it. */
   @Scenario(SLUICE_SLUICE)
+  @Tag("rest")
   void signedAdverts(Lab lab, Pairing pairing) {
     RouterConfig conf =
         RouterConfig.v3("0.3")

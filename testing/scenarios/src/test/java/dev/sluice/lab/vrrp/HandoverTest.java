@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
 import dev.sluice.scenarios.IcmpProbe;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** Clients notice nothing of a master that leaves in order. */
 @Isolated("it promises milliseconds")
+@Tag("rest")
 class HandoverTest {
   /**
    * With fast_release a master that is stopped answers until its successor speaks, whose skew would

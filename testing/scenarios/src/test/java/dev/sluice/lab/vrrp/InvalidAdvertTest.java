@@ -10,8 +10,10 @@ import dev.sluice.lab.Lab;
 import dev.sluice.scenarios.Capture;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 
 /** Adverts that must not move anybody. */
+@Tag("rest")
 class InvalidAdvertTest {
   private static final int REPEAT = 20; // of each
 

@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 
 /** SIGHUP, and what a router tracks. */
 class ReloadTest {
@@ -29,6 +30,7 @@ class ReloadTest {
     FRR_SLUICE,
     KEEPALIVED_KEEPALIVED
   })
+  @Tag("rest")
   void aReloadWithoutChangesChangesNothing(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.5")).start();
     Capture wire = pair.wire();
@@ -48,6 +50,7 @@ class ReloadTest {
   }
 
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE})
+  @Tag("rest")
   void aReloadWithAnotherPriorityMovesTheAddress(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.3");
     RouterPair pair = RouterPair.of(lab, pairing, conf).start();
@@ -60,6 +63,7 @@ class ReloadTest {
   }
 
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
+  @Tag("rest")
   void aReloadCanAddAnAddressAndTakeOneAwayWhileMaster(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.3");
     RouterPair pair = RouterPair.of(lab, pairing, conf).start();
@@ -94,6 +98,7 @@ class ReloadTest {
   }
 
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE})
+  @Tag("rest")
   void anotherNameIsNobodysBusiness(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.5");
     RouterPair pair = RouterPair.of(lab, pairing, conf).start();
@@ -147,17 +152,20 @@ class ReloadTest {
   }
 
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
+  @Tag("rest")
   void anotherVersionCostsNoAddress(Lab lab, Pairing pairing) {
     rollOut(lab, pairing, RouterConfig.v2("1"), RouterConfig.v3("1"));
   }
 
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
+  @Tag("rest")
   void anotherVirtualRouterIdCostsNoAddress(Lab lab, Pairing pairing) {
     rollOut(lab, pairing, RouterConfig.v3("1"), RouterConfig.v3("1").vrid(77));
   }
 
   /** A script that only lowers the priority, in a member of a group. */
   @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
+  @Tag("rest")
   void aWeightDoesNotTakeAGroupDown(Lab lab, Pairing pairing) {
     RouterConfig conf =
         RouterConfig.v3("0.3")

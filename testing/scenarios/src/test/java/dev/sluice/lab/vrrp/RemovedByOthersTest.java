@@ -11,10 +11,12 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** A network manager that takes away what is ours: it is back at once, and nobody notices. */
 @Isolated("it promises milliseconds")
+@Tag("rest")
 class RemovedByOthersTest {
   /** Below the number after which a theft is answered once a second only. */
   private static final int THEFTS = 5;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
  * for the sake of busy machines that is 60 s here, once the election is over.
  */
 @Order(1)
+@Tag("rest")
 class RestartTest {
   private static final RouterConfig QUICK = RouterConfig.v3("1");
   private static final String SLOW = "20";

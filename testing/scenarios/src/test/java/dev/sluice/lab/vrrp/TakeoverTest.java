@@ -13,6 +13,7 @@ import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.CapturedFrame;
 import dev.sluice.scenarios.IcmpProbe;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 
 /** The master goes: by a crash, in order, with its interface, or behind a dead switch. */
 class TakeoverTest {
@@ -33,6 +34,7 @@ class TakeoverTest {
     FRR_SLUICE,
     KEEPALIVED_KEEPALIVED
   })
+  @Tag("rest")
   void crashVersion2(Lab lab, Pairing pairing) {
     crash(RouterPair.of(lab, pairing, RouterConfig.v2("1")), Duration.ofMillis(3610));
   }
@@ -45,6 +47,7 @@ class TakeoverTest {
     FRR_SLUICE,
     KEEPALIVED_KEEPALIVED
   })
+  @Tag("rest")
   void crashVersion3AtOneSecond(Lab lab, Pairing pairing) {
     crash(RouterPair.of(lab, pairing, RouterConfig.v3("1")), Duration.ofMillis(3610));
   }
@@ -57,6 +60,7 @@ class TakeoverTest {
     SLUICE_FRR,
     KEEPALIVED_KEEPALIVED
   })
+  @Tag("rest")
   void crashVersion3AtATenth(Lab lab, Pairing pairing) {
     crash(RouterPair.of(lab, pairing, RouterConfig.v3("0.1")), Duration.ofMillis(361));
   }
@@ -66,6 +70,7 @@ class TakeoverTest {
    * device up and down at each of its errors and may stay down while it believes to be MASTER.
    */
   @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Tag("rest")
   void crashVersion3AtAHundredth(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.01")).start();
     pair.await("the preferred one to be alone", pair::preferredAlone);
@@ -106,6 +111,7 @@ class TakeoverTest {
 
   /** V-70. An owner starts at once, so silence can be made long: 30 s. */
   @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, SLUICE_FRR})
+  @Tag("rest")
   void sigtermHandsOverAtOnce(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v2("10");
     RouterPair pair =
@@ -126,6 +132,7 @@ class TakeoverTest {
 
   /** FRR cannot be an owner: its handover differs from silence by the skew, 1.2 s against 7.2. */
   @Scenario(FRR_SLUICE)
+  @Tag("rest")
   void sigtermOfFrrHandsOverAfterTheSkew(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("2"));
     Capture wire = pair.wire();
@@ -176,6 +183,7 @@ class TakeoverTest {
   }
 
   @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, SLUICE_FRR, FRR_SLUICE})
+  @Tag("rest")
   void aPartitionMakesTwoMastersAndHealingMakesOne(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.3")).start();
     pair.segment.isolate(pair.other.host());

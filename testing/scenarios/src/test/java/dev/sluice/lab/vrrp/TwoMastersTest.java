@@ -8,8 +8,10 @@ import dev.sluice.lab.Lab;
 import dev.sluice.lab.Requirements;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 
 /** Both are MASTER: the router that can see the cause names it, and its remedy works. */
+@Tag("rest")
 class TwoMastersTest {
   private static List<Json> signs(Router router) {
     return RouterPair.sluice(router).ask("status").get("signs").items();
