@@ -13,6 +13,7 @@ import java.util.List;
  * @param reals real servers of all services together
  * @param slots that the schedules of all services take
  * @param fullNat whether there is a server with {@code lb_kind FNAT}, or a SYN proxy
+ * @param ipv6 whether a service or server has an IPv6 address
  * @param virtualAddresses that this director takes over together with its peers
  * @param nativeXdp the interfaces for which native XDP is chosen
  */
@@ -22,6 +23,7 @@ public record PlaneSpec(
     int reals,
     int slots,
     boolean fullNat,
+    boolean ipv6,
     List<VirtualAddress> virtualAddresses,
     List<String> nativeXdp) {
   /** Nothing is said. */
@@ -33,9 +35,9 @@ public record PlaneSpec(
     nativeXdp = List.copyOf(nativeXdp);
   }
 
-  /** Without full NAT. */
+  /** Without full NAT and IPv6. */
   public PlaneSpec(List<LvsSetting> settings, int services, int reals, int slots) {
-    this(settings, services, reals, slots, false, List.of(), List.of());
+    this(settings, services, reals, slots, false, false, List.of(), List.of());
   }
 
   /** Whether a setting is there and not 0; of several lines the last one applies. */

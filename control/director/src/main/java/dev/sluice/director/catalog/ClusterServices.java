@@ -10,6 +10,7 @@ import dev.sluice.director.plan.AddressOwners;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Input;
 import dev.sluice.lvs.PlaneSpec;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -132,6 +133,7 @@ public final class ClusterServices {
         ofFile.fullNat()
             || settings.method() != Kubernetes.Method.DIRECT
             || !settings.podNetworks().isEmpty(),
+        ofFile.ipv6() || addresses.stream().anyMatch(Inet6Address.class::isInstance),
         ofFile.virtualAddresses(),
         ofFile.nativeXdp());
   }

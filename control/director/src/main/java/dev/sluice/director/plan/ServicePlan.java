@@ -11,6 +11,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -182,6 +183,7 @@ public record ServicePlan(
         reals,
         slots,
         fullNat,
+        hasIpv6(from),
         virtualAddresses(from),
         from.lvs().nativeXdp());
   }
@@ -214,6 +216,20 @@ public record ServicePlan(
         || (sorry != null && sorry.forwarding().method() == ForwardingMethod.FULLNAT)
         || service.writtenServers().stream()
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT);
+  }
+
+  private static boolean hasIpv6(Configuration from) {
+    return from.virtualServers().stream().anyMatch(s -> s.key().ipv6() || hasIpv6Server(s))
+        || from.selectedServices().stream()
+            .anyMatch(s ->
+                keys(from, s).stream().anyMatch(VirtualServer.Key::ipv6)
+                    || hasIpv6Server(s.service()));
+  }
+
+  private static boolean hasIpv6Server(VirtualServer service) {
+    VirtualServer.SorryServer sorry = service.pool().sorryServer();
+    return (sorry != null && sorry.address() instanceof Inet6Address)
+        || service.realServers().stream().anyMatch(r -> r.address() instanceof Inet6Address);
   }
 
   /** The addresses of all VRRP instances, with their devices. */

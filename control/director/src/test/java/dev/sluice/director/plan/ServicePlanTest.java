@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The services of a configuration: by address, by mark and by group. */
 class ServicePlanTest {
@@ -107,6 +109,25 @@ class ServicePlanTest {
     assertThat(plane.reals()).isEqualTo(1 + 2 * 2 + 1);
     assertThat(plane.slots()).isEqualTo(4093 + 2 * 32 + 16);
     assertThat(plane.settings()).hasSize(1);
+    assertThat(plane.ipv6()).as("only an instance has IPv6 addresses").isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "2001:db8::1 80 {\n real_server 192.0.2.2 80 {\n }",
+        "192.0.2.1 80 {\n real_server 2001:db8::2 80 {\n }",
+        "192.0.2.1 80 {\n sorry_server 2001:db8::2 80\n real_server 192.0.2.2 80 {\n }",
+        "fwmark 7 {\n ip_family inet6\n real_server 192.0.2.2 80 {\n }",
+        "group G {\n real_server 192.0.2.2 80 {\n }"
+      })
+  void anIpv6ServiceOrServerIsAnnouncedToThePlane(String service) {
+    String text =
+        "virtual_server_group G {\n 2001:db8::1 80\n}\nvirtual_server "
+            + service
+            + "\n lb_kind TUN\n protocol TCP\n}\n";
+    Configuration of = ConfigLoader.parse("x", text, new EveryInterface()).configuration();
+    assertThat(ServicePlan.of(of, true, true).plane().ipv6()).isTrue();
   }
 
   @Test

@@ -195,9 +195,9 @@ public final class XdpPlane implements Plane {
     return open(options, Setting.REAL);
   }
 
-  /** The same, with native XDP on these interfaces. */
-  public static XdpPlane open(Options options, List<String> nativeXdp) {
-    return open(options, Setting.REAL, nativeXdp);
+  /** The same, with the programs that a configuration needs: those of native XDP and of IPv6. */
+  public static XdpPlane open(Options options, PlaneSpec spec) {
+    return open(options, Setting.REAL, spec);
   }
 
   /** Why this process can never have one, in a few words; empty: it may. */
@@ -221,10 +221,10 @@ public final class XdpPlane implements Plane {
   }
 
   static XdpPlane open(Options options, Setting setting) {
-    return open(options, setting, List.of());
+    return open(options, setting, PlaneSpec.NONE);
   }
 
-  private static XdpPlane open(Options options, Setting setting, List<String> nativeXdp) {
+  private static XdpPlane open(Options options, Setting setting, PlaneSpec spec) {
     Machine _ = Machine.here(); // refuses others before anything is made
     PinDirectory pins = PinDirectory.none();
     boolean ranBefore = false;
@@ -236,8 +236,11 @@ public final class XdpPlane implements Plane {
         pins = PinDirectory.open(options.instance());
         ranBefore = pins.isUsed();
       }
-      HookPolicy hooks = HookPolicy.of(options, nativeXdp, pins);
+      HookPolicy hooks = HookPolicy.of(options, spec.nativeXdp(), pins);
       Set<Part> parts = setting.attached ? parts(hooks) : Set.of();
+      if (spec.ipv6()) {
+        parts = Part.withIpv6(parts);
+      }
       maps = PlaneMaps.open(options, setting.testClock, pins.fs(), pins.path(), parts);
       Programs.requireGoingOn();
       return new XdpPlane(options, setting, maps, pins, hooks);
@@ -379,6 +382,11 @@ public final class XdpPlane implements Plane {
       migration.prepare(tables);
       migration.copy(tables, () -> {});
     }
+  }
+
+  @Override
+  public boolean reserve(PlaneSpec spec) {
+    return tables.ipv6().reserve(spec.ipv6());
   }
 
   /** Stops sweeping, as another plane is about to take over. */
@@ -621,6 +629,7 @@ public final class XdpPlane implements Plane {
 
   @Override
   public Trace trace(Trace.Filter filter, int after) {
+    tables.ipv6().prepareTrace(filter);
     return tracer.trace(filter, after, readings.names());
   }
 

@@ -97,7 +97,7 @@ class AttachmentsTest {
   }
 
   private static Attachment reload(XdpPlane plane, String... nativeXdp) {
-    plane.configure(new PlaneSpec(List.of(), 0, 0, 0, false, List.of(), List.of(nativeXdp)));
+    plane.configure(new PlaneSpec(List.of(), 0, 0, 0, false, false, List.of(), List.of(nativeXdp)));
     var _ = plane.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
     return plane.status().interfaces().getFirst();
   }

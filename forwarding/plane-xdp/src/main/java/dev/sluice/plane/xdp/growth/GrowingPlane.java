@@ -147,7 +147,8 @@ final class GrowingPlane implements Plane {
 
   @Override
   public boolean reserve(PlaneSpec spec) {
-    return !grow(Growth.forSpec(plane.size(), spec, Sizing.of(spec).least()));
+    return !grow(Growth.forSpec(plane.size(), spec, Sizing.of(spec).least()))
+        && plane.reserve(spec);
   }
 
   @Override

@@ -33,7 +33,7 @@ public final class XdpPlaneFactory implements PlaneFactory {
   @Override
   public Plane open(PlaneSpec spec, Executor owner) {
     Sizing sizing = Sizing.of(spec);
-    XdpPlane first = XdpPlane.open(sizing.over(plain, sizing.least()), spec.nativeXdp());
+    XdpPlane first = XdpPlane.open(sizing.over(plain, sizing.least()), spec);
     return new GrowingPlane(first, sizing, this::larger, owner);
   }
 
@@ -72,6 +72,6 @@ public final class XdpPlaneFactory implements PlaneFactory {
           "its files in /sys/fs/bpf cannot be found. If another bpffs was mounted over them,"
               + " 'umount /sys/fs/bpf' brings them back");
     }
-    return XdpPlane.open(options, sizing.spec().nativeXdp());
+    return XdpPlane.open(options, sizing.spec());
   }
 }

@@ -365,6 +365,12 @@ public final class Layout {
   public static final int FEATURE_REDISPATCH = 1024;
   public static final int QUESTION_BYTES = 56;
 
+  /** The place of the first stage of IPv6 among the stages' programs. */
+  public static final int PROGRAM_IPV6 = 0;
+
+  /** The same for IPv4. */
+  public static final int PROGRAM_IPV4 = 2;
+
   /** The place of {@code sluice_tracked} among the stages' programs. */
   public static final int PROGRAM_TRACKED = 5;
 
@@ -493,7 +499,7 @@ public final class Layout {
 
   private Layout() {}
 
-  /** The programs for IPv6, which libbpf enters when it loads the object that declares the map. */
+  /** The stages of a hook, by the numbers of {@code include/hook.h}. */
   private static MapShape programs(String name) {
     return new MapShape(name, name, MapType.PROG_ARRAY, 4, 4, 0);
   }

@@ -148,6 +148,7 @@ public final class PlaneMaps implements AutoCloseable {
     PlaneMaps made = new PlaneMaps(pinned, new Programs(source, pinned), true, false);
     try {
       made.programs.pinnedIn(fs, directory);
+      made.programs.adoptIpv6();
       made.programs.need(parts);
       return made;
     } catch (RuntimeException e) {

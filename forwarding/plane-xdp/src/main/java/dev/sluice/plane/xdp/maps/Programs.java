@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -51,21 +54,31 @@ public final class Programs implements AutoCloseable {
   /** Programs that are of use only together. */
   @SuppressWarnings("ImmutableEnumChecker") // its lists cannot be modified
   public enum Part {
-    /**
-     * The programs at XDP: the first one, and the stages in the order of {@code include/hook.h}.
-     */
+    /** At XDP: the first program, and IPv4's stages in the order of {@code include/hook.h}. */
     XDP(
         "sluice_xdp",
         Layout.FAMILIES_XDP,
-        0,
-        List.of("sluice_xdp6", "sluice_xdp_icmp6", "sluice_xdp4", "sluice_xdp_icmp"),
+        Layout.PROGRAM_IPV4,
+        List.of("sluice_xdp4", "sluice_xdp_icmp"),
         "sluice_xdp"),
-    /** The programs at tc. */
+    /** The same at tc. */
     TC(
         "sluice_tc",
         Layout.FAMILIES_TC,
-        0,
-        List.of("sluice_tc6", "sluice_tc_icmp6", "sluice_tc4", "sluice_tc_icmp", "sluice_tc")),
+        Layout.PROGRAM_IPV4,
+        List.of("sluice_tc4", "sluice_tc_icmp", "sluice_tc")),
+    /** IPv6's stages for {@link #XDP}. Without them the tail call fails, and the packet passes. */
+    XDP6(
+        "sluice_xdp",
+        Layout.FAMILIES_XDP,
+        Layout.PROGRAM_IPV6,
+        List.of("sluice_xdp6", "sluice_xdp_icmp6")),
+    /** The same for {@link #TC}. */
+    TC6(
+        "sluice_tc",
+        Layout.FAMILIES_TC,
+        Layout.PROGRAM_IPV6,
+        List.of("sluice_tc6", "sluice_tc_icmp6")),
     /** Behind XDP, on the same device; it leads to {@link #TC}. */
     SENDER("sluice_tc", "sluice_send"),
     /** On a device without Ethernet; it leads to the stages of {@link #TC}. */
@@ -192,6 +205,19 @@ public final class Programs implements AutoCloseable {
               MIGRATION_PORTS));
     }
 
+    /** These parts, and IPv6's stages for the hooks among them. */
+    public static Set<Part> withIpv6(Set<Part> parts) {
+      Set<Part> all = EnumSet.noneOf(Part.class);
+      all.addAll(parts);
+      if (parts.contains(XDP)) {
+        all.add(XDP6);
+      }
+      if (parts.contains(TC)) {
+        all.add(TC6);
+      }
+      return all;
+    }
+
     private static Part of(String program) {
       return Stream.of(values())
           .filter(part -> part.programs.contains(program))
@@ -210,6 +236,10 @@ public final class Programs implements AutoCloseable {
   /** By the object's name. */
   private final Map<String, String> digests = new HashMap<>();
 
+  /** Parts that other threads load, until {@link #needIpv6} takes them in. */
+  private final Map<Part, CompletableFuture<BpfObject>> ahead = new EnumMap<>(Part.class);
+
+  private volatile boolean ipv6;
   private volatile boolean fullNat;
   private volatile boolean synProxy;
   private volatile boolean replay;
@@ -239,6 +269,61 @@ public final class Programs implements AutoCloseable {
       throw new AssertionError(name);
     }
     return there;
+  }
+
+  /**
+   * From now on each hook has IPv6's stages, too.
+   *
+   * @throws BpfException when the kernel refuses them
+   */
+  public void needIpv6() {
+    try {
+      for (var load : Map.copyOf(ahead).entrySet()) {
+        var _ = ahead.remove(load.getKey());
+        add(load.getValue().join(), List.of(load.getKey()));
+      }
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    } finally {
+      discardAhead();
+    }
+    need(Part.withIpv6(stages()));
+    ipv6 = true;
+  }
+
+  /** Has other threads load IPv6's stages. True: {@link #needIpv6} will not wait for the kernel. */
+  public boolean loadIpv6Ahead() {
+    for (Part part : Part.withIpv6(stages())) {
+      if (!isThere(part) && !ahead.containsKey(part)) {
+        ahead.put(
+            part,
+            CompletableFuture.supplyAsync(
+                () -> source.load(part.object, maps, List.of(part)),
+                Thread.ofPlatform().name("sluice-plane").daemon()::start));
+      }
+    }
+    return ahead.values().stream().allMatch(CompletableFuture::isDone);
+  }
+
+  private void discardAhead() {
+    for (CompletableFuture<BpfObject> load : ahead.values()) {
+      var _ = load.thenAccept(BpfObject::close);
+    }
+    ahead.clear();
+  }
+
+  /**
+   * Keeps IPv6 in an adopted plane that has its stages. They may be another version's, which must
+   * not stay behind our first program.
+   */
+  void adoptIpv6() {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment number = arena.allocateFrom(JAVA_INT, Layout.PROGRAM_IPV6);
+      MemorySegment there = arena.allocate(JAVA_INT);
+      ipv6 =
+          stagesMap(Layout.FAMILIES_XDP).lookup(number, there)
+              || stagesMap(Layout.FAMILIES_TC).lookup(number, there);
+    }
   }
 
   /** From now on the stages have those of full NAT behind them. */
@@ -273,6 +358,7 @@ public final class Programs implements AutoCloseable {
 
   /** Loads what another plane has behind its stages; another thread may own that plane. */
   public void needLike(Programs other) {
+    ipv6 = other.ipv6;
     synProxy = other.synProxy;
     fullNat = other.fullNat;
     replay = other.replay;
@@ -290,7 +376,7 @@ public final class Programs implements AutoCloseable {
     boolean xdp = parts.contains(Part.XDP);
     boolean tc = parts.contains(Part.TC);
     Set<Part> all = EnumSet.noneOf(Part.class);
-    all.addAll(parts);
+    all.addAll(ipv6 ? Part.withIpv6(parts) : parts);
     if (fullNat && xdp) {
       all.add(Part.FULL_XDP);
     }
@@ -382,10 +468,7 @@ public final class Programs implements AutoCloseable {
     if (part.stagesMap == null) {
       return;
     }
-    BpfMap list = maps.get(part.stagesMap);
-    if (list == null) {
-      throw new IllegalStateException("no map " + part.stagesMap);
-    }
+    BpfMap list = stagesMap(part.stagesMap);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment number = arena.allocate(JAVA_INT);
       MemorySegment there = arena.allocate(JAVA_INT);
@@ -399,6 +482,14 @@ public final class Programs implements AutoCloseable {
         }
       }
     }
+  }
+
+  private BpfMap stagesMap(String name) {
+    BpfMap list = maps.get(name);
+    if (list == null) {
+      throw new IllegalStateException("no map " + name);
+    }
+    return list;
   }
 
   /**
@@ -506,6 +597,7 @@ public final class Programs implements AutoCloseable {
   /** Closes descriptors; what is pinned or attached stays in the kernel. */
   @Override
   public void close() {
+    discardAhead();
     programs.values().forEach(BpfProgram::close);
     objects.forEach(object -> object.maps().values().forEach(BpfMap::close));
   }

@@ -133,8 +133,8 @@ final class CapacityCheck {
             "this plane holds %,d real servers".formatted(lines.limit() - 1) + AGAIN);
   }
 
-  private ServiceTable.Service without(
-      ServiceTable.Service service, List<RealKey> surplus, String reason) {
+  /** Leaves out these servers, and returns the service with its others. */
+  ServiceTable.Service without(ServiceTable.Service service, List<RealKey> surplus, String reason) {
     if (surplus.isEmpty()) {
       return service;
     }

@@ -56,6 +56,7 @@ public final class ServiceTables {
   private final WildcardServices wildcards;
   private final AccessLists access;
   private final Ipsec ipsec;
+  private final Ipv6Stages ipv6;
   private final Map<VirtualServer.Key, Service> services = new LinkedHashMap<>();
 
   /** The values of {@link #services}; null: they have changed. */
@@ -81,6 +82,7 @@ public final class ServiceTables {
     this.capacity = new CapacityCheck(realLines, pool, maps.hasFullNat());
     this.access = new AccessLists(maps.map("access"), maps.adopted());
     this.ipsec = new Ipsec(policies, access);
+    this.ipv6 = new Ipv6Stages(maps.programs());
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
     this.reals = new RealServers(realLines, forwarding, counting, maps.map("streaks").mmap());
     this.servers = new ServerChange(lines, rings, reals, options.compatibility());
@@ -129,7 +131,9 @@ public final class ServiceTables {
     mayHaveRemoved = true;
     ipsec.write(services.values(), table);
     Map<VirtualServer.Key, ServiceTable.Service> wanted = new LinkedHashMap<>();
-    for (Service service : unsettled(table, wanted)) {
+    List<Service> unsettled = unsettled(table, wanted);
+    ipv6.prepare(wanted, capacity);
+    for (Service service : unsettled) {
       if (service.removed) {
         continue;
       }
@@ -353,6 +357,7 @@ public final class ServiceTables {
     if (reals.full() || (service == null && lines.full())) {
       return;
     }
+    ipv6.prepare(key, server);
     if (service == null) {
       int number = lines.allocate(key);
       service = new Service(number, key, Scheduling.of(""), SchedulerKind.LC);
@@ -429,6 +434,10 @@ public final class ServiceTables {
 
   public Ipsec ipsec() {
     return ipsec;
+  }
+
+  public Ipv6Stages ipv6() {
+    return ipv6;
   }
 
   /** Whether the server is a program on this machine. */

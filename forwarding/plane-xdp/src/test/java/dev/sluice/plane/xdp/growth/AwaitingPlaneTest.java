@@ -148,7 +148,7 @@ class AwaitingPlaneTest {
     try {
       List<PlaneEvent> events = new ArrayList<>();
       plane.listen(events::add);
-      var fullNat = new PlaneSpec(List.of(), 1, 1, 16, true, List.of(), List.of());
+      var fullNat = new PlaneSpec(List.of(), 1, 1, 16, true, false, List.of(), List.of());
       assertThat(plane.reserve(fullNat)).isFalse();
       assertThat(plane.reserve(PlaneSpec.NONE)).isTrue();
       var _ = plane.apply(table(ForwardingMethod.FULLNAT));

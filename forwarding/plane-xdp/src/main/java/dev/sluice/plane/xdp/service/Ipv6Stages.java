@@ -1,0 +1,103 @@
+package dev.sluice.plane.xdp.service;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.Trace;
+import dev.sluice.plane.xdp.maps.Programs;
+import java.net.Inet6Address;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has IPv6's stages loaded before the tables get their first IPv6 address. If the kernel refuses
+ * them, only a reload tries again: an incomplete table is applied every second, and each attempt
+ * would block the plane's owner. See docs/development/plane.md#the-ipv6-stages.
+ */
+public final class Ipv6Stages {
+  private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
+
+  private final Programs programs;
+
+  /** Why the last attempt failed; null: it did not. */
+  private @Nullable String refusal;
+
+  Ipv6Stages(Programs programs) {
+    this.programs = programs;
+  }
+
+  /**
+   * Loads the stages for a reload, without blocking.
+   *
+   * @param wanted whether the new configuration has IPv6
+   * @return false: ask again later
+   */
+  public boolean reserve(boolean wanted) {
+    if (!wanted && refusal == null) {
+      return true;
+    }
+    boolean done = programs.loadIpv6Ahead();
+    if (done) {
+      load();
+    }
+    return done;
+  }
+
+  /** Only the stages record packets, also those for no service. Does not block. */
+  public void prepareTrace(Trace.Filter filter) {
+    ServiceTable.Prefix host = filter.host();
+    if (refusal == null) {
+      boolean _ = reserve(host == null || host.address() instanceof Inet6Address);
+    }
+  }
+
+  /** Loads the stages for a server that only another plane or director has, if it needs them. */
+  void prepare(VirtualServer.Key service, RealKey server) {
+    if (refusal == null && (service.ipv6() || isIpv6(server))) {
+      load();
+    }
+  }
+
+  /** Loads the stages if these services need them, or else takes out what needs them. */
+  void prepare(Map<VirtualServer.Key, ServiceTable.Service> services, CapacityCheck capacity) {
+    if (refusal == null && services.values().stream().anyMatch(Ipv6Stages::hasIpv6)) {
+      load();
+    }
+    String reason = refusal;
+    if (reason == null) {
+      return;
+    }
+    for (ServiceTable.Service service : List.copyOf(services.values())) {
+      if (service.key().ipv6()) {
+        capacity.leaveOut(service.key(), reason);
+        services.remove(service.key());
+      } else {
+        List<RealKey> servers =
+            service.reals().stream().map(r -> r.key()).filter(Ipv6Stages::isIpv6).toList();
+        services.put(service.key(), capacity.without(service, servers, reason));
+      }
+    }
+  }
+
+  private static boolean hasIpv6(ServiceTable.Service service) {
+    return service.key().ipv6() || service.reals().stream().anyMatch(r -> isIpv6(r.key()));
+  }
+
+  private static boolean isIpv6(RealKey server) {
+    return server.address() instanceof Inet6Address;
+  }
+
+  private void load() {
+    try {
+      programs.needIpv6();
+      refusal = null;
+    } catch (BpfException | SyscallException e) {
+      LOG.log(System.Logger.Level.WARNING, "cannot load the IPv6 programs: {0}", e.getMessage());
+      refusal =
+          "the kernel refused the IPv6 programs, and the log says why; 'sluice reload' tries again";
+    }
+  }
+}
