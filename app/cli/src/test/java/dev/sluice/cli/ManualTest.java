@@ -25,6 +25,8 @@ import picocli.CommandLine.ParameterException;
 
 /** The examples of the users' manual are valid, and the manual stays short. */
 class ManualTest {
+  private static final Path DOCS = Path.of("../../docs");
+
   /** Complaints about the machine that runs the test, rather than about an example. */
   private static final Set<String> ABOUT_THIS_MACHINE =
       Set.of(
@@ -153,6 +155,40 @@ class ManualTest {
           .isLessThanOrEqualTo(page.name().equals("README.md") ? 900 : 2_000);
     }
     assertThat(written.stream().mapToLong(ManualPage::words).sum()).isLessThan(25_000);
+  }
+
+  /** The decisions have an index of their own. */
+  @Test
+  void theIndexListsEveryPage() throws IOException {
+    String index = Files.readString(DOCS.resolve("README.md"));
+    try (Stream<Path> files = Files.walk(DOCS)) {
+      List<String> pages =
+          files
+              .map(file -> DOCS.relativize(file).toString())
+              .filter(name -> name.endsWith(".md") && !name.matches("README.md|adr/\\d.*"))
+              .toList();
+      assertThat(pages).contains("how-to/troubleshooting.md");
+      assertThat(pages)
+          .filteredOn(name -> !index.contains("](" + name + ")"))
+          .as("pages that docs/README.md lacks")
+          .isEmpty();
+    }
+  }
+
+  @Test
+  void theReferenceNamesTheCommandsThatPrintJson() throws IOException {
+    String sentence =
+        Files.readAllLines(DOCS.resolve("reference/commands.md")).stream()
+            .filter(line -> line.startsWith("These commands take `-o table`"))
+            .findFirst()
+            .orElseThrow();
+    List<String> named =
+        Pattern.compile("`(\\w[\\w-]*)`").matcher(sentence).results().map(m -> m.group(1)).toList();
+    List<String> declaring =
+        Verbs.names().stream()
+            .filter(verb -> VerbLine.spec(verb).findOption("--json") != null)
+            .toList();
+    assertThat(named).containsExactlyInAnyOrderElementsOf(declaring);
   }
 
   /** Everything that {@code sluice check} says about a text, including warnings. */
