@@ -60,7 +60,10 @@ public final class DetachedPlane implements AutoCloseable {
   }
 
   static DetachedPlane open(Options options, XdpPlane.Setting setting) {
-    XdpPlane plane = XdpPlane.open(options, setting);
+    return of(XdpPlane.open(options, setting));
+  }
+
+  static DetachedPlane of(XdpPlane plane) {
     XdpDevices devices = new XdpDevices(plane.maps().devices);
     try (RouteNetlink netlink = RouteNetlink.open()) {
       for (Link link : netlink.links()) {

@@ -12,6 +12,7 @@ import dev.sluice.plane.xdp.maps.BpfObjects;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,12 @@ public final class PacketSender implements AutoCloseable {
     Hook(String object) {
       this.object = object;
     }
+  }
+
+  /** Opens a sender without the references, which the verifier takes longer for. */
+  public static PacketSender open(XdpPlane plane, Hook hook) {
+    BpfSpec spec = spec(hook).withMaxEntries("lru", 1).withMaxEntries("lru6", 1);
+    return new PacketSender(plane.maps().share(spec).withPrograms(List.of("sender")).load());
   }
 
   /**

@@ -197,7 +197,7 @@ public final class XdpPlane implements Plane {
 
   /** The same, with the programs that a configuration needs: those of native XDP and of IPv6. */
   public static XdpPlane open(Options options, PlaneSpec spec) {
-    return open(options, Setting.REAL, spec);
+    return open(options, Setting.REAL, spec, PlaneMaps::load);
   }
 
   /** Why this process can never have one, in a few words; empty: it may. */
@@ -221,10 +221,10 @@ public final class XdpPlane implements Plane {
   }
 
   static XdpPlane open(Options options, Setting setting) {
-    return open(options, setting, PlaneSpec.NONE);
+    return open(options, setting, PlaneSpec.NONE, PlaneMaps::load);
   }
 
-  private static XdpPlane open(Options options, Setting setting, PlaneSpec spec) {
+  static XdpPlane open(Options options, Setting setting, PlaneSpec spec, PlaneMaps.Maker maker) {
     Machine _ = Machine.here(); // refuses others before anything is made
     PinDirectory pins = PinDirectory.none();
     boolean ranBefore = false;
@@ -241,7 +241,7 @@ public final class XdpPlane implements Plane {
       if (spec.ipv6()) {
         parts = Part.withIpv6(parts);
       }
-      maps = PlaneMaps.open(options, setting.testClock, pins.fs(), pins.path(), parts);
+      maps = PlaneMaps.open(options, setting.testClock, pins.fs(), pins.path(), parts, maker);
       Programs.requireGoingOn();
       return new XdpPlane(options, setting, maps, pins, hooks);
     } catch (RuntimeException | UnsatisfiedLinkError e) {

@@ -46,7 +46,7 @@ class ArrivalTest {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
       var devices = new XdpDevices(rig.plane.maps().devices);
       devices.write(1, new MacAddress(0), Layout.DEVICE_XDP);
-      assertThat(Rig.run(rig.plane.maps().program("sluice_send"), SYN).forwarded(Hook.TC)).isTrue();
+      assertThat(Rig.run(rig.tc("sluice_send"), SYN).forwarded(Hook.TC)).isTrue();
       assertThat(devices.missesXdp(1)).isTrue();
 
       byte[] stray = Frame.tcp().from("11.0.0.1", 7).flags(Frame.ACK).bytes();

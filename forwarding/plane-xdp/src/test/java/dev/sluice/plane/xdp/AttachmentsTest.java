@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("netns")
 @Tag("xdp")
 class AttachmentsTest {
+  @AutoClose private final PlaneLender planes = new PlaneLender();
+
   @Test
   void aCardThatGetsVlansChangesItsHookAndBack() throws Exception {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
@@ -82,12 +85,12 @@ class AttachmentsTest {
     }
   }
 
-  private static void inherit(int eth0) {
-    try (XdpPlane first = XdpPlane.open(Rig.options())) {
+  private void inherit(int eth0) {
+    try (XdpPlane first = planes.open(Rig.options())) {
       assertThat(reload(first).hook()).isEqualTo("tcx");
       assertThat(reload(first, "eth0").hook()).isEqualTo("xdp-native");
     }
-    try (XdpPlane next = XdpPlane.open(Rig.options())) {
+    try (XdpPlane next = planes.open(Rig.options())) {
       assertThat(reload(next).reason()).startsWith("inherited");
       assertThat(reload(next, "eth0").reason()).startsWith("chosen by native_xdp");
       assertThat(BpfProgram.onXdpOf(eth0)).isNotNull();

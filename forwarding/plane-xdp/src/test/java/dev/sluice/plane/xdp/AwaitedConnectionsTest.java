@@ -75,7 +75,7 @@ class AwaitedConnectionsTest {
 
   /** Runs a test with the winner and the loser. */
   private static void run(BiConsumer<Rig, Rig> test) {
-    int clients = requireNonNull(net).director.ifindex("d0");
+    int clients = requireNonNull(net).toClients;
     boolean _ =
         net.inDirector(() -> {
           try (Rig winner = Rig.open(Rig.options().withFullNat(true));

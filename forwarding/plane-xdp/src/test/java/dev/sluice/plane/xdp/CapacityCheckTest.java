@@ -64,7 +64,7 @@ class CapacityCheckTest {
       assertThat(services(result)).containsExactly(late.key());
       LeftOut out = result.leftOut().getFirst();
       assertThat(out.reals()).hasSize(12).endsWith(late.reals().getLast().key());
-      assertThat(out.reason()).contains("1,023 real servers");
+      assertThat(out.reason()).contains("holds 1,023 real servers");
       assertThat(List.of(syn(rig, 2000), syn(rig, 2001), syn(rig, 2002))).containsOnly(11);
       assertThat(rig.plane.apply(next).unchanged()).as("it is as good as it can be").isTrue();
 
@@ -86,7 +86,7 @@ class CapacityCheckTest {
       }
       ApplyResult result = rig.plane.apply(new ServiceTable(all));
       assertThat(services(result)).containsExactly(all.get(127).key(), all.get(128).key());
-      assertThat(result.leftOut().getFirst().reason()).contains("127 services");
+      assertThat(result.leftOut().getFirst().reason()).contains("holds 127 services");
       assertThat(rig.plane.counters()).hasSize(127);
       assertThat(result.servicesAdded()).isEqualTo(127);
     }

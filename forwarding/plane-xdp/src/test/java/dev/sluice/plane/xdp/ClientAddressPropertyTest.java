@@ -29,6 +29,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,9 @@ class ClientAddressPropertyTest {
   private static final long SEED = Long.getLong("sluice.seed", 57);
   private static final int CLIENTS = 150;
   private static final int STEPS = 40;
+
+  /** Enough for a connection to move after each of its first ten steps. */
+  private static final int FIRST_CLIENTS = 20;
 
   private record Setup(Family client, Family server, ClientAddress tells, SynProxy proxy) {
     ServiceTable table() {
@@ -84,6 +88,17 @@ class ClientAddressPropertyTest {
 
   @Test
   void aServerLearnsNoAddressButItsClients() {
+    playAll(0, FIRST_CLIENTS, 0);
+  }
+
+  @Test
+  @Tag("rest")
+  void norFromTheOtherClients() {
+    playAll(FIRST_CLIENTS, CLIENTS, 30);
+  }
+
+  /** Plays these clients, of which more than so many must be served, in each setup. */
+  private static void playAll(int first, int end, int served) {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
     Assumptions.assumeTrue(Command.find("ip").isPresent(), "needs iproute2");
     Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
@@ -92,23 +107,25 @@ class ClientAddressPropertyTest {
       Random seeds = new Random(SEED);
       for (Setup setup : setups()) {
         for (Hook hook : Hook.values()) {
-          long served = net.inDirector(() -> play(setup, hook, seeds));
-          assertThat(served).as("clients served with %s at %s", setup, hook).isGreaterThan(30);
+          long[] ofClients = LongStream.generate(seeds::nextLong).limit(CLIENTS).toArray();
+          assertThat(net.inDirector(() -> play(setup, hook, ofClients, first, end)))
+              .as("clients served with %s at %s", setup, hook)
+              .isGreaterThan(served);
         }
       }
     }
   }
 
   /** How many clients got data through to their server. */
-  private static long play(Setup setup, Hook hook, Random seeds) {
+  private static long play(Setup setup, Hook hook, long[] seeds, int first, int end) {
     Options options = Rig.options().withFullNat(true);
     try (Rig one = Rig.open(options);
         Rig other = Rig.open(options)) {
       one.apply(setup.table());
       other.apply(setup.table());
       List<Client> clients = new ArrayList<>();
-      for (int i = 0; i < CLIENTS; i++) {
-        Client client = new Client(setup, hook, 9950 + i, new Random(seeds.nextLong()));
+      for (int i = first; i < end; i++) {
+        Client client = new Client(setup, hook, 9950 + i, new Random(seeds[i]));
         client.run(one, i % 2 == 0 ? STEPS : 1 + i / 2 % 10);
         clients.add(client);
       }
@@ -117,7 +134,7 @@ class ClientAddressPropertyTest {
               .plane
               .connectionStore()
               .enter(FullNatTakeoverTest.shared(one.plane.connectionStore()));
-      for (int i = 1; i < CLIENTS; i += 2) {
+      for (int i = 1; i < clients.size(); i += 2) {
         clients.get(i).run(other, STEPS);
       }
       return clients.stream().filter(client -> client.served).count();

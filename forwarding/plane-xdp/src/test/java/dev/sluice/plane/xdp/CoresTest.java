@@ -22,11 +22,11 @@ import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.ProgramSource;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.RealServerRecords;
 import java.lang.foreign.MemorySegment;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -145,7 +145,7 @@ class CoresTest {
     try (PacketSender sender = sender(rig.plane, PacketSender.Hook.TC, number)) {
       for (int i = 0; i < 40; i++) {
         together.arriveAndAwaitAdvance();
-        double _ = sender.send(rig.tc, 2000);
+        double _ = sender.send(rig.tc(), 2000);
         LockSupport.parkNanos(25_000_000);
       }
       return true;
@@ -211,7 +211,7 @@ class CoresTest {
     var service =
         new ServiceTable.Service(
             Rig.WEB, Scheduling.of("rr"), new Persistence(60, 32), Features.NONE, servers(2, 0));
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 16));
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 17, 1 << 16));
         PacketSender sender = sender(rig, 0)) {
       rig.apply(new ServiceTable(List.of(service)));
       double _ = sender.send(rig.xdp, 10_000);
@@ -244,7 +244,7 @@ class CoresTest {
     Map<String, Integer> sizes = PlaneMaps.sizes(options);
     PlaneMaps.matchProcessors(sizes, 1);
     var source = new ProgramSource(Machine.here(), true, true);
-    PlaneMaps maps = PlaneMaps.make(sizes, source, null, Path.of("/"), Set.of());
+    PlaneMaps maps = PlaneMaps.load(sizes, source, Set.of(Part.CLOCK, Part.MOVER), false);
     try (XdpPlane plane = XdpPlane.with(maps, options, new XdpPlane.Setting(false, false, true));
         PacketSender first = sender(plane, PacketSender.Hook.TC, 0);
         PacketSender second = sender(plane, PacketSender.Hook.TC, 1)) {
@@ -304,7 +304,7 @@ class CoresTest {
   }
 
   private static PacketSender sender(XdpPlane plane, PacketSender.Hook hook, int number) {
-    PacketSender sender = PacketSender.open(plane, hook, 1, 1);
+    PacketSender sender = PacketSender.open(plane, hook);
     sender.requests(Frame.tcp().from("11.0.0.0", 1024).payload(10).bytes());
     sender.clients(1 << 24, true, number << 20);
     return sender;

@@ -109,7 +109,7 @@ class FloodTest {
   }
 
   private static void flood(Rig rig, int seconds) {
-    try (PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+    try (PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       sender.requests(Frame.tcp().payload(10).flags(Frame.SYN).bytes());
       sender.clients(1 << 31, false);
       for (int step = 1; step <= seconds * STEPS_PER_SECOND; step++) {

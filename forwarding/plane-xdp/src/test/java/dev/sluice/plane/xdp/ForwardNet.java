@@ -34,9 +34,14 @@ final class ForwardNet implements AutoCloseable {
   private final Arena arena = Arena.ofShared();
   private final ExecutorService inside;
   final Host director;
+
+  /** The number of the director's device towards the clients. */
+  final int toClients;
+
   private final Side client;
   private final Side server;
   private int barriers;
+  private int serversMtu = 1500;
 
   /** An outer machine: its only device, and the director's device at the other end. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -57,6 +62,7 @@ final class ForwardNet implements AutoCloseable {
                 }));
     client = side(clients, "c0", "d0", "02:5c:00:00:0c:01", "02:5c:00:00:0d:01");
     server = side(servers, "s0", "d1", "02:5c:00:00:05:01", "02:5c:00:00:0d:02");
+    toClients = director.ifindex("d0");
     configure();
   }
 
@@ -114,31 +120,41 @@ final class ForwardNet implements AutoCloseable {
       director.sysctl(
           setting.substring(0, setting.indexOf('=')), setting.substring(setting.indexOf('=') + 1));
     }
-    director.ip("addr", "add", "10.9.9.9/32", "dev", "lo");
-    director.ip("addr", "add", "10.1.0.254/24", "dev", "d0");
-    director.ip("addr", "add", "10.2.0.254/24", "dev", "d1");
-    director.ip("addr", "add", "2001:db8:9::9/128", "dev", "lo", "nodad");
-    director.ip("addr", "add", "2001:db8:1::254/64", "dev", "d0", "nodad");
-    director.ip("addr", "add", "2001:db8:2::254/64", "dev", "d1", "nodad");
-    neighbour("d0", "02:5c:00:00:0c:01", "10.1.0.1", "2001:db8:1::1");
+    var batch =
+        new StringBuilder(
+            """
+            addr add 10.9.9.9/32 dev lo
+            addr add 10.1.0.254/24 dev d0
+            addr add 10.2.0.254/24 dev d1
+            addr add 2001:db8:9::9/128 dev lo nodad
+            addr add 2001:db8:1::254/64 dev d0 nodad
+            addr add 2001:db8:2::254/64 dev d1 nodad
+            route add 198.51.100.0/24 via 10.1.0.1 src 10.1.0.254
+            route add 0.0.0.0/0 via 10.2.0.1
+            route add 2001:db8:c::/64 via 2001:db8:1::1
+            route add ::/0 via 2001:db8:2::1
+            """);
+    neighbour(batch, "d0", "02:5c:00:00:0c:01", "10.1.0.1", "2001:db8:1::1");
     for (int i = 1; i <= 30; i++) {
-      neighbour("d1", "02:5c:00:00:05:01", "10.2.0." + i, "2001:db8:2::" + i);
+      neighbour(batch, "d1", "02:5c:00:00:05:01", "10.2.0." + i, "2001:db8:2::" + i);
     }
-    director.ip("route", "add", "198.51.100.0/24", "via", "10.1.0.1", "src", "10.1.0.254");
-    director.ip("route", "add", "default", "via", "10.2.0.1");
-    director.ip("-6", "route", "add", "2001:db8:c::/64", "via", "2001:db8:1::1");
-    director.ip("-6", "route", "add", "default", "via", "2001:db8:2::1");
+    List<String> ip = List.of("ip", "netns", "exec", director.namespace(), "ip", "-batch", "-");
+    String _ = Command.run(ip, batch.toString(), Duration.ofSeconds(60)).orThrow();
   }
 
-  private void neighbour(String device, String mac, String... addresses) {
+  private static void neighbour(
+      StringBuilder batch, String device, String mac, String... addresses) {
     for (String a : addresses) {
-      director.ip("neigh", "replace", a, "lladdr", mac, "dev", device, "nud", "permanent");
+      batch.append("neigh replace %s lladdr %s dev %s nud permanent\n".formatted(a, mac, device));
     }
   }
 
   /** The largest packet towards the servers. */
   void serversMtu(int bytes) {
-    director.ip("link", "set", "d1", "mtu", String.valueOf(bytes));
+    if (bytes != serversMtu) {
+      director.ip("link", "set", "d1", "mtu", String.valueOf(bytes));
+      serversMtu = bytes;
+    }
   }
 
   /** Runs something on the one thread that is in the director. */

@@ -45,7 +45,7 @@ class FreePortTest {
   }
 
   private static PacketSender sender(Rig rig) {
-    PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64);
+    PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP);
     sender.requests(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
     return sender;
   }

@@ -27,6 +27,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ class FullNatTakeoverTest {
   private static final String INSTANCE = "fnat" + ProcessHandle.current().pid();
   private static final String VIP = "192.0.2.10";
   private static final String VIP6 = "2001:db8:9::9";
+  private static final String HEADER = "PROXY TCP4 10.0.0.1 " + VIP + " 1024 81\r\n";
   private static final int CLIENTS = 600;
 
   /** The last ones have only begun. */
@@ -56,6 +58,8 @@ class FullNatTakeoverTest {
           1 << 14,
           16384,
           Compatibility.IPVS);
+
+  @AutoClose private final PlaneLender planes = new PlaneLender();
 
   @BeforeEach
   void needs() {
@@ -145,7 +149,7 @@ class FullNatTakeoverTest {
   @ValueSource(booleans = {true, false})
   void aLargerPlaneAndALaterVersionKeepThePorts(boolean laterVersion) {
     Options small = plain.withFullNat(true);
-    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+    try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table());
       List<String> seen = connect(before.xdp());
       if (laterVersion) {
@@ -154,7 +158,7 @@ class FullNatTakeoverTest {
         OtherLayout.permute(pins);
       }
       Options next = laterVersion ? small : small.withTables(1 << 16, 1 << 12);
-      try (DetachedPlane after = DetachedPlane.pinned(next)) {
+      try (DetachedPlane after = planes.pinned(next)) {
         assertThat(after.plane().status().adopted()).isFalse();
         after.apply(reversed(table()));
         assertThat(continued(after.xdp())).isEqualTo(seen);
@@ -169,7 +173,7 @@ class FullNatTakeoverTest {
   @Test
   void theFirstServiceWithFullNatDisturbsNobody() {
     ServiceTable first = new ServiceTable(table().services().subList(0, 1));
-    try (DetachedPlane before = DetachedPlane.pinned(plain)) {
+    try (DetachedPlane before = planes.pinned(plain)) {
       before.apply(first);
       List<String> seen = new ArrayList<>();
       for (int i = 0; i < CLIENTS; i += 3) {
@@ -178,7 +182,7 @@ class FullNatTakeoverTest {
       }
       assertThat(before.plane().apply(table()).leftOut()).hasSize(2);
       assertThat(before.plane().outgrown()).isTrue();
-      try (DetachedPlane after = DetachedPlane.pinned(plain.withFullNat(true))) {
+      try (DetachedPlane after = planes.pinned(plain.withFullNat(true))) {
         after.apply(table());
         assertThat(after.plane().outgrown()).isFalse();
         for (int i = 0; i < CLIENTS; i += 3) {
@@ -192,10 +196,10 @@ class FullNatTakeoverTest {
   /** A daemon that starts without such a service may still find connections of one. */
   @Test
   void whatTheLargerPlaneNoLongerNeedsGrowsWithTheRest() {
-    try (DetachedPlane before = DetachedPlane.pinned(plain.withFullNat(true))) {
+    try (DetachedPlane before = planes.pinned(plain.withFullNat(true))) {
       before.apply(table());
       List<String> seen = connect(before.xdp());
-      try (DetachedPlane after = DetachedPlane.pinned(plain.withTables(1 << 16, 1 << 12))) {
+      try (DetachedPlane after = planes.pinned(plain.withTables(1 << 16, 1 << 12))) {
         after.apply(table());
         assertThat(continued(after.xdp())).isEqualTo(seen);
       }
@@ -274,19 +278,19 @@ class FullNatTakeoverTest {
         assertThat(lastAck(other.xdp, 1).dropped(Hook.XDP)).isTrue();
         answer(other.xdp, 1, ends);
       }
-      assertThat(withLastAck(other.xdp, 1)).contains("PROXY TCP4 10.0.0.1 " + VIP);
+      assertThat(withLastAck(other.xdp, 1)).contains(HEADER);
     }
   }
 
   @Test
   void aLargerPlaneSendsTheHeaderThatIsStillOwed() {
     Options small = plain.withFullNat(true);
-    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+    try (DetachedPlane before = planes.pinned(small)) {
       before.apply(withHeader());
       assertThat(accepted(before.xdp(), 1)).isNotEmpty();
-      try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+      try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
         after.apply(withHeader());
-        assertThat(withLastAck(after.xdp(), 1)).contains("PROXY TCP4 10.0.0.1 " + VIP);
+        assertThat(withLastAck(after.xdp(), 1)).contains(HEADER);
       }
     }
   }
@@ -295,13 +299,13 @@ class FullNatTakeoverTest {
   @Test
   void anAdoptedPlaneSendsHeadersBeforeItHasItsTable() {
     Options options = plain.withFullNat(true);
-    try (DetachedPlane before = DetachedPlane.pinned(options)) {
+    try (DetachedPlane before = planes.pinned(options)) {
       before.apply(withHeader());
-      try (DetachedPlane after = DetachedPlane.pinned(options)) {
+      try (DetachedPlane after = planes.pinned(options)) {
         assertThat(after.plane().status().adopted()).isTrue();
         after.settle();
         assertThat(accepted(before.xdp(), 1)).startsWith("0a030001");
-        assertThat(withLastAck(before.xdp(), 1)).contains("PROXY TCP4 10.0.0.1 " + VIP);
+        assertThat(withLastAck(before.xdp(), 1)).contains(HEADER);
       }
     }
   }

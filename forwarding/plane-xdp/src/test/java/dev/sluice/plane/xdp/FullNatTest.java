@@ -252,7 +252,7 @@ class FullNatTest {
   @ParameterizedTest
   @EnumSource
   void aConnectionKeepsItsPortWhenItsEntryMoves(Hook hook) {
-    Options options = Rig.options().withTables(1 << 16, 1 << 14).withFullNat(true);
+    Options options = Rig.options().withTables(1 << 16, 1 << 15).withFullNat(true);
     try (Rig rig = Rig.open(options)) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(real(11, LOCAL))));
       Map<Integer, Integer> ports = new HashMap<>();

@@ -33,6 +33,9 @@ class FuzzTest {
   /** Printed with a failure: the same seed makes the same frames. */
   private static final long SEED = Long.getLong("sluice.fuzz.seed", 20250607);
 
+  /** A million, all hooks and kinds together. */
+  private static final int FRAMES = 100_000;
+
   /** The kernel refuses shorter ones in a test-run of tc. */
   private static int leastAtTc(byte[] frame) {
     return switch (Ip4.u16(frame, 12)) {
@@ -71,11 +74,17 @@ class FuzzTest {
         .flatMap(hook -> Arrays.stream(Frames.values()).map(f -> Arguments.of(hook, f)));
   }
 
-  /** A million, all hooks and kinds together. */
   @ParameterizedTest
   @MethodSource("all")
-  void aHundredThousandFrames(Hook hook, Frames frames) {
-    fuzz(hook, frames, 100_000);
+  void theFirstFrames(Hook hook, Frames frames) {
+    fuzz(hook, frames, 0, FRAMES / 10);
+  }
+
+  @ParameterizedTest
+  @MethodSource("all")
+  @Tag("rest")
+  void theOtherFrames(Hook hook, Frames frames) {
+    fuzz(hook, frames, FRAMES / 10, FRAMES);
   }
 
   private static ServiceTable services() {
@@ -110,7 +119,7 @@ class FuzzTest {
         Rig.key(Protocol.TCP, vip, port), "rr", List.of(new Real(key, 1, method, 0, 0, tunnel)));
   }
 
-  private static void fuzz(Hook hook, Frames kind, int frames) {
+  private static void fuzz(Hook hook, Frames kind, int first, int end) {
     Fuzz fuzz = kind.with(SEED);
     int forwarded = 0;
     try (Rig rig = Rig.open();
@@ -118,12 +127,12 @@ class FuzzTest {
       boolean wildcards = kind == Frames.WILDCARDS || kind == Frames.MIXED;
       rig.apply(wildcards ? FuzzWildcards.services() : services());
       rig.resolve(1);
-      BpfProgram program = hook == Hook.XDP ? rig.xdp : rig.tc;
+      BpfProgram program = hook == Hook.XDP ? rig.xdp : rig.tc();
       MemorySegment in = arena.allocate(Fuzz.MOST);
       MemorySegment out = arena.allocate(Fuzz.MOST + 256L);
-      for (int i = 0; i < frames; i++) {
+      for (int i = 0; i < end; i++) {
         byte[] frame = fuzz.next();
-        if (hook == Hook.TC && frame.length < leastAtTc(frame)) {
+        if (i < first || (hook == Hook.TC && frame.length < leastAtTc(frame))) {
           continue;
         }
         MemorySegment.copy(frame, 0, in, JAVA_BYTE, 0, frame.length);
@@ -136,6 +145,7 @@ class FuzzTest {
       }
       assertThat(rig.verdict(Verdict.BROKEN)).isZero();
     }
+    int frames = end - first;
     // Else it would have fuzzed nothing but the first comparison.
     assertThat(forwarded).isBetween(frames / 20, frames - frames / 20);
   }

@@ -39,10 +39,10 @@ class HashedFloodTest {
 
   private static void flood(Rig rig, Hook hook, byte[] frame, int count) {
     PacketSender.Hook at = hook == Hook.XDP ? PacketSender.Hook.XDP : PacketSender.Hook.TC;
-    try (PacketSender sender = PacketSender.open(rig.plane, at, 64, 64)) {
+    try (PacketSender sender = PacketSender.open(rig.plane, at)) {
       sender.requests(frame);
       sender.clients(1 << 31, false);
-      double _ = sender.send(hook == Hook.XDP ? rig.xdp : rig.tc, count);
+      double _ = sender.send(hook == Hook.XDP ? rig.xdp : rig.tc(), count);
     }
   }
 

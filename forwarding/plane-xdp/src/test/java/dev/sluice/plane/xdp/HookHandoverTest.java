@@ -126,7 +126,7 @@ class HookHandoverTest {
   }
 
   private static void passes(Rig rig, byte[] frame) {
-    Outcome out = Rig.run(rig.plane.maps().program("sluice_send"), frame);
+    Outcome out = Rig.run(rig.tc("sluice_send"), frame);
     assertThat(out.passed(Hook.TC)).isTrue();
     assertThat(out.bytes()).isEqualTo(frame);
   }

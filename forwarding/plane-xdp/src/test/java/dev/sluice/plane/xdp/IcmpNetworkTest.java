@@ -11,6 +11,7 @@ import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.Probe;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.WebServer;
+import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.plane.xdp.options.XdpMode;
 import dev.sluice.scenarios.IcmpProbe;
 import java.io.IOException;
@@ -61,7 +62,6 @@ class IcmpNetworkTest {
     final Host director = lan.join(lab.host("director"), "172.29.93.224/24");
     final Host web01 = lan.join(lab.host("web01"), "172.29.93.11/24");
     final Host web02 = lan.join(lab.host("web02"), "172.29.93.12/24");
-    final Path runtime = lab.folder("run");
 
     Routed() {
       var _ = lan.join(router, "eth1", "172.29.93.254/24");
@@ -75,35 +75,31 @@ class IcmpNetworkTest {
       web02.hideVip(VIP);
     }
 
-    LabProcess daemon(String verb, String vip, String... reals) {
-      return PlaneDaemon.start(director, verb, runtime, vip, "rr", reals);
+    RunningPlane serve(String vip) {
+      return RunningPlane.serve(
+          director, XdpMode.AUTO, vip, "rr", "172.29.93.11=1", "172.29.93.12=1");
     }
 
     @Override
     public void close() {
-      try {
-        PlaneDaemon.unpin(director);
-      } finally {
-        lab.close();
-      }
+      lab.close();
     }
   }
 
   /** Without the error the server's full segments vanish for ever: a black hole. */
   @Test
   void aServerLearnsOfANarrowLinkOnTheWayToItsClient() throws Exception {
-    try (Routed net = new Routed()) {
+    try (Routed net = new Routed();
+        RunningPlane _ = net.serve(Routed.VIP)) {
       WebServer.start(net.web01, 80, 200_000);
       WebServer.start(net.web02, 80, 200_000);
       net.router.ip("link", "set", "eth0", "mtu", String.valueOf(NARROW));
-      LabProcess plane = net.daemon("run", Routed.VIP, "172.29.93.11=1", "172.29.93.12=1");
-      plane.awaitLog("ready", PATIENCE);
       Probe.Summary s = Probe.sequence(net.client, Routed.VIP, 80, 8);
       assertThat(s.failures()).isEmpty();
       assertThat(s.perServer()).containsEntry("web01", 4).containsEntry("web02", 4);
       for (Host web : List.of(net.web01, net.web02)) {
         assertThat(web.ip("route", "get", Routed.CLIENT, "from", Routed.VIP))
-            .contains("mtu " + NARROW);
+            .containsPattern("mtu " + NARROW + "\\b");
       }
       // An echo is no error: the director answers itself.
       try (IcmpProbe ping =
@@ -117,9 +113,8 @@ class IcmpNetworkTest {
   void bigDatagramsArriveWholeByDirectRouting() throws Exception {
     try (Routed net = new Routed();
         DatagramSocket _ = UdpPeer.echo(net.web01, Routed.VIP, 80, (byte) 1);
-        DatagramSocket _ = UdpPeer.echo(net.web02, Routed.VIP, 80, (byte) 2)) {
-      LabProcess plane = net.daemon("run", "udp/" + Routed.VIP, "172.29.93.11=1", "172.29.93.12=1");
-      plane.awaitLog("ready", PATIENCE);
+        DatagramSocket _ = UdpPeer.echo(net.web02, Routed.VIP, 80, (byte) 2);
+        RunningPlane _ = net.serve("udp/" + Routed.VIP)) {
       assertThat(answers(net.client, Routed.VIP)).containsExactly((byte) 1, (byte) 2);
     }
   }
@@ -127,6 +122,7 @@ class IcmpNetworkTest {
   /** The director between two segments: address and port translation, fragments both ways. */
   private static final class Translated implements AutoCloseable {
     static final String VIP = "172.29.95.222";
+    private static final String[] SERVERS = {"172.29.96.11:5353=1", "172.29.96.12:5353=1"};
     final Lab lab = Lab.open();
     final Segment outside = lab.segment("outside");
     final Segment inside = lab.segment("inside");
@@ -170,15 +166,12 @@ class IcmpNetworkTest {
     }
 
     LabProcess daemon(XdpMode mode, String verb) {
-      return PlaneDaemon.start(
-          director,
-          mode,
-          verb,
-          runtime,
-          "udp/" + VIP,
-          "rr",
-          "172.29.96.11:5353=1",
-          "172.29.96.12:5353=1");
+      return PlaneDaemon.start(director, mode, verb, runtime, "udp/" + VIP, "rr", SERVERS);
+    }
+
+    RunningPlane serveAsHardware(XdpMode mode) {
+      asHardware();
+      return RunningPlane.serve(director, mode, "udp/" + VIP, "rr", SERVERS);
     }
 
     @Override
@@ -195,14 +188,11 @@ class IcmpNetworkTest {
   @EnumSource(names = "TC", mode = EnumSource.Mode.EXCLUDE)
   void bigDatagramsArriveWholeThroughNatAndAClosedPortIsTold(XdpMode mode) throws Exception {
     Assumptions.assumeTrue(Command.find("ethtool").isPresent(), "needs ethtool");
-    try (Translated net = new Translated()) {
-      net.asHardware();
-      LabProcess plane = net.daemon(mode, "run");
-      plane.awaitLog("ready", PATIENCE);
-      assertThat(plane.log())
-          .contains(
-              "hook="
-                  + (mode == XdpMode.AUTO ? "tcx" : "xdp-" + mode.name().toLowerCase(Locale.ROOT)));
+    try (Translated net = new Translated();
+        RunningPlane running = net.serveAsHardware(mode)) {
+      assertThat(running.plane.status().interfaces())
+          .extracting(Attachment::hook)
+          .contains(mode == XdpMode.AUTO ? "tcx" : "xdp-" + mode.name().toLowerCase(Locale.ROOT));
       // Nobody listens: the servers' errors become the virtual address's, with right checksums.
       try (DatagramSocket socket = UdpPeer.connect(net.client, Translated.VIP, 80)) {
         assertThatThrownBy(() -> persistentAsk(socket))

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,8 @@ class LargerPlaneTest {
           1 << 14,
           16384,
           Compatibility.IPVS);
+
+  @AutoClose private final PlaneLender planes = new PlaneLender();
 
   @BeforeEach
   void needs() {
@@ -139,7 +142,7 @@ class LargerPlaneTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void nothingIsForgotten(boolean describesAll) {
-    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+    try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table(3));
       List<Integer> servers = connect(before);
       // One server is away for a moment, and has connections.
@@ -149,7 +152,7 @@ class LargerPlaneTest {
         OtherLayout.describeConnectionsOnly(OtherLayout.pins(INSTANCE));
       }
       Options large = small.withTables(1 << 16, 1 << 12);
-      try (DetachedPlane after = DetachedPlane.pinned(large)) {
+      try (DetachedPlane after = planes.pinned(large)) {
         assertThat(after.plane().status().adopted()).isFalse();
         after.apply(table(2));
         assertThat(after.plane().size().connections()).isEqualTo(1 << 16);
@@ -170,11 +173,11 @@ class LargerPlaneTest {
   @Test
   void anUpgradeCopiesBeforeTheFirstTable() {
     List<Integer> servers;
-    try (DetachedPlane killed = DetachedPlane.pinned(small)) {
+    try (DetachedPlane killed = planes.pinned(small)) {
       killed.apply(table(3));
       servers = connect(killed);
     }
-    try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+    try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
       CompletableFuture.runAsync(() -> after.plane().inherit(() -> table(2))).join();
       MemorySegment entries = after.plane().maps().connections;
       assertThat(
@@ -190,9 +193,9 @@ class LargerPlaneTest {
 
   @Test
   void whatComesWhileAnotherThreadCopiesIsKept() {
-    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+    try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table(2));
-      try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+      try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
         Runnable copy = after.plane().prepareToReplace(before.plane(), table(2));
         before.apply(table(3)); // a server that the copy does not know
         List<Integer> servers = connect(before);
@@ -220,7 +223,7 @@ class LargerPlaneTest {
    */
   @Test
   void notesBesideConnectionsFollowTheirServer() {
-    try (DetachedPlane before = DetachedPlane.pinned(small);
+    try (DetachedPlane before = planes.pinned(small);
         Arena arena = Arena.ofConfined()) {
       before.apply(table(3));
       MemorySegment asker = arena.allocate(Layout.NAT_CLIENT_BYTES, 8);
@@ -233,7 +236,7 @@ class LargerPlaneTest {
       before.plane().maps().map("askers").update(asker, asked);
       trail.set(JAVA_INT, Layout.TRAIL_REAL, last);
       before.plane().maps().map("fragments").update(datagram, trail);
-      try (DetachedPlane after = DetachedPlane.pinned(small.withTables(1 << 16, 1 << 12))) {
+      try (DetachedPlane after = planes.pinned(small.withTables(1 << 16, 1 << 12))) {
         after.apply(new ServiceTable(table(3).services().reversed()));
         int now = number(after, table(3).services().getLast());
         assertThat(now).isNotEqualTo(last);
@@ -259,12 +262,12 @@ class LargerPlaneTest {
   /** A size that a configuration needs larger grows, and no other becomes smaller. */
   @Test
   void roomForServersComesWithoutLessForConnections() {
-    try (DetachedPlane before = DetachedPlane.pinned(small)) {
+    try (DetachedPlane before = planes.pinned(small)) {
       before.apply(table(120));
       assertThat(before.plane().outgrown()).isTrue();
       PlaneSize was = before.plane().size();
       Options large = small.withTables(1 << 10, 1 << 8).withLimits(64, 1000, 1 << 14, 16384);
-      try (DetachedPlane after = DetachedPlane.pinned(large)) {
+      try (DetachedPlane after = planes.pinned(large)) {
         assertThat(after.plane().apply(table(120)).leftOut()).isEmpty();
         assertThat(after.plane().outgrown()).isFalse();
         assertThat(after.plane().size())

@@ -1,9 +1,12 @@
 package dev.sluice.plane.xdp;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.sluice.linux.bpf.BpfMap;
+import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.MapType;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.ProgramSource;
@@ -11,17 +14,18 @@ import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Options;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /**
  * The plane's programs in the kernel, for one test after the other: the verifier takes longer than
- * most tests. Each gets a plane of its own, with every map as it was after loading.
+ * most tests. Each gets a plane of its own, with every map as it was after loading. A part is
+ * loaded when the first of these planes needs it, and stays.
  */
 final class LoadedPrograms implements AutoCloseable {
   /** {@code BPF_F_RDONLY_PROG}: constants, which nobody can change. */
@@ -30,60 +34,33 @@ final class LoadedPrograms implements AutoCloseable {
   /** Bytes of a section of global variables. */
   private static final int VARIABLES_AT_MOST = 512;
 
-  /** What the programs depend on. Options that give the same tables share them. */
-  private record Kind(
-      Map<String, Integer> sizes,
-      boolean fullNat,
-      boolean testClock,
-      boolean wholeTables,
-      Machine machine) {}
+  /** What the programs depend on. Each further kind costs the verifier a second or more. */
+  private record Kind(Map<String, Integer> sizes, ProgramSource source) {}
 
   private static final Map<Kind, Deque<LoadedPrograms>> IDLE = new HashMap<>();
 
   private final Kind kind;
   private final PlaneMaps loaded;
 
-  /** By their number in the kernel: the hooks share most of them, not all. */
-  private final Map<Integer, BpfMap> maps = new HashMap<>();
+  /** What empties each map, by its number in the kernel: the parts share most of them, not all. */
+  private final Map<Integer, Runnable> erasers = new HashMap<>();
 
-  /** The first values of global variables. Each section of them is a map of one value. */
-  private final Map<Integer, byte[]> variables = new HashMap<>();
+  private int objectsWithErasers;
 
   private LoadedPrograms(Kind kind) {
     this.kind = kind;
-    ProgramSource source = new ProgramSource(kind.machine, kind.wholeTables, kind.testClock);
-    loaded = PlaneMaps.make(kind.sizes, source, null, Path.of("/"), Part.everywhere());
-    if (kind.fullNat) {
-      loaded.programs().needFullNat();
-    }
-    loaded.programs().objects().stream()
-        .flatMap(object -> object.maps().values().stream())
-        .filter(map -> (map.info().flags() & CONSTANT) == 0)
-        .forEach(map -> maps.put(map.info().id(), map));
-    for (BpfMap map : maps.values()) {
-      // A table is one value, too, and begins with zeros.
-      if (isMapped(map) && map.info().maxEntries() == 1 && map.stride() <= VARIABLES_AT_MOST) {
-        variables.put(map.info().id(), map.mmap().toArray(JAVA_BYTE));
-      }
-    }
+    loaded = PlaneMaps.load(kind.sizes, kind.source, Set.of(Part.CLOCK, Part.MOVER), false);
   }
 
   /** Programs that no other test has now; {@link #close} gives them back. */
   static LoadedPrograms take(Options options, XdpPlane.Setting setting) {
-    return take(options, setting, true, Machine.here());
+    var source = new ProgramSource(Machine.here(), true, setting.testClock());
+    return take(PlaneMaps.sizes(options), source);
   }
 
-  /**
-   * Takes other programs.
-   *
-   * @param wholeTables for tables that are one value each
-   * @param machine whose programs; all run here
-   */
-  static LoadedPrograms take(
-      Options options, XdpPlane.Setting setting, boolean wholeTables, Machine machine) {
-    Kind kind =
-        new Kind(
-            PlaneMaps.sizes(options), options.fullNat(), setting.testClock(), wholeTables, machine);
+  /** The same for tables with so many entries. */
+  static LoadedPrograms take(Map<String, Integer> sizes, ProgramSource source) {
+    Kind kind = new Kind(Map.copyOf(sizes), source);
     synchronized (IDLE) {
       Deque<LoadedPrograms> idle = IDLE.get(kind);
       if (idle != null && !idle.isEmpty()) {
@@ -95,55 +72,93 @@ final class LoadedPrograms implements AutoCloseable {
 
   /** A new plane with these programs and nothing in its maps. */
   XdpPlane plane(Options options, XdpPlane.Setting setting) {
-    maps.values().forEach(this::empty);
-    PlaneMaps fresh = loaded.again();
+    return XdpPlane.with(maps(false), options, setting);
+  }
+
+  /** Empty maps for a new plane, which may be about to replace a pinned one. */
+  PlaneMaps maps(boolean replaces) {
+    List<BpfObject> objects = objects();
+    for (; objectsWithErasers < objects.size(); objectsWithErasers++) {
+      for (BpfMap map : objects.get(objectsWithErasers).maps().values()) {
+        if (erasers.containsKey(map.info().id())) {
+          map.close(); // thousands of descriptors would slow down the start of each process
+        } else {
+          erasers.put(map.info().id(), eraser(map));
+        }
+      }
+    }
+    erasers.values().forEach(Runnable::run);
+    PlaneMaps fresh = loaded.again(replaces);
     HashSeeds.write(fresh);
-    return XdpPlane.with(fresh, options, setting);
+    return fresh;
   }
 
-  /** Loads more programs, which later planes find ready. */
-  void keep(Set<Part> parts) {
-    loaded.programs().need(parts);
+  /** All that was loaded so far. A shared map may be open in the first object only. */
+  List<BpfObject> objects() {
+    return loaded.programs().objects();
   }
 
-  private void empty(BpfMap map) {
+  /**
+   * Lets no tail call lead anywhere, so that the next plane has only the stages that it asks for.
+   * Too slow for every rig: the kernel waits for all processors, once for each tail call.
+   */
+  void removeStages() {
+    try (Arena arena = Arena.ofConfined()) {
+      for (String name : List.of(Layout.FAMILIES_XDP, Layout.FAMILIES_TC)) {
+        BpfMap stages = loaded.map(name);
+        for (int i = 0; i < stages.info().maxEntries(); i++) {
+          boolean _ = stages.delete(arena.allocateFrom(JAVA_INT, i));
+        }
+      }
+    }
+  }
+
+  private Runnable eraser(BpfMap map) {
+    if ((map.info().flags() & CONSTANT) != 0) {
+      return () -> {};
+    }
     int number = map.info().type();
     MapType type =
         Stream.of(MapType.values()).filter(t -> t.number() == number).findFirst().orElseThrow();
-    switch (type) {
-      case ARRAY -> {
-        if (isMapped(map)) {
-          zeroAtOnce(map);
-        } else {
-          zero(map, map.stride());
-        }
+    boolean mapped = (map.info().flags() & BpfMap.MMAPABLE) != 0;
+    return switch (type) {
+      case ARRAY -> mapped ? mappedEraser(map) : arrayEraser(map, map.stride());
+      case PERCPU_ARRAY -> arrayEraser(map, map.perCpuBytes());
+      case HASH, LRU_HASH, LPM_TRIE -> () -> removeKeys(map);
+      case PROG_ARRAY -> () -> {}; // See removeStages.
+      case RINGBUF -> () -> {}; // A new plane discards what is there.
+    };
+  }
+
+  /**
+   * Global variables get their first values again. Later objects have run before they come here,
+   * and their own variables begin with zeros, as tables do.
+   */
+  private Runnable mappedEraser(BpfMap map) {
+    MemorySegment values = map.mmap();
+    boolean variables = map.info().maxEntries() == 1 && map.stride() <= VARIABLES_AT_MOST;
+    if (variables && objectsWithErasers == 0) {
+      MemorySegment first = MemorySegment.ofArray(values.toArray(JAVA_BYTE));
+      return () -> values.copyFrom(first);
+    }
+    return () -> values.fill((byte) 0);
+  }
+
+  /** Reads all values with one system call, as most are still zeros. */
+  private static Runnable arrayEraser(BpfMap map, long bytes) {
+    int entries = map.info().maxEntries();
+    MemorySegment keys = Arena.ofAuto().allocate(JAVA_INT, entries);
+    MemorySegment values = Arena.ofAuto().allocate(entries * bytes, 8);
+    MemorySegment zeros = Arena.ofAuto().allocate(entries * bytes, 8);
+    return () -> {
+      if (map.lookupBatch(keys, values, entries) != entries) {
+        throw new AssertionError("cannot read all of " + map.info());
       }
-      case PERCPU_ARRAY -> zero(map, map.perCpuBytes());
-      case HASH, LRU_HASH, LPM_TRIE -> removeKeys(map);
-      case PROG_ARRAY -> {} // The loader entered the programs.
-      case RINGBUF -> {} // A new plane discards what is there.
-    }
-  }
-
-  private static boolean isMapped(BpfMap map) {
-    return (map.info().flags() & BpfMap.MMAPABLE) != 0;
-  }
-
-  private void zeroAtOnce(BpfMap map) {
-    try (BpfMap mapped = map.duplicate()) {
-      MemorySegment values = mapped.mmap().fill((byte) 0);
-      byte[] first = variables.getOrDefault(map.info().id(), new byte[0]);
-      MemorySegment.copy(first, 0, values, JAVA_BYTE, 0, first.length);
-    }
-  }
-
-  private static void zero(BpfMap map, long valueBytes) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment value = arena.allocate(valueBytes, 8);
-      for (int i = 0; i < map.info().maxEntries(); i++) {
-        map.update(i, value);
+      for (long at = values.mismatch(zeros); at >= 0; at = values.mismatch(zeros)) {
+        int index = (int) (at / bytes);
+        map.update(index, values.asSlice(index * bytes, bytes).fill((byte) 0));
       }
-    }
+    };
   }
 
   private static void removeKeys(BpfMap map) {

@@ -9,51 +9,69 @@ import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.MapType;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
-import dev.sluice.plane.xdp.maps.Programs;
+import dev.sluice.plane.xdp.maps.ProgramSource;
+import dev.sluice.plane.xdp.maps.Programs.Part;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that share programs share nothing else. */
 @Tag("xdp")
 class LoadedProgramsTest {
+  private static final XdpPlane.Setting SETTING = new XdpPlane.Setting(false, false, true);
+
+  @BeforeEach
+  void needs() {
+    Assumptions.assumeTrue(Rig.isRoot(), "needs root");
+  }
 
   /** Every byte of every map, not just what today's programs would notice. */
   @Test
   void aTestFindsNothingOfTheOneBefore() {
+    Map<String, Integer> sizes = PlaneMaps.sizes(Rig.options().withTables(1 << 10, 1 << 8));
+    var source = new ProgramSource(Machine.here(), true, true);
+    // Loaded after the first object, with all the maps of both hooks.
+    List<String> late = List.of("sluice_idle", "sluice_send");
     int before;
     Map<String, byte[]> scribbled = new HashMap<>();
-    try (Rig rig = Rig.open()) {
-      before = rig.xdp.info().id();
-      maps(rig.plane.maps().programs())
+    try (LoadedPrograms programs = LoadedPrograms.take(sizes, source)) {
+      try (XdpPlane plane = programs.plane(Rig.options(), SETTING)) {
+        late.forEach(plane.maps()::program);
+        before = plane.maps().program(late.getLast()).info().id();
+      }
+      maps(programs.objects())
           .forEach((name, map) -> {
             scribble(map);
             scribbled.put(name, contents(map));
           });
     }
-    XdpPlane.Setting setting = new XdpPlane.Setting(false, false, true);
-    PlaneMaps loaded =
-        PlaneMaps.open(Rig.options(), true, null, Path.of("/"), Programs.Part.everywhere());
-    try (LoadedPrograms programs = LoadedPrograms.take(Rig.options(), setting);
-        XdpPlane used = programs.plane(Rig.options(), setting);
-        XdpPlane fresh = XdpPlane.with(loaded, Rig.options(), setting)) {
-      assertThat(used.maps().program("sluice_xdp").info().id()).isEqualTo(before);
+    PlaneMaps loaded = PlaneMaps.load(sizes, source, Set.of(Part.CLOCK, Part.MOVER), false);
+    try (LoadedPrograms programs = LoadedPrograms.take(sizes, source);
+        XdpPlane used = programs.plane(Rig.options(), SETTING);
+        XdpPlane fresh = XdpPlane.with(loaded, Rig.options(), SETTING)) {
+      late.forEach(loaded::program);
+      assertThat(used.maps().program(late.getLast()).info().id()).isEqualTo(before);
       for (XdpPlane plane : List.of(used, fresh)) {
         // By chance.
         for (long at = Layout.CONFIG_SEED; at < Layout.CONFIG_SETS_IN_USE; at += Long.BYTES) {
           plane.maps().config.set(JAVA_LONG, at, 0);
         }
       }
-      Map<String, BpfMap> expected = maps(fresh.maps().programs());
-      maps(used.maps().programs())
+      Map<String, BpfMap> expected = maps(loaded.programs().objects());
+      assertThat(scribbled).isNotEmpty().containsOnlyKeys(expected.keySet());
+      maps(programs.objects())
           .forEach((name, map) -> {
             byte[] now = contents(map);
             assertThat(Arrays.equals(now, scribbled.get(name))).as(name + " was written").isFalse();
@@ -64,13 +82,34 @@ class LoadedProgramsTest {
     }
   }
 
+  @Test
+  void aLentPlaneHasOnlyTheStagesThatItAsksFor() {
+    int before;
+    try (PlaneLender planes = new PlaneLender();
+        DetachedPlane plane = planes.detached(Rig.options())) {
+      before = plane.tc().info().id();
+    }
+    try (PlaneLender planes = new PlaneLender();
+        DetachedPlane plane = planes.detached(Rig.options());
+        Arena arena = Arena.ofConfined()) {
+      BpfMap stages = plane.plane().maps().map(Layout.FAMILIES_TC);
+      MemorySegment ipv4 = arena.allocateFrom(JAVA_INT, Layout.PROGRAM_IPV4);
+      assertThat(stages.lookup(ipv4, arena.allocate(JAVA_INT))).isFalse();
+      assertThat(plane.tc().info().id()).isEqualTo(before);
+      assertThat(stages.lookup(ipv4, arena.allocate(JAVA_INT))).isTrue();
+    }
+  }
+
   /** The maps that can be written; each object has some of its own. */
-  private static Map<String, BpfMap> maps(Programs programs) {
+  private static Map<String, BpfMap> maps(List<BpfObject> objects) {
     Map<String, BpfMap> maps = new HashMap<>();
-    int[] number = new int[1];
-    for (BpfObject object : programs.objects()) {
-      int n = number[0]++;
-      object.maps().forEach((name, map) -> maps.put("object " + n + "'s " + name, map));
+    Set<Integer> seen = new HashSet<>();
+    for (BpfObject object : objects) {
+      for (var map : object.maps().entrySet()) {
+        if (seen.add(map.getValue().info().id())) {
+          maps.put("object " + objects.indexOf(object) + "'s " + map.getKey(), map.getValue());
+        }
+      }
     }
     maps.values()
         .removeIf(map ->

@@ -77,7 +77,7 @@ class LocalTrafficTest {
 
   /** The outcome for a frame that a program of this machine sends. */
   private static Outcome leave(Rig rig, byte[] frame) {
-    Outcome out = Rig.run(rig.plane.maps().program("sluice_out"), frame);
+    Outcome out = Rig.run(rig.tc("sluice_out"), frame);
     assertThat(out.passed(Hook.TC)).isTrue();
     return out;
   }
@@ -170,7 +170,7 @@ class LocalTrafficTest {
   @Test
   void programsOfThisMachineReachServicesWithNatAlone() {
     try (Rig rig = Rig.open()) {
-      var program = rig.plane.maps().program("sluice_own");
+      var program = rig.tc("sluice_own");
       byte[] own = request(VIP);
       byte[] other = request("198.51.100.1");
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(nat("10.2.0.11"))));

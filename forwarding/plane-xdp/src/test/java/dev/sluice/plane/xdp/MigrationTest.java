@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,8 @@ class MigrationTest {
 
   /** The servers that these clients went to. */
   private final List<Integer> faithful = new ArrayList<>();
+
+  @AutoClose private final PlaneLender planes = new PlaneLender();
 
   @BeforeEach
   void needs() {
@@ -127,7 +130,7 @@ class MigrationTest {
   /** Opens a connection for each client; the last ones only begin to. */
   private List<Integer> connect() {
     List<Integer> servers = new ArrayList<>();
-    try (DetachedPlane plane = DetachedPlane.pinned(options)) {
+    try (DetachedPlane plane = planes.pinned(options)) {
       plane.apply(table(false));
       for (int i = 0; i < CLIENTS + HALF_OPEN; i++) {
         servers.add(server(plane, i, Frame.SYN));
@@ -177,8 +180,8 @@ class MigrationTest {
     OtherLayout.renumber(pins);
     OtherLayout.permute(pins);
     // The first one ends before it has services: nothing is lost by that.
-    DetachedPlane.pinned(options).close();
-    try (DetachedPlane plane = DetachedPlane.pinned(options)) {
+    planes.pinned(options).close();
+    try (DetachedPlane plane = planes.pinned(options)) {
       assertThat(plane.plane().status().adopted()).isFalse();
       plane.apply(table(true));
       assertThat(active(plane)).isEqualTo(OPEN);
@@ -194,7 +197,7 @@ class MigrationTest {
       plane.settle();
       assertThat(answers(plane, Frame.ACK)).isEqualTo(servers);
     }
-    try (DetachedPlane next = DetachedPlane.pinned(options)) {
+    try (DetachedPlane next = planes.pinned(options)) {
       assertThat(next.plane().status().adopted()).isTrue();
       assertThat(next.connections()).isEqualTo(OPEN + FAITHFUL);
     }
@@ -203,12 +206,12 @@ class MigrationTest {
   @Test
   void thePlaneKeepsTheRoomThatItHasGrownTo() {
     PlaneSize grown;
-    try (DetachedPlane plane = DetachedPlane.pinned(options.withFullNat(true))) {
+    try (DetachedPlane plane = planes.pinned(options.withFullNat(true))) {
       grown = plane.plane().size();
     }
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
     Options least = options.withTables(1 << 10, 1 << 10).withLimits(20, 100, 1 << 14, 16384);
-    try (DetachedPlane plane = DetachedPlane.pinned(least)) {
+    try (DetachedPlane plane = planes.pinned(least)) {
       assertThat(plane.plane().status().adopted()).isFalse();
       assertThat(plane.plane().size()).isEqualTo(grown);
     }
@@ -219,14 +222,14 @@ class MigrationTest {
   void nobodyComesAlongWithAnothersAddress() {
     int flood = 5000; // a few more than there is room for
     Options small = options.withTables(1 << 16, 1 << 12);
-    try (DetachedPlane plane = DetachedPlane.pinned(small)) {
+    try (DetachedPlane plane = planes.pinned(small)) {
       plane.apply(table(false));
       for (int i = 0; i < flood; i++) {
         var _ = Rig.run(plane.xdp(), numbered(i));
       }
     }
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
-    try (DetachedPlane plane = DetachedPlane.pinned(small)) {
+    try (DetachedPlane plane = planes.pinned(small)) {
       plane.apply(table(false));
       List<Plane.Connection> there = plane.plane().connections(Integer.MAX_VALUE);
       assertThat(there).isNotEmpty();
@@ -251,7 +254,7 @@ class MigrationTest {
   void connectionsOfServersThatAreGoneStayBehind() {
     List<Integer> servers = connect();
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
-    try (DetachedPlane plane = DetachedPlane.pinned(options)) {
+    try (DetachedPlane plane = planes.pinned(options)) {
       ServiceTable.Service first = table(false).services().getFirst();
       plane.apply(
           new ServiceTable(
@@ -284,7 +287,7 @@ class MigrationTest {
     var _ = connect();
     OtherLayout.renumber(OtherLayout.pins(INSTANCE));
     OtherLayout.withoutDescription(OtherLayout.pins(INSTANCE));
-    try (DetachedPlane plane = DetachedPlane.pinned(options)) {
+    try (DetachedPlane plane = planes.pinned(options)) {
       assertThat(plane.plane().status().adopted()).isFalse();
       plane.apply(table(false));
       assertThat(plane.connections()).isZero();

@@ -10,21 +10,14 @@ import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.Segment;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.lvs.Plane.Attachment;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -70,18 +63,10 @@ class NatEndpointsTest {
     final Host director = outside.join(lab.host("director"), "172.29.93.224/24");
     final Host web = inside.join(lab.host("web"), "172.29.94.11/24");
     final Host far = lab.host("far");
-    final ScheduledExecutorService thread =
-        Executors.newSingleThreadScheduledExecutor(task ->
-            Thread.ofPlatform()
-                .name("plane")
-                .daemon()
-                .unstarted(() -> {
-                  NetworkNamespace.enter(director.namespaceFile());
-                  task.run();
-                }));
+    final RunningPlane running;
     final XdpPlane plane;
 
-    Net(XdpMode mode) throws Exception {
+    Net(XdpMode mode) {
       var _ = inside.join(director, "eth1", "172.29.94.254/24");
       director.sysctl("net.ipv4.ip_forward", "1");
       director.sysctl("net.ipv6.conf.all.forwarding", "1");
@@ -99,9 +84,8 @@ class NatEndpointsTest {
         inside.asHardware(director, "eth1");
         inside.asHardware(web, "eth0");
       }
-      Options options = Options.of(lab.folder("run"), mode, List.of()).withTables(65536, 16384);
-      plane = in(() -> XdpPlane.open(options));
-      var _ = thread.scheduleWithFixedDelay(plane::tick, 1, 1, TimeUnit.SECONDS);
+      running = new RunningPlane(director, mode);
+      plane = running.plane;
     }
 
     private static void address(Host host, String device, String... addresses) {
@@ -112,10 +96,6 @@ class NatEndpointsTest {
           host.ip("addr", "add", address, "dev", device);
         }
       }
-    }
-
-    <T> T in(Callable<T> task) throws Exception {
-      return thread.submit(task).get();
     }
 
     /** A service at both addresses, and its server at both of its. */
@@ -130,16 +110,16 @@ class NatEndpointsTest {
     }
 
     /** Why the plane would send a server nothing; empty: it would. */
-    String fault(String server, int port, ForwardingMethod method) throws Exception {
+    String fault(String server, int port, ForwardingMethod method) {
       var real = new Real(new RealKey(Rig.ip(server), port), 1, method);
       var key = Rig.key(Protocol.TCP, VIP, 80);
-      return in(() -> plane.unusable(key, List.of(real))).values().stream()
+      return running.in(() -> plane.unusable(key, List.of(real))).values().stream()
           .map(Diagnosis::sentence)
           .collect(Collectors.joining());
     }
 
-    void apply(List<ServiceTable.Service> services) throws Exception {
-      var _ = in(() -> plane.apply(new ServiceTable(services)));
+    void apply(List<ServiceTable.Service> services) {
+      var _ = running.in(() -> plane.apply(new ServiceTable(services)));
     }
 
     /** A host that a device without Ethernet leads to. */
@@ -169,10 +149,11 @@ class NatEndpointsTest {
 
     @Override
     public void close() {
-      Future<?> removed = thread.submit(plane::remove);
-      Await.until("the plane is gone", PATIENCE, removed::isDone);
-      thread.shutdownNow();
-      lab.close();
+      try {
+        running.close();
+      } finally {
+        lab.close();
+      }
     }
   }
 

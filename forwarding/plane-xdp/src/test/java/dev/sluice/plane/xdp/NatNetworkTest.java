@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.Probe;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.WebServer;
-import java.nio.file.Path;
-import java.time.Duration;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,7 +20,6 @@ import org.junit.jupiter.api.Test;
 @Tag("xdp")
 class NatNetworkTest {
   private static final String VIP = "172.29.91.222";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @BeforeEach
   void needs() {
@@ -38,7 +35,6 @@ class NatNetworkTest {
     final Host director = outside.join(lab.host("director"), "172.29.91.224/24");
     final Host web01 = inside.join(lab.host("web01"), "172.29.92.11/24");
     final Host web02 = inside.join(lab.host("web02"), "172.29.92.12/24");
-    final Path runtime = lab.folder("run");
 
     Net(int bytes) {
       var _ = inside.join(director, "eth1", "172.29.92.254/24");
@@ -50,26 +46,21 @@ class NatNetworkTest {
       }
     }
 
-    LabProcess daemon(String verb, String... reals) {
-      return PlaneDaemon.start(director, verb, runtime, VIP, "rr", reals);
+    RunningPlane serve(String... reals) {
+      return RunningPlane.serve(director, XdpMode.AUTO, VIP, "rr", reals);
     }
 
     @Override
     public void close() {
-      try {
-        PlaneDaemon.unpin(director);
-      } finally {
-        lab.close();
-      }
+      lab.close();
     }
   }
 
   @Test
   void requestsAndAnswersAreTranslatedOnAnotherPort() {
     // Long answers: segments come in sizes that only offloads make, with unfinished checksums.
-    try (Net net = new Net(3_000_000)) {
-      LabProcess plane = net.daemon("run", "172.29.92.11:8080=1", "172.29.92.12:8080=1");
-      plane.awaitLog("ready, adopted false", PATIENCE);
+    try (Net net = new Net(3_000_000);
+        RunningPlane _ = net.serve("172.29.92.11:8080=1", "172.29.92.12:8080=1")) {
       Probe.Summary s = Probe.sequence(net.client, VIP, 80, 20);
       assertThat(s.failures()).isEmpty();
       assertThat(s.perServer()).containsEntry("web01", 10).containsEntry("web02", 10);

@@ -37,7 +37,7 @@ class PagedFrameTest {
           new ServiceTable.Real(
               new ServiceTable.RealKey(Rig.ip(server), 5353), 1, ForwardingMethod.NAT);
       rig.apply(Rig.table(Rig.key(Protocol.UDP, vip, 53), "rr", List.of(real)));
-      BpfProgram tc = rig.plane.maps().program("sluice_tc");
+      BpfProgram tc = rig.tc();
 
       byte[] frame =
           vip.contains(":")

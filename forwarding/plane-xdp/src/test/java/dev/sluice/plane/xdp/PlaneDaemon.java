@@ -5,6 +5,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.options.Options;
@@ -20,9 +21,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A process with a plane and nothing else: {@code PlaneDaemon run|remove RUNTIME-DIR MODE VIP PORT
- * SCHEDULER ADDRESS[:PORT]=WEIGHT…}; a port of its own makes it NAT, {@code udp/} before the VIP
- * UDP. Says {@code ready} and what it attached to, and ticks until killed.
+ * A process with a plane and nothing else: {@code PlaneDaemon run|remove RUNTIME-DIR MODE VIP
+ * SCHEDULER SERVER…}. Says {@code ready} and what it attached to, and ticks until killed.
  */
 final class PlaneDaemon {
   private static final long SECOND = 1_000_000_000L;
@@ -63,7 +63,6 @@ final class PlaneDaemon {
             runtime.toString(),
             mode.name(),
             vip,
-            "80",
             scheduler));
     command.addAll(List.of(reals));
     return host.start("plane-" + verb, command);
@@ -105,6 +104,26 @@ final class PlaneDaemon {
     }
   }
 
+  /**
+   * A service on port 80.
+   *
+   * @param vip with {@code udp/} before it for UDP
+   * @param servers {@code ADDRESS[:PORT]=WEIGHT}; a port of its own makes it NAT
+   */
+  static ServiceTable table(String vip, String scheduler, String... servers) {
+    List<Real> reals = new ArrayList<>();
+    for (String real : servers) {
+      String[] f = real.split("=", -1);
+      String[] server = f[0].split(":", -1);
+      int port = server.length > 1 ? Integer.parseInt(server[1]) : 80;
+      ForwardingMethod method = server.length > 1 ? ForwardingMethod.NAT : ForwardingMethod.DR;
+      reals.add(new Real(new RealKey(Rig.ip(server[0]), port), Integer.parseInt(f[1]), method));
+    }
+    boolean udp = vip.startsWith("udp/");
+    var key = Rig.key(udp ? Protocol.UDP : Protocol.TCP, udp ? vip.substring(4) : vip, 80);
+    return Rig.table(key, scheduler, reals);
+  }
+
   public static void main(String[] args) {
     Options options =
         Options.of(Path.of(args[1]), XdpMode.valueOf(args[2]), List.of()).withTables(65536, 16384);
@@ -114,20 +133,9 @@ final class PlaneDaemon {
       System.out.println("removed");
       return;
     }
-    List<Real> reals = new ArrayList<>();
-    for (String real : Arrays.asList(args).subList(6, args.length)) {
-      String[] f = real.split("=", -1);
-      String[] server = f[0].split(":", -1);
-      String port = server.length > 1 ? server[1] : args[4];
-      RealKey key = new RealKey(Rig.ip(server[0]), Integer.parseInt(port));
-      ForwardingMethod method = server.length > 1 ? ForwardingMethod.NAT : ForwardingMethod.DR;
-      reals.add(new Real(key, Integer.parseInt(f[1]), method));
-    }
-    boolean udp = args[3].startsWith("udp/");
-    String vip = udp ? args[3].substring(4) : args[3];
-    var key = Rig.key(udp ? Protocol.UDP : Protocol.TCP, vip, Integer.parseInt(args[4]));
+    ServiceTable table = table(args[3], args[4], Arrays.copyOfRange(args, 5, args.length));
     System.out.println("without a table " + plane.status().interfaces());
-    System.out.println("applied " + plane.apply(Rig.table(key, args[5], reals)));
+    System.out.println("applied " + plane.apply(table));
     System.out.println("attached " + plane.status().interfaces());
     System.out.println("ready, adopted " + plane.status().adopted());
     EventLoop loop = EventLoop.open("plane");

@@ -12,6 +12,7 @@ import dev.sluice.lab.Segment;
 import dev.sluice.lab.WebServer;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.plane.xdp.growth.XdpPlaneFactory;
+import dev.sluice.plane.xdp.options.XdpMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -58,6 +59,10 @@ class PlaneNetworkTest {
       return PlaneDaemon.start(director, verb, runtime, VIP, scheduler, reals);
     }
 
+    RunningPlane serve(String scheduler, String... reals) {
+      return RunningPlane.serve(director, XdpMode.AUTO, VIP, scheduler, reals);
+    }
+
     Probe.Summary ask(int count) {
       return Probe.sequence(client, VIP, 80, count);
     }
@@ -74,10 +79,8 @@ class PlaneNetworkTest {
 
   @Test
   void connectionsAreSharedByWeightAndRepliesGoStraight() {
-    try (Net net = new Net()) {
-      LabProcess plane = net.daemon("run", "wrr", "172.29.90.11=2", "172.29.90.12=1");
-      plane.awaitLog("ready, adopted false", PATIENCE);
-      assertThat(plane.log()).contains("without a table []", "hook=tcx", "the default");
+    try (Net net = new Net();
+        RunningPlane _ = net.serve("wrr", "172.29.90.11=2", "172.29.90.12=1")) {
       var before = net.director.counters("eth0");
       Probe.Summary s = net.ask(30);
       assertThat(s.failures()).isEmpty();
@@ -91,9 +94,8 @@ class PlaneNetworkTest {
 
   @Test
   void aServersNewMacIsFollowed() {
-    try (Net net = new Net()) {
-      LabProcess plane = net.daemon("run", "rr", "172.29.90.11=1", "172.29.90.12=1");
-      plane.awaitLog("ready", PATIENCE);
+    try (Net net = new Net();
+        RunningPlane _ = net.serve("rr", "172.29.90.11=1", "172.29.90.12=1")) {
       assertThat(net.ask(4).failures()).isEmpty();
       net.web01.sysctl("net.ipv4.conf.all.arp_notify", "1");
       net.web01.sysctl("net.ipv4.conf.eth0.arp_notify", "1");
@@ -114,6 +116,7 @@ class PlaneNetworkTest {
     try (Net net = new Net()) {
       LabProcess first = net.daemon("run", "rr", "172.29.90.11=1", "172.29.90.12=1");
       first.awaitLog("ready, adopted false", PATIENCE);
+      assertThat(first.log()).contains("without a table []", "hook=tcx", "the default");
       assertThat(net.ask(4).perServer()).containsEntry("web01", 2).containsEntry("web02", 2);
       Probe steady = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 20, 5_000, 0));
       steady.awaitAnswers(5, PATIENCE);
@@ -133,7 +136,8 @@ class PlaneNetworkTest {
       LabProcess remove = net.daemon("remove", "rr");
       remove.awaitLog("removed", PATIENCE);
       assertThat(pins(net)).isEmpty();
-      assertThat(net.director.run("ip", "link", "show", "eth0").out()).doesNotContain("xdp");
+      Await.until(
+          "the director's own stack refuses", PATIENCE, () -> !net.ask(1).failures().isEmpty());
     }
   }
 

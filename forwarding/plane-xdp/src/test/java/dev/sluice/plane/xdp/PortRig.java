@@ -64,12 +64,11 @@ final class PortRig {
 
   /** Runs a test on the director's thread. */
   static void run(ForwardNet net, Hook hook, Family family, Consumer<PortRig> test) {
-    int clients = net.director.ifindex("d0");
     boolean _ =
         net.inDirector(() -> {
           try (Rig rig = Rig.open(Rig.options().withFullNat(true))) {
             new XdpDevices(rig.plane.maps().devices)
-                .write(clients, new MacAddress(2), Layout.DEVICE_XMIT);
+                .write(net.toClients, new MacAddress(2), Layout.DEVICE_XMIT);
             test.accept(new PortRig(rig, hook, family));
           }
           return true;

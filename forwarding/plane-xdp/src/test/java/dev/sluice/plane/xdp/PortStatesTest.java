@@ -167,6 +167,7 @@ class PortStatesTest {
   @Test
   void aLateSynAckAfterTheRightOneBreaksNoConnection() {
     List<String> broken = new ArrayList<>();
+    List<Row> open = new ArrayList<>();
     run((plane, slot) -> {
       for (Row row : PortTransitions.all()) {
         serve(plane, row.kind);
@@ -174,6 +175,7 @@ class PortStatesTest {
         if (slot.read().life() != Life.OPEN) {
           continue;
         }
+        open.add(row);
         connection.play(plane::sendOrHandUp, Event.SERVER_LATE_SYN_ACK);
         String header = row.kind.tells == ClientAddress.PROXY_V1 ? connection.header() : "";
         if (!connection.finish(plane::sendOrHandUp)
@@ -182,6 +184,7 @@ class PortStatesTest {
         }
       }
     });
+    assertThat(open).isNotEmpty();
     assertThat(broken).isEmpty();
   }
 

@@ -162,11 +162,11 @@ class PortUpgradeTest {
                 other.apply(table());
                 PortConnection connection = connection(Family.IPV4, kind, 4000);
                 for (Event event : List.of(Event.CLIENT_SYN, Event.SERVER_SYN_ACK)) {
-                  connection.play(wire(one.tc), event);
+                  connection.play(wire(one.tc()), event);
                   var copies = FullNatTakeoverTest.shared(one.plane.connectionStore());
                   var _ = other.plane.connectionStore().enter(copies);
                 }
-                return survives(connection, kind, wire(other.tc));
+                return survives(connection, kind, wire(other.tc()));
               }
             });
     assertThat(survived).isTrue();

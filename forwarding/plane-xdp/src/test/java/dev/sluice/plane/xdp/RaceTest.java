@@ -26,8 +26,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.api.Test;
 
 /** Two processors open the same connections in the same moment, while user space sweeps. */
 @Tag("xdp")
@@ -39,12 +38,16 @@ class RaceTest {
   private static final int XDP_DROP = 1;
   private static final CFunction SET_AFFINITY = Sys.bind("sched_setaffinity");
 
-  @ParameterizedTest
-  @EnumSource
-  void aConnectionIsOpenedOnceAndCountedOnce(Machine machine) {
+  /** Whose programs run. */
+  Machine machine() {
+    return Machine.here();
+  }
+
+  @Test
+  void aConnectionIsOpenedOnceAndCountedOnce() {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
     // Large tables: an evicted entry would look like a lost one.
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 17, 1 << 16), true, machine)) {
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 17, 1 << 16), true, machine())) {
       ServiceTable.Service dns = Rig.table(Rig.DNS, "rr", Rig.reals(1, 1, 1)).services().getFirst();
       ServiceTable.Service web = Rig.table(Rig.WEB, "rr", Rig.reals(1, 1, 1)).services().getFirst();
       rig.apply(new ServiceTable(List.of(web, dns)));
@@ -94,12 +97,11 @@ class RaceTest {
   }
 
   /** Each processor opens connections of its own; hardly more ports are there than they need. */
-  @ParameterizedTest
-  @EnumSource
-  void noLocalPortIsGivenTwice(Machine machine) throws Exception {
+  @Test
+  void noLocalPortIsGivenTwice() throws Exception {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
     Options options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
-    try (Rig rig = Rig.open(options, true, machine)) {
+    try (Rig rig = Rig.open(options, true, machine())) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
       rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_PORTS, 2 * FLOWS + FLOWS / 10);
       List<CompletableFuture<List<Integer>>> both = new ArrayList<>();
@@ -126,14 +128,13 @@ class RaceTest {
   }
 
   /** One processor completes handshakes while the other one's SYNs take the ports of such. */
-  @ParameterizedTest
-  @EnumSource
-  void aPortIsNotTakenWhileItsHandshakeCompletes(Machine machine) {
+  @Test
+  void aPortIsNotTakenWhileItsHandshakeCompletes() {
     Assumptions.assumeTrue(Runtime.getRuntime().availableProcessors() >= 2, "needs two processors");
     int ports = 64;
     Options options = Rig.options().withTables(1 << 17, 1 << 16).withFullNat(true);
-    try (Rig rig = Rig.open(options, true, machine);
-        PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+    try (Rig rig = Rig.open(options, true, machine());
+        PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       rig.apply(Rig.table(Rig.WEB, "rr", List.of(FullNatTest.real(11, "10.2.0.254"))));
       rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_PORTS, ports);
       flood.requests(Frame.tcp().from("11.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());

@@ -20,7 +20,6 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
-import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -64,7 +63,6 @@ final class RedispatchRig {
     this.family = family;
     this.method = method;
     rig = ports.rig;
-    rig.keep(Part.REPLAY_XDP, Part.REPLAY_TC);
     service = Rig.key(Protocol.TCP, family.vip, 80);
     rig.plane.listen(events::add);
     sysctl("expire_nodest_conn", 1); // the daemon's default
@@ -88,7 +86,6 @@ final class RedispatchRig {
   }
 
   void serveProxied(int count) {
-    rig.keep(Part.PROXY_XDP, Part.PROXY_TC);
     features = features.withSynProxy(SynProxy.ON);
     serve(count);
   }

@@ -57,7 +57,8 @@ class ReplyRouteTest {
           NetworkNamespace.in(
               host.namespaceFile(),
               () -> {
-                try (DetachedPlane plane = DetachedPlane.open(Rig.options())) {
+                try (PlaneLender planes = new PlaneLender();
+                    DetachedPlane plane = planes.detached(Rig.options())) {
                   connect(plane);
                   changeRoutes(host, plane);
                 }

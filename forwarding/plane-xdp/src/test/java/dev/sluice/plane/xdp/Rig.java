@@ -16,7 +16,8 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.layout.XdpDevices;
 import dev.sluice.plane.xdp.maps.Machine;
-import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import dev.sluice.plane.xdp.maps.ProgramSource;
 import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.XdpMode;
@@ -30,7 +31,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.junit.jupiter.api.Assumptions;
 
 /**
@@ -78,14 +78,23 @@ final class Rig implements AutoCloseable {
 
   final XdpPlane plane;
   final BpfProgram xdp;
-  final BpfProgram tc;
   private final LoadedPrograms programs;
 
   private Rig(XdpPlane plane, LoadedPrograms programs) {
     this.plane = plane;
     this.programs = programs;
     xdp = plane.maps().program("sluice_xdp");
-    tc = plane.maps().program("sluice_tc");
+  }
+
+  /** Loaded when a test first asks for it; threads may do so at the same time. */
+  synchronized BpfProgram tc() {
+    return plane.maps().program("sluice_tc");
+  }
+
+  /** Another program at tc, with the stages that it leads to. */
+  BpfProgram tc(String program) {
+    BpfProgram _ = tc();
+    return plane.maps().program(program);
   }
 
   static Options options() {
@@ -97,8 +106,11 @@ final class Rig implements AutoCloseable {
         "test", mode, List.of(), 4096, 1024, 64, 1000, 1 << 16, 16384, Compatibility.IPVS);
   }
 
+  /** Always with IPv6's stages, or packets for no service would depend on the tests before. */
   static Rig open() {
-    return open(options());
+    Rig rig = open(options());
+    rig.plane.maps().programs().needIpv6();
+    return rig;
   }
 
   static Rig open(Options options) {
@@ -122,9 +134,10 @@ final class Rig implements AutoCloseable {
   static Rig open(Options options, boolean wholeTables, Machine machine) {
     Assumptions.assumeTrue(isRoot(), "needs root");
     XdpPlane.Setting setting = new XdpPlane.Setting(false, false, true);
+    var source = new ProgramSource(machine, wholeTables, setting.testClock());
     LoadedPrograms programs;
     try {
-      programs = LoadedPrograms.take(options, setting, wholeTables, machine);
+      programs = LoadedPrograms.take(PlaneMaps.sizes(options), source);
     } catch (BpfException | UnsatisfiedLinkError e) {
       // Whatever else the kernel says against our programs is our fault.
       String why = String.valueOf(e.getMessage());
@@ -138,9 +151,12 @@ final class Rig implements AutoCloseable {
     return rig;
   }
 
-  /** Spares later rigs of this kind the loading of these programs. */
-  void keep(Part... parts) {
-    programs.keep(Set.of(parts));
+  /** The processor that this machine does not have. Only the second tier has its programs. */
+  static Machine otherMachine() {
+    return switch (Machine.here()) {
+      case X86_64 -> Machine.ARM64;
+      case ARM64 -> Machine.X86_64;
+    };
   }
 
   static boolean isRoot() {
@@ -221,13 +237,13 @@ final class Rig implements AutoCloseable {
   }
 
   Outcome send(Hook hook, byte[] frame) {
-    return run(hook == Hook.XDP ? xdp : tc, frame);
+    return run(hook == Hook.XDP ? xdp : tc(), frame);
   }
 
   /** The outcome of the program behind XDP for a packet that XDP handed up. */
   Outcome sendBehind(Outcome up) {
     assertThat(up.passed(Hook.XDP)).isTrue();
-    return run(plane.maps().program("sluice_send"), up.bytes());
+    return run(tc("sluice_send"), up.bytes());
   }
 
   /** Runs a program on a frame once. */

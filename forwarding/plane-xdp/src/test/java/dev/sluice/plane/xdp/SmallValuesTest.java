@@ -47,6 +47,7 @@ class SmallValuesTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("rest")
   void packetsEndTheSameOnEachMachine(Hook hook) {
     try (Rig arm = Rig.open(Rig.options(), true, Machine.ARM64);
         Rig x86 = Rig.open(Rig.options(), true, Machine.X86_64)) {

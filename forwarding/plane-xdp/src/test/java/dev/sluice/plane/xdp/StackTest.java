@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.plane.xdp.maps.Machine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -12,8 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Whether the programs' stack is small enough for kernels that are not here. */
 class StackTest {
@@ -59,23 +62,27 @@ class StackTest {
   private final TreeMap<Place, Function> functions = new TreeMap<>();
   private final List<String> tooDeep = new ArrayList<>();
 
+  static List<String> objects() {
+    return Stream.of("sluice_tc", "sluice_xdp", "sluice_which")
+        .flatMap(name -> Stream.of(name, name + "_small"))
+        .toList();
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "sluice_tc",
-        "sluice_tc_small",
-        "sluice_xdp",
-        "sluice_xdp_small",
-        "sluice_which",
-        "sluice_which_small",
-        "sluice_tc_arm64",
-        "sluice_tc_small_arm64",
-        "sluice_xdp_arm64",
-        "sluice_xdp_small_arm64",
-        "sluice_which_arm64",
-        "sluice_which_small_arm64"
-      })
-  void kernelsBefore69HaveRoomForEachChainOfCalls(String object) throws IOException {
+  @MethodSource("objects")
+  void kernelsBefore69HaveRoomForEachChainOfCalls(String name) throws IOException {
+    check(name, Machine.here());
+  }
+
+  @ParameterizedTest
+  @MethodSource("objects")
+  @Tag("rest")
+  void theyHaveRoomOnTheOtherMachine(String name) throws IOException {
+    check(name, Rig.otherMachine());
+  }
+
+  private void check(String name, Machine machine) throws IOException {
+    String object = machine == Machine.ARM64 ? name + "_arm64" : name;
     try (InputStream in =
         Objects.requireNonNull(
             XdpPlane.class.getResourceAsStream("bpf/" + object + ".bpf.o"), object)) {

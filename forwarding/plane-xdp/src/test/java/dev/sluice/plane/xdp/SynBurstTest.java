@@ -25,7 +25,7 @@ class SynBurstTest {
   @EnumSource
   void nobodyLosesHisHandshake(Crowd crowd) {
     try (Rig rig = Rig.open(Rig.options().withTables(1 << 20, ROOM));
-        PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+        PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1)));
       sender.requests(Frame.tcp().from("172.16.0.0", 1024).payload(10).bytes());
       sender.crowd(crowd);
@@ -40,16 +40,27 @@ class SynBurstTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void noConnectionGivesWayInATableWithRoom(Crowd crowd) {
+    fill(crowd, 0, PLANES / 10);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("rest")
+  void noConnectionGivesWayWithOtherFactors(Crowd crowd) {
+    fill(crowd, PLANES / 10, PLANES);
+  }
+
   /**
    * As many connections as the table is for, with any clients and any factors of the hash, while
    * all of it is in use and while it still has to grow.
    */
-  @ParameterizedTest
-  @EnumSource
-  void noConnectionGivesWayInATableWithRoom(Crowd crowd) {
-    for (int plane = 0; plane < PLANES; plane++) {
-      try (Rig rig = Rig.open(Rig.options().withTables(CONNECTIONS, 1 << 12));
-          PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+  private static void fill(Crowd crowd, int firstPlane, int end) {
+    for (int plane = firstPlane; plane < end; plane++) {
+      try (Rig rig = Rig.open(Rig.options().withTables(CONNECTIONS, 1 << 10));
+          PacketSender sender = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
         rig.apply(Rig.table(Rig.DNS, "rr", Rig.reals(1, 1)));
         sender.requests(
             Frame.udp().from("172.16.0.0", 1024).at("192.0.2.10", 53).payload(22).bytes());

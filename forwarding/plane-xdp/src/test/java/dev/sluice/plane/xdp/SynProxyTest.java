@@ -252,7 +252,7 @@ class SynProxyTest {
   @Test
   void honestClientsAreServedInAFloodOfWhichServersHearNothing() {
     try (Rig rig = open();
-        PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP, 64, 64)) {
+        PacketSender flood = PacketSender.open(rig.plane, PacketSender.Hook.XDP)) {
       flood.answered(Frame.tcp().from("10.0.0.0", 1024).flags(Frame.SYN).payload(10).bytes());
       flood.clients(1 << 20, true);
       int served = 0;

@@ -128,7 +128,7 @@ class TableResizerTest {
   @ValueSource(booleans = {false, true})
   void connectionsStayWithTheirServersWhileItGrowsAndShrinks(boolean ipv6) {
     // With the tables of full NAT the part in use is dense, and smaller than the table.
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 12).withFullNat(true))) {
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, 1 << 15).withFullNat(true))) {
       rig.apply(
           new ServiceTable(
               List.of(service(ipv6, Protocol.TCP, 80), service(ipv6, Protocol.UDP, 53))));
@@ -192,7 +192,7 @@ class TableResizerTest {
 
   @Test
   void aTableInWhichConnectionsGiveWaySaysSoForAMinute() {
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 12, 1 << 12))) {
+    try (Rig rig = Rig.open()) {
       rig.apply(new ServiceTable(List.of(service(false, Protocol.UDP, 53))));
       rig.plane.setClock(1000);
       for (int i = 0; i < 1 << 14; i++) {
@@ -215,7 +215,7 @@ class TableResizerTest {
    */
   @Test
   void whoCannotMoveIsStillFound() {
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 14, 1 << 12))) {
+    try (Rig rig = Rig.open(Rig.options().withTables(1 << 14, 1 << 10))) {
       rig.apply(new ServiceTable(List.of(service(false, Protocol.UDP, 53))));
       MemorySegment table = rig.plane.maps().connections;
       Outcome _ = rig.send(Hook.XDP, datagram(false, 0));
@@ -303,7 +303,7 @@ class TableResizerTest {
   /** A client that asked at once and waits for its answer, while datagrams fill the table. */
   @Test
   void singleDatagramsGiveWayBeforeAnEstablishedConnection() {
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 12, 1 << 12))) {
+    try (Rig rig = Rig.open()) {
       rig.apply(
           new ServiceTable(
               List.of(service(false, Protocol.TCP, 80), service(false, Protocol.UDP, 53))));

@@ -52,8 +52,8 @@ class TcOrderTest {
     onADevice((rig, _, eth0) -> {
       Path directory = BpfFs.ROOT.resolve("sluice/test-order-" + ProcessHandle.current().pid());
       var chain = new Tcx(eth0.index(), false);
-      int ours = rig.plane.maps().program("sluice_tc").info().id();
-      BpfProgram other = rig.plane.maps().program("sluice_send");
+      int ours = rig.tc().info().id();
+      BpfProgram other = rig.tc("sluice_send");
       try (BpfFs fs = BpfFs.open();
           BpfLink _ = chain.attach(other, Tcx.Place.FIRST)) {
         fs.makeDirectories(directory);
@@ -91,7 +91,7 @@ class TcOrderTest {
   void filtersAtClsactAreOrderedByPriority() throws Exception {
     onADevice((rig, host, eth0) -> {
       assertThat(IngressOrder.of(eth0.index())).isEmpty();
-      Clsact.attachIngress(rig.plane.maps().program("sluice_tc"), eth0.index());
+      Clsact.attachIngress(rig.tc(), eth0.index());
       for (String pref : List.of("2000", "1")) {
         host.exec(
             "tc",

@@ -100,6 +100,12 @@ public final class PlaneMaps implements AutoCloseable {
     changes = new ChangeFlags(map("way_flags").mmap(), map("block_flags").mmap(), config);
   }
 
+  /** Makes new tables, as {@link #load} does. Tests bring some whose programs are loaded. */
+  public interface Maker {
+    PlaneMaps make(
+        Map<String, Integer> sizes, ProgramSource source, Set<Part> needed, boolean replaces);
+  }
+
   /**
    * Takes over the plane that runs here, or makes one.
    *
@@ -107,7 +113,12 @@ public final class PlaneMaps implements AutoCloseable {
    * @param parts what is needed at once; all else is loaded when it is asked for
    */
   public static PlaneMaps open(
-      Options options, boolean testClock, @Nullable BpfFs fs, Path directory, Set<Part> parts) {
+      Options options,
+      boolean testClock,
+      @Nullable BpfFs fs,
+      Path directory,
+      Set<Part> parts,
+      Maker maker) {
     Map<String, Integer> sizes = sizes(options);
     if (fs != null) {
       Map<String, BpfMap> pinned = pinned(fs, directory, options, sizes);
@@ -117,14 +128,14 @@ public final class PlaneMaps implements AutoCloseable {
     }
     ProgramSource small = new ProgramSource(Machine.here(), false, testClock);
     if (!KernelTables.canBeWhole(sizes)) {
-      return make(sizes, small, fs, directory, parts);
+      return make(sizes, small, fs, directory, parts, maker);
     }
     try {
       ProgramSource whole = new ProgramSource(Machine.here(), true, testClock);
-      return make(sizes, whole, fs, directory, withDoubtful(parts));
+      return make(sizes, whole, fs, directory, withDoubtful(parts), maker);
     } catch (BpfException e) {
       // Before Linux 6.9 the verifier counts the stack in larger steps, and may find it too small.
-      PlaneMaps slower = make(sizes, small, fs, directory, parts);
+      PlaneMaps slower = make(sizes, small, fs, directory, parts, maker);
       LOG.log(
           System.Logger.Level.WARNING,
           "the plane forwards with its slower programs, as this kernel refuses the others: {0};"
@@ -163,12 +174,13 @@ public final class PlaneMaps implements AutoCloseable {
    * @param sizes their entries by name
    * @param source how they and their programs are made
    */
-  public static PlaneMaps make(
+  private static PlaneMaps make(
       Map<String, Integer> sizes,
       ProgramSource source,
       @Nullable BpfFs fs,
       Path directory,
-      Set<Part> parts) {
+      Set<Part> parts,
+      Maker maker) {
     boolean replaces = fs != null && !pins(fs, directory).isEmpty();
     Set<Part> needed = EnumSet.of(Part.CLOCK);
     needed.addAll(parts);
@@ -176,10 +188,9 @@ public final class PlaneMaps implements AutoCloseable {
       needed.add(Part.MIGRATION);
       needed.add(Part.TOTALS);
     }
-    PlaneMaps made = make(sizes, source, needed, replaces);
+    PlaneMaps made = maker.make(sizes, source, needed, replaces);
     try {
       made.programs.need(needed);
-      made.initialise();
       if (fs != null && !replaces) {
         made.pin(fs, directory);
       } else if (fs != null) {
@@ -192,8 +203,11 @@ public final class PlaneMaps implements AutoCloseable {
     }
   }
 
-  /** The first object makes all maps but the large tables, so it has what is needed of it. */
-  private static PlaneMaps make(
+  /**
+   * Makes tables that are pinned nowhere. The first object makes all maps but the large tables, so
+   * it has what is needed of it, which is at least {@link Part#CLOCK}.
+   */
+  public static PlaneMaps load(
       Map<String, Integer> sizes, ProgramSource source, Set<Part> needed, boolean replaces) {
     Map<String, BpfMap> tables = source.whole() ? KernelTables.create(sizes) : Map.of();
     try {
@@ -212,21 +226,17 @@ public final class PlaneMaps implements AutoCloseable {
       }
       Programs programs = new Programs(source, maps);
       programs.add(object, first);
-      return new PlaneMaps(maps, programs, false, replaces);
+      return new PlaneMaps(maps, programs, false, replaces).initialise();
     } finally {
       tables.values().forEach(BpfMap::close);
     }
   }
 
-  /**
-   * Programs and maps as they are, for another plane that is pinned nowhere; its maps are as new.
-   */
-  public PlaneMaps again() {
+  /** Tests: the same maps, once they are emptied, for a new plane that borrows our programs. */
+  public PlaneMaps again(boolean replacing) {
     Map<String, BpfMap> same = new HashMap<>();
     maps.forEach((name, map) -> same.put(name, map.duplicate()));
-    PlaneMaps made = new PlaneMaps(same, programs.duplicate(same), false, false);
-    made.initialise();
-    return made;
+    return new PlaneMaps(same, programs.borrower(same), false, replacing).initialise();
   }
 
   /** Programs for tables that exist. */
@@ -468,13 +478,14 @@ public final class PlaneMaps implements AutoCloseable {
         .toList();
   }
 
-  private void initialise() {
+  private PlaneMaps initialise() {
     config.set(JAVA_INT, Layout.CONFIG_MAGIC, Layout.MAGIC);
     config.set(JAVA_INT, Layout.CONFIG_LAYOUT, Layout.VERSION);
     config.set(JAVA_LONG, Layout.CONFIG_SEED, ThreadLocalRandom.current().nextLong());
     drawFactors();
     TableResizer.begin(this, 0);
     TableDescription.ours().write(map(Layout.TABLE_DESCRIPTION).mmap());
+    return this;
   }
 
   /** Draws the factors for the hashes of clients, which decide where connections lie. */

@@ -246,6 +246,9 @@ public final class Programs implements AutoCloseable {
   private @Nullable BpfFs fs;
   private @Nullable Path directory;
 
+  /** Tests: loads in our place, and keeps the programs for later planes. */
+  private @Nullable Programs lender;
+
   /**
    * @param maps by the names of {@link Layout#MAPS}; they outlive this object
    */
@@ -294,7 +297,7 @@ public final class Programs implements AutoCloseable {
   /** Has other threads load IPv6's stages. True: {@link #needIpv6} will not wait for the kernel. */
   public boolean loadIpv6Ahead() {
     for (Part part : Part.withIpv6(stages())) {
-      if (!isThere(part) && !ahead.containsKey(part)) {
+      if (!isThere(part) && !ahead.containsKey(part) && !borrow(part)) {
         ahead.put(
             part,
             CompletableFuture.supplyAsync(
@@ -402,7 +405,7 @@ public final class Programs implements AutoCloseable {
   public void need(Set<Part> parts) {
     Map<String, List<Part>> missing = new HashMap<>();
     for (Part part : whole(parts)) {
-      if (!isThere(part) && !takeOver(part)) {
+      if (!isThere(part) && !takeOver(part) && !borrow(part)) {
         missing.computeIfAbsent(part.object, _ -> new ArrayList<>()).add(part);
       }
     }
@@ -457,6 +460,17 @@ public final class Programs implements AutoCloseable {
     }
     programs.putAll(found);
     enterStages(part);
+    return true;
+  }
+
+  private boolean borrow(Part part) {
+    Programs from = lender;
+    if (from == null) {
+      return false;
+    }
+    part.programs.forEach(name -> programs.put(name, from.get(name).duplicate()));
+    enterStages(part);
+    pin(part);
     return true;
   }
 
@@ -580,18 +594,14 @@ public final class Programs implements AutoCloseable {
   }
 
   /**
-   * A copy of this object for the programs that were loaded here.
+   * An object without programs, which takes each part from this one when it needs it.
    *
    * @param same the same maps
    */
-  Programs duplicate(Map<String, BpfMap> same) {
-    Programs copy = new Programs(source, same);
-    for (BpfObject object : objects) {
-      BpfObject another = object.duplicate();
-      copy.objects.add(another);
-      copy.programs.putAll(another.programs());
-    }
-    return copy;
+  Programs borrower(Map<String, BpfMap> same) {
+    Programs borrower = new Programs(source, same);
+    borrower.lender = this;
+    return borrower;
   }
 
   /** Closes descriptors; what is pinned or attached stays in the kernel. */

@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.DetachedPlane;
+import dev.sluice.plane.xdp.PlaneLender;
 import dev.sluice.plane.xdp.XdpPlane;
 import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +67,8 @@ class AwaitingPlaneTest {
 
   private final BlockingQueue<Runnable> owner = new LinkedBlockingQueue<>();
 
+  @AutoClose private final PlaneLender lender = new PlaneLender();
+
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
@@ -85,13 +89,13 @@ class AwaitingPlaneTest {
 
   @Test
   void itSurvivesSettingsAndGrowthAndIsHarmlessAfterTheEnd() throws InterruptedException {
-    List<DetachedPlane> planes = new ArrayList<>(List.of(DetachedPlane.pinned(small)));
+    List<DetachedPlane> planes = new ArrayList<>(List.of(lender.pinned(small)));
     var plane =
         new GrowingPlane(
             planes.getFirst().plane(),
             Sizing.of(PlaneSpec.NONE),
             (_, _) -> {
-              planes.add(DetachedPlane.pinned(small.withFullNat(true)));
+              planes.add(lender.pinned(small.withFullNat(true)));
               return planes.getLast().plane();
             },
             owner::add);
@@ -139,7 +143,7 @@ class AwaitingPlaneTest {
   void aPlaneThatCannotGrowEndsTheWaitAndSaysWhatIsMissing() throws InterruptedException {
     var plane =
         new GrowingPlane(
-            DetachedPlane.pinned(small).plane(),
+            lender.pinned(small).plane(),
             Sizing.of(PlaneSpec.NONE),
             (_, _) -> {
               throw new PlaneException("no memory");
@@ -164,11 +168,11 @@ class AwaitingPlaneTest {
 
   @Test
   void aDaemonThatWasKilledWhileItWaitedLeavesNoWait() {
-    DetachedPlane killed = DetachedPlane.pinned(small);
+    DetachedPlane killed = lender.pinned(small);
     killed.apply(table(ForwardingMethod.DR));
     killed.plane().awaitConnections(true);
     killed.close();
-    DetachedPlane next = DetachedPlane.pinned(small);
+    DetachedPlane next = lender.pinned(small);
     try {
       assertThat(next.plane().status().adopted()).isTrue();
       assertThat(dropsUnknown(next.xdp())).isFalse();
