@@ -12,6 +12,8 @@
   <properties>
     <!-- Its scenarios keep both processors busy, and some keep times: no other module is tested meanwhile. -->
     <skipTests>${skip.exclusive}</skipTests>
+    <!-- Clients and servers are threads of this JVM: spare them full collections. -->
+    <argLine>-Xms512m -Xmn64m -XX:MetaspaceSize=256m</argLine>
   </properties>
 
   <dependencies>
@@ -36,6 +38,11 @@
     <dependency>
       <groupId>dev.sluice</groupId>
       <artifactId>sluice-announce</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-cli</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -8,7 +8,7 @@ osixia_image() {
   program notify <<<$'#!/bin/sh\necho "$@" >>/run/lab/events'
   instance 1 150 "$vip" "notify $PWD/notify" >image.conf
   unshare --pid --fork --mount-proc keepalived -f "$PWD/image.conf" --dont-fork --log-console --log-detail --dump-conf &
-  await grep 'INSTANCE i1 MASTER 150' events
+  await grep -x 'INSTANCE i1 MASTER 150' events
   start_backup
   pkill -P $!
   wait $!

@@ -89,6 +89,8 @@ two_daemons() {
   no grep 'Deleted.*10.75.0.101' changes
   pkill -F 1.pid
   await test ! -e 1.pid
+  # Else the monitor's silence above has shown nothing.
+  await grep 'Deleted.*10.75.0.101' changes
   no holds 10.75.0.101
   holds 10.75.0.102
   is_sluice || return 0

@@ -26,6 +26,11 @@ public final class Command {
     return SPENT_NANOS.get();
   }
 
+  /** Adds to {@link #spentNanos}. */
+  static void spend(long nanos) {
+    SPENT_NANOS.set(spentNanos() + nanos);
+  }
+
   /**
    * Runs several commands of {@code ip} in a namespace with one process; fails at the first error.
    */
@@ -102,7 +107,7 @@ public final class Command {
       Thread.currentThread().interrupt();
       throw new LabException("interrupted while running " + String.join(" ", command));
     } finally {
-      SPENT_NANOS.set(spentNanos() + System.nanoTime() - start);
+      spend(System.nanoTime() - start);
     }
   }
 

@@ -158,8 +158,8 @@ public final class Director {
   }
 
   /**
-   * The daemon's answer to a verb, asked at its control socket, which costs no process as {@link
-   * #verb} does; absent while nobody answers. Only where the program is sluice.
+   * The daemon's answer to a verb, asked at its control socket, which costs less than a {@link
+   * #verb}; absent while nobody answers. Only where the program is sluice.
    */
   public Json ask(String verb) {
     return ask(runtimeDirectory(), verb);
@@ -286,18 +286,27 @@ public final class Director {
         () -> ask("status").get("plane") + "\n" + host.lab().logs(20));
   }
 
-  /** Waits until one output of a verb contains all these texts. */
-  public void awaitOutput(String verb, String... texts) {
+  /** Waits until one output of a command, as {@code why vip X}, has each {@link Phrase}. */
+  public void awaitOutput(String command, String... texts) {
+    String[] words = command.split(" ", -1);
     Await.until(
-        List.of(texts) + " from " + verb,
+        List.of(texts) + " from " + command,
         Lab.PATIENCE,
-        () -> Stream.of(texts).allMatch(verb(verb).out()::contains),
-        () -> verb(verb).out());
+        () -> {
+          String out = verb(words).out();
+          return Stream.of(texts).allMatch(text -> Phrase.isIn(out, text));
+        },
+        () -> verb(words).out());
   }
 
   /** Waits until it {@link #isInStep}. */
   public void awaitInStep() {
     host.lab().await(this + " to have the other's connections", this::isInStep);
+  }
+
+  /** Waits until another director is ready to take its addresses over. */
+  public void awaitSuccessor() {
+    host.lab().await("a successor", () -> verb("drain", "director", "--dry-run").status() == 0);
   }
 
   /** Runs a sluice verb against this daemon. */
@@ -308,7 +317,7 @@ public final class Director {
     List<String> command = new ArrayList<>(List.of(sluice.launcher().toString()));
     command.addAll(List.of(words));
     command.addAll(List.of("--runtime-dir", runtimeDirectory().toString()));
-    return Command.run(host.inside(command), "", VERB_DEADLINE);
+    return host.lab().verbs().run(host, command, VERB_DEADLINE);
   }
 
   private List<String> command() {

@@ -40,7 +40,7 @@ final class DirectorsDemo {
   private final DemoOutput output;
   private final DemoNetwork network;
   private final Path key;
-  private final List<LabProcess> webs = new ArrayList<>();
+  private final List<LabThreads> webs = new ArrayList<>();
   private final Director director1;
   private final Director director2;
 
@@ -81,14 +81,11 @@ final class DirectorsDemo {
     output.say("");
     for (Host web : network.webs) {
       web.hideVip(VIP);
-      webs.add(WebServer.launch(web, 80, ANSWER_BYTES));
+      webs.add(WebServer.start(web, 80, ANSWER_BYTES));
     }
     String _ = director1.verb("sync-key", key.toString()).orThrow();
     director1.start();
     director2.start();
-    for (LabProcess web : webs) {
-      WebServer.awaitReady(web);
-    }
     return network.hosts();
   }
 

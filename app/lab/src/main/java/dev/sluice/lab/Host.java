@@ -27,6 +27,8 @@ public final class Host {
   /** The flag of netdevice(7) for a carrier. */
   private static final int IFF_LOWER_UP = 0x10000;
 
+  private static final int LOOPBACK_IFINDEX = 1;
+
   private final Lab lab;
   private final String name;
   private final String namespace;
@@ -35,10 +37,12 @@ public final class Host {
     this.lab = lab;
     this.name = name;
     this.namespace = namespace;
-    ip("link", "set", "lo", "up");
     // New namespaces inherit the machine's settings: begin from the kernel's own, so that scenarios
     // do not depend on it.
     inside(() -> {
+      try (RouteNetlink kernel = RouteNetlink.open()) {
+        kernel.setUp(LOOPBACK_IFINDEX, true);
+      }
       for (String where : List.of("all", "default")) {
         for (String setting : List.of("rp_filter", "arp_ignore", "arp_announce")) {
           write("net.ipv4.conf." + where + "." + setting, "0");
@@ -75,7 +79,11 @@ public final class Host {
 
   /** Runs a command here to its end. */
   public Command.Result run(String... command) {
-    return Command.run(inside(List.of(command)), "", DEADLINE);
+    return run(List.of(command), DEADLINE);
+  }
+
+  Command.Result run(List<String> command, Duration deadline) {
+    return Command.run(inside(command), "", deadline);
   }
 
   /** {@code ip} on this host's links, addresses and routes. */
@@ -94,6 +102,11 @@ public final class Host {
   public LabProcess start(
       String processName, List<String> command, Map<String, String> environment) {
     return lab.start(name + "-" + processName, entering(command), environment);
+  }
+
+  /** A new client or server here, without threads yet. */
+  LabThreads threads(String purpose) {
+    return lab.own(new LabThreads(this, name + "-" + purpose));
   }
 
   /** Gives {@code device} an address, as {@code 172.29.88.224/24}. */

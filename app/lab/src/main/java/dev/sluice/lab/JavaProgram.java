@@ -12,25 +12,7 @@ import java.util.stream.Collectors;
  * its module path when it has one (the launcher), else on its class path (tests).
  */
 public final class JavaProgram {
-  static final String IPV4_ONLY = "-Djava.net.preferIPv4Stack=true";
-
-  /** A small JVM that is soon there. */
-  private static final List<String> SMALL =
-      List.of(
-          "-Xmx48m",
-          "-Xss512k",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:-UsePerfData",
-          IPV4_ONLY,
-          // Without it the two writes of an answer wait 40 ms for each other.
-          "-Dsun.net.httpserver.nodelay=true");
-
   private JavaProgram() {}
-
-  static List<String> command(Class<?> main, List<String> arguments) {
-    return command(main, SMALL, arguments);
-  }
 
   /** The command, with these flags for the JVM. */
   public static List<String> command(Class<?> main, List<String> flags, List<String> arguments) {

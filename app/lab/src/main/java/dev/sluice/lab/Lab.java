@@ -7,14 +7,18 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * A network on this machine: hosts (network namespaces) on segments (bridges), and the processes
- * that run in them.
+ * and threads that run in them.
  *
  * <p>Everything it makes carries the prefix {@code slc<pid>} and is registered here; {@link #close}
  * ends the processes by the pid they were started with and removes the rest in reverse order. A
@@ -34,13 +38,21 @@ public final class Lab implements AutoCloseable {
   private final Thread hook;
   private final Deque<Made> made = new ArrayDeque<>();
   private final List<LabProcess> processes = new ArrayList<>();
+  private final List<LabThreads> threads = new ArrayList<>();
+  private final Map<String, String> variables = new HashMap<>();
   private final List<String> leftBehind = new ArrayList<>();
+  private volatile Verbs verbs = Host::run;
   private volatile boolean interrupted;
   private volatile boolean sharesMachine;
   private boolean closed;
 
   /** A thing that must be removed, and how. */
   private record Made(String what, Runnable remove) {}
+
+  /** Runs a command line of sluice, which begins with the launcher, on a host. */
+  interface Verbs {
+    Command.Result run(Host host, List<String> command, Duration deadline);
+  }
 
   private Lab(String prefix, Path directory) {
     this.prefix = prefix;
@@ -114,22 +126,23 @@ public final class Lab implements AutoCloseable {
   }
 
   /**
-   * The logs of all processes started so far, each cut to its last {@code lines} lines: what a
-   * failed test shows.
+   * The logs of all processes and threads started so far, each cut to its last {@code lines} lines:
+   * what a failed test shows.
    */
   public String logs(int lines) {
-    List<LabProcess> all;
+    Map<Object, Supplier<String>> all = new LinkedHashMap<>();
     synchronized (this) {
-      all = List.copyOf(processes);
+      processes.forEach(process -> all.put(process, process::log));
+      threads.forEach(some -> all.put(some, some::log));
     }
     var text = new StringBuilder();
-    for (LabProcess process : all) {
-      List<String> log = process.log().lines().toList();
-      text.append("---- ").append(process).append('\n');
+    all.forEach((writer, written) -> {
+      List<String> log = written.get().lines().toList();
+      text.append("---- ").append(writer).append('\n');
       log.stream()
           .skip(Math.max(0, log.size() - lines))
           .forEach(line -> text.append(line).append('\n'));
-    }
+    });
     return text.toString();
   }
 
@@ -157,7 +170,7 @@ public final class Lab implements AutoCloseable {
    * #close}.
    */
   synchronized LabProcess start(
-      String name, List<String> command, java.util.Map<String, String> environment) {
+      String name, List<String> command, Map<String, String> environment) {
     demandOpen();
     int number = processes.size() + 1;
     Path log = folder("logs").resolve("%02d-%s.log".formatted(number, name));
@@ -169,6 +182,7 @@ public final class Lab implements AutoCloseable {
     builder.environment().remove("SLUICE_RUNTIME_DIR");
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     builder.environment().put("TMPDIR", folder("tmp").toString());
+    builder.environment().putAll(variables);
     builder.environment().putAll(environment);
     try {
       var process = new LabProcess(name, command, builder.start(), log);
@@ -178,6 +192,27 @@ public final class Lab implements AutoCloseable {
       throw new LabException(
           "cannot start %s: %s".formatted(String.join(" ", command), e.getMessage()));
     }
+  }
+
+  /** Has threads end with the lab. */
+  synchronized LabThreads own(LabThreads more) {
+    demandOpen();
+    threads.add(more);
+    return more;
+  }
+
+  /** Sets a variable for the processes that start from now on, unless they have their own value. */
+  synchronized void environment(String name, String value) {
+    variables.put(name, value);
+  }
+
+  /** Replaces the process that each {@link Director#verb} starts. */
+  void verbs(Verbs runner) {
+    verbs = runner;
+  }
+
+  Verbs verbs() {
+    return verbs;
   }
 
   /**
@@ -210,6 +245,7 @@ public final class Lab implements AutoCloseable {
       return;
     }
     closed = true;
+    threads.forEach(LabThreads::interrupt);
     for (LabProcess process : processes) {
       process.signalIfAlive("TERM");
     }
@@ -221,6 +257,7 @@ public final class Lab implements AutoCloseable {
       process.killIfAlive();
       process.awaitEnd(KILL_DEADLINE);
     }
+    threads.forEach(LabThreads::awaitEnd);
     while (!made.isEmpty()) {
       Made last = made.pop();
       try {

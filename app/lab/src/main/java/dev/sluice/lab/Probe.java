@@ -6,16 +6,22 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A running {@link ProbeClient}, seen from outside: what each of its requests came to. */
+/**
+ * A client that asks by HTTP, with a fresh TCP connection each time, and what each request came to.
+ * With an interval the requests start on a fixed schedule whether or not earlier ones were
+ * answered, as those of independent users do.
+ */
 public final class Probe {
-  private final LabProcess process;
+  private final Plan plan;
+  private final LabThreads threads;
   private final List<Sample> samples = new ArrayList<>();
-  private long readBytes;
 
-  private Probe(LabProcess process) {
-    this.process = process;
+  private Probe(Plan plan, LabThreads threads) {
+    this.plan = plan;
+    this.threads = threads;
   }
 
   /**
@@ -56,19 +62,36 @@ public final class Probe {
 
   /** Starts one on {@code host}. */
   public static Probe start(Host host, Plan plan) {
-    List<String> arguments =
-        List.of(
-            plan.address(),
-            Integer.toString(plan.port()),
-            plan.path(),
-            Integer.toString(plan.intervalMillis()),
-            Integer.toString(plan.timeoutMillis()),
-            Integer.toString(plan.count()));
-    List<String> command = JavaProgram.command(ProbeClient.class, arguments);
-    if (plan.address().contains(":")) {
-      command.remove(JavaProgram.IPV4_ONLY);
+    var probe = new Probe(plan, host.threads("probe"));
+    probe.threads.start(probe::ask);
+    return probe;
+  }
+
+  private void ask() throws InterruptedException {
+    var client = new ProbeClient(plan);
+    long next = System.nanoTime();
+    for (long i = 0; (plan.count() == 0 || i < plan.count()) && !killed(); i++) {
+      long number = i;
+      if (plan.intervalMillis() == 0) {
+        add(client.request(number));
+      } else {
+        LabThreads.pauseUntil(next);
+        next += TimeUnit.MILLISECONDS.toNanos(plan.intervalMillis());
+        threads.start(() -> add(client.request(number)));
+      }
     }
-    return new Probe(host.start("probe", command));
+  }
+
+  private synchronized void add(Sample sample) {
+    // A request that was under way at the kill has no outcome.
+    if (!killed()) {
+      samples.add(sample);
+      threads.say(sample.toString());
+    }
+  }
+
+  private static boolean killed() {
+    return Thread.currentThread().isInterrupted();
   }
 
   /** Sends {@code count} requests one after the other and returns what they came to. */
@@ -80,19 +103,22 @@ public final class Probe {
 
   /** Waits until a probe with a count has finished. */
   public void awaitDone(Duration deadline) {
-    process.awaitLog("done", deadline);
+    Await.until(
+        plan.count() + " finished requests",
+        deadline,
+        () -> samples(Long.MIN_VALUE).size() == plan.count(),
+        threads::log);
   }
 
-  /** The client's process. */
-  public LabProcess process() {
-    return process;
+  /** Ends it; its results stay. */
+  public void kill() {
+    threads.kill();
   }
 
   /**
    * All finished requests that started at or after {@code sinceNanos}, in the order they started.
    */
   public synchronized List<Sample> samples(long sinceNanos) {
-    readOn();
     List<Sample> since = new ArrayList<>();
     for (Sample sample : samples) {
       if (sinceNanos == Long.MIN_VALUE || sample.startNanos() - sinceNanos >= 0) {
@@ -101,28 +127,6 @@ public final class Probe {
     }
     since.sort(Comparator.comparingLong(Sample::startNanos));
     return since;
-  }
-
-  /** Reads what the client wrote since the last time; its log grows for as long as it runs. */
-  private void readOn() {
-    String news = process.log(readBytes);
-    // The last line may be half written.
-    news = news.substring(0, news.lastIndexOf('\n') + 1);
-    readBytes += news.length();
-    for (String line : news.lines().toList()) {
-      String[] words = line.split(" ", 4);
-      if (words.length < 4 || !Character.isDigit(words[0].charAt(0))) {
-        continue;
-      }
-      long start = Long.parseLong(words[0]);
-      long took = Long.parseLong(words[1]);
-      if (words[2].equals("ok")) {
-        String[] answer = words[3].split(" ", -1);
-        samples.add(new Sample(start, took, answer[0], answer[1], Long.parseLong(answer[2])));
-      } else {
-        samples.add(new Sample(start, took, null, words[3], 0));
-      }
-    }
   }
 
   /** The results of the requests started since {@code sinceNanos}; {@code Long.MIN_VALUE}: all. */

@@ -8,101 +8,56 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 
-/**
- * A client that never stops requesting, a program of its own: {@code ProbeClient ADDRESS[,ADDRESS…]
- * PORT PATH INTERVAL-MS TIMEOUT-MS COUNT}; several addresses are asked in turn.
- *
- * <p>Each request has a fresh TCP connection. With an interval the requests start on a fixed
- * schedule whether or not earlier ones were answered, as those of independent users do; with
- * interval 0 each waits for the one before. COUNT 0 means for ever. One line per finished request:
- *
- * <pre>START-NANOS TOOK-NANOS ok SERVER CLIENT BYTES
- * START-NANOS TOOK-NANOS failed REASON</pre>
- *
- * START is {@link System#nanoTime}, which all JVMs of a machine share.
- */
-public final class ProbeClient {
+/** The requests of a {@link Probe}, made in the namespace of the calling thread. */
+final class ProbeClient {
   private final List<InetSocketAddress> to;
   private final byte[] request;
   private final int timeoutMillis;
 
-  private ProbeClient(String addresses, int port, String path, int timeoutMillis) {
+  ProbeClient(Probe.Plan plan) {
     this.to =
-        Arrays.stream(addresses.split(",", -1)).map(a -> new InetSocketAddress(a, port)).toList();
-    this.timeoutMillis = timeoutMillis;
+        Arrays.stream(plan.address().split(",", -1))
+            .map(address -> new InetSocketAddress(address, plan.port()))
+            .toList();
+    this.timeoutMillis = plan.timeoutMillis();
     this.request =
         "GET %s HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n"
-            .formatted(path)
+            .formatted(plan.path())
             .getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Requests until the count is reached or it is killed. */
-  public static void main(String[] arguments) throws InterruptedException {
-    if (arguments.length != 6) {
-      System.err.println("usage: ProbeClient ADDRESS PORT PATH INTERVAL-MS TIMEOUT-MS COUNT");
-      System.exit(2);
-    }
-    var client =
-        new ProbeClient(
-            arguments[0],
-            Integer.parseInt(arguments[1]),
-            arguments[2],
-            Integer.parseInt(arguments[4]));
-    long intervalNanos = Long.parseLong(arguments[3]) * 1_000_000;
-    long count = Long.parseLong(arguments[5]);
-    long next = System.nanoTime();
-    var threads = new java.util.ArrayDeque<Thread>();
-    for (long i = 0; count == 0 || i < count; i++) {
-      if (intervalNanos == 0) {
-        client.once(client.next(i));
-        continue;
-      }
-      while (next - System.nanoTime() > 0) {
-        LockSupport.parkNanos(next - System.nanoTime());
-      }
-      next += intervalNanos;
-      InetSocketAddress address = client.next(i);
-      threads.add(Thread.startVirtualThread(() -> client.once(address)));
-      while (!threads.isEmpty() && !threads.getFirst().isAlive()) {
-        threads.removeFirst();
-      }
-    }
-    for (Thread thread : threads) {
-      thread.join();
-    }
-    System.out.println("done");
-  }
-
-  private InetSocketAddress next(long number) {
-    return to.get((int) (number % to.size()));
-  }
-
-  private void once(InetSocketAddress address) {
+  /** Makes the request of that number; several addresses take turns. */
+  Probe.Sample request(long number) {
+    InetSocketAddress address = to.get((int) (number % to.size()));
     long start = System.nanoTime();
-    String outcome;
-    try (var socket = new Socket()) {
+    String failure;
+    try (Socket socket = SocketChannel.open().socket()) {
       socket.setTcpNoDelay(true);
       socket.connect(address, timeoutMillis);
       socket.setSoTimeout(timeoutMillis);
       socket.getOutputStream().write(request);
-      outcome = outcome(answer(socket.getInputStream(), start));
+      byte[] answer = answer(socket.getInputStream(), start);
+      long took = System.nanoTime() - start;
+      String[] words = firstLine(answer).split(" ", -1);
+      String server = words[0].isEmpty() ? "?" : words[0];
+      return new Probe.Sample(
+          start, took, server, words.length > 1 ? words[1] : "?", answer.length);
     } catch (SocketTimeoutException e) {
-      outcome = "failed timeout: " + e.getMessage();
+      failure = "timeout: " + e.getMessage();
     } catch (ConnectException e) {
-      outcome = "failed connect: " + e.getMessage();
+      failure = "connect: " + e.getMessage();
     } catch (IOException e) {
-      outcome = "failed " + e.getMessage();
+      failure = String.valueOf(e.getMessage());
     }
-    long took = System.nanoTime() - start;
-    if (to.size() > 1 && outcome.startsWith("failed")) {
-      outcome += " (" + Addresses.text(address.getAddress()) + ")";
+    if (to.size() > 1) {
+      failure += " (" + Addresses.text(address.getAddress()) + ")";
     }
-    System.out.println(start + " " + took + " " + outcome);
+    return new Probe.Sample(start, System.nanoTime() - start, null, failure, 0);
   }
 
   /** Everything up to the end of the stream; the whole request has one deadline, not each read. */
@@ -119,16 +74,17 @@ public final class ProbeClient {
     return all.toByteArray();
   }
 
-  private static String outcome(byte[] answer) {
+  /** The first line of the body, if the answer is whole and good. */
+  private static String firstLine(byte[] answer) throws IOException {
     String text = new String(answer, StandardCharsets.ISO_8859_1);
     int end = text.indexOf("\r\n\r\n");
     if (end < 0) {
-      return "failed closed before an answer";
+      throw new IOException("closed before an answer");
     }
     String head = text.substring(0, end);
     String body = text.substring(end + 4);
     if (!head.startsWith("HTTP/1.1 200")) {
-      return "failed " + head.lines().findFirst().orElse("");
+      throw new IOException(head.lines().findFirst().orElse(""));
     }
     long announced =
         head.lines()
@@ -137,12 +93,9 @@ public final class ProbeClient {
             .findFirst()
             .orElse(body.length());
     if (body.length() < announced) {
-      return "failed answer cut after %d of %d bytes".formatted(body.length(), announced);
+      throw new IOException(
+          "answer cut after %d of %d bytes".formatted(body.length(), announced));
     }
-    String first = body.lines().findFirst().orElse("").strip();
-    String[] words = first.split(" ", -1);
-    return "ok %s %s %d"
-        .formatted(
-            words[0].isEmpty() ? "?" : words[0], words.length > 1 ? words[1] : "?", answer.length);
+    return body.lines().findFirst().orElse("").strip();
   }
 }

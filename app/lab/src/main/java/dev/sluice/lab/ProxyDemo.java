@@ -60,14 +60,11 @@ final class ProxyDemo {
         """);
     output.say(configuration("nginx1", 150, DemoNetwork.DIRECTOR2).indent(4));
     output.say("");
-    List<LabProcess> webs = network.webs.stream().map(web -> WebServer.launch(web, 80, 0)).toList();
+    network.webs.forEach(web -> WebServer.start(web, 80, 0));
     nginx1 = proxy(network.director1, "nginx1");
     proxy(network.director2, "nginx2");
     director1.start();
     director2.start();
-    for (LabProcess web : webs) {
-      WebServer.awaitReady(web);
-    }
     return network.hosts();
   }
 

@@ -180,6 +180,8 @@ public final class Segment {
                 "tcpdump",
                 "-n",
                 "-l",
+                // Else it reads once a second, and misses the last packets before its end.
+                "--immediate-mode",
                 "-i",
                 port(host),
                 filter),

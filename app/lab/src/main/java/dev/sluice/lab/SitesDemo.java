@@ -59,14 +59,12 @@ final class SitesDemo {
     output.say(sites.configuration(north, "", "DR", CHECK).indent(4));
     sites.stretch();
     List<Host> hosts = new ArrayList<>(List.of(sites.client(), sites.edge()));
-    List<LabProcess> webs = new ArrayList<>();
     for (Place place : sites.both()) {
-      place.servers().forEach(server -> webs.add(WebServer.launch(server, 80, 0)));
+      place.servers().forEach(server -> WebServer.start(server, 80, 0));
       hosts.add(place.router());
       hosts.addAll(place.directors());
       hosts.addAll(place.servers());
     }
-    webs.forEach(WebServer::awaitReady);
     for (Place place : sites.both()) {
       for (int i = 0; i < place.directors().size(); i++) {
         directors.add(sites.start(place, i, sites.configuration(place, "", "DR", CHECK)));

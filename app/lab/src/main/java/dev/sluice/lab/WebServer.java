@@ -1,126 +1,91 @@
 package dev.sluice.lab;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import dev.sluice.linux.Addresses;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.Arrays;
-import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.locks.LockSupport;
 
 /**
- * The embedded web server of the lab, a program of its own: {@code WebServer NAME PORT BYTES}.
+ * The embedded web server of the lab.
  *
- * <p>It answers every path with its name and the client's address on the first line, padded with
- * blanks to BYTES in all, and logs each request as {@code request CLIENT PATH}. The path {@code
- * /health} answers {@code ok} and is not logged; {@code /drip/N} sends N lines, ten a second: a
- * connection that lasts.
+ * <p>It answers every path with its host's name and the client's address on the first line, padded
+ * with blanks, and logs each request as {@code request CLIENT PATH}. The path {@code /health}
+ * answers {@code ok} and is not logged; {@code /drip/N} sends N lines, ten a second: a connection
+ * that lasts.
  */
 public final class WebServer {
-  static final String READY = "ready";
+  private static final String DRIP = "/drip/";
   private static final long DRIP_NANOS = 100_000_000;
 
+  private final LabThreads threads;
   private final String name;
   private final int bytes;
 
-  private WebServer(String name, int bytes) {
+  private WebServer(LabThreads threads, String name, int bytes) {
+    this.threads = threads;
     this.name = name;
     this.bytes = bytes;
   }
 
-  /** Starts one on {@code host} and waits until it serves. Answers are padded to {@code bytes}. */
-  public static LabProcess start(Host host, int port, int bytes) {
-    LabProcess process = launch(host, port, bytes);
-    awaitReady(process);
-    return process;
+  /** Starts one on {@code host}; it serves at once. Answers are padded to {@code bytes}. */
+  public static LabThreads start(Host host, int port, int bytes) {
+    LabThreads threads = host.threads("web");
+    threads.listen(port, new WebServer(threads, host.name(), bytes)::serve);
+    return threads;
   }
 
-  /** Starts one and returns at once, so that several can start side by side. */
-  static LabProcess launch(Host host, int port, int bytes) {
-    List<String> arguments = List.of(host.name(), Integer.toString(port), Integer.toString(bytes));
-    List<String> command = JavaProgram.command(WebServer.class, arguments);
-    command.remove(JavaProgram.IPV4_ONLY);
-    return host.start("web", command);
-  }
-
-  static void awaitReady(LabProcess process) {
-    process.awaitLog(READY, Duration.ofMinutes(3));
-  }
-
-  /** Serves until it is killed. */
-  public static void main(String[] arguments) throws IOException {
-    if (arguments.length != 3) {
-      System.err.println("usage: WebServer NAME PORT BYTES");
-      System.exit(2);
-    }
-    var server = new WebServer(arguments[0], Integer.parseInt(arguments[2]));
-    HttpServer http;
-    try {
-      http = HttpServer.create(new InetSocketAddress(Integer.parseInt(arguments[1])), 1024);
-    } catch (IOException e) {
-      System.err.println(
-          arguments[0] + " cannot serve on port " + arguments[1] + ": " + e.getMessage());
-      System.exit(1);
-      throw e;
-    }
-    http.createContext("/", server::answer);
-    http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    http.start();
-    warmUp(http.getAddress().getPort());
-    System.out.println(READY);
-  }
-
-  /** The first answer loads hundreds of classes, which takes seconds on a busy machine. */
-  private static void warmUp(int port) throws IOException {
-    try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      byte[] request = "GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8);
-      socket.getOutputStream().write(request);
-      socket.getInputStream().transferTo(OutputStream.nullOutputStream());
-    }
-  }
-
-  private void answer(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      String path = exchange.getRequestURI().getPath();
-      String client = Addresses.text(exchange.getRemoteAddress().getAddress());
-      if (path.equals("/health")) {
-        send(exchange, "ok\n".getBytes(StandardCharsets.UTF_8));
+  private void serve(Socket socket) throws IOException, InterruptedException {
+    InputStream in = new BufferedInputStream(socket.getInputStream());
+    String client = Addresses.text(socket.getInetAddress());
+    for (String line = LabSockets.line(in); line != null; line = LabSockets.line(in)) {
+      String[] request = line.split(" ", -1);
+      if (request.length != 3) {
         return;
       }
-      System.out.println("request " + client + " " + path);
-      if (path.startsWith("/drip/")) {
-        drip(exchange, Integer.parseInt(path.substring("/drip/".length())));
-      } else {
-        byte[] body = new byte[Math.max(bytes, 0)];
-        Arrays.fill(body, (byte) ' ');
-        byte[] head = (name + " " + client + "\n").getBytes(StandardCharsets.UTF_8);
-        byte[] whole = body.length < head.length ? head : body;
-        System.arraycopy(head, 0, whole, 0, head.length);
-        send(exchange, whole);
+      boolean keepAlive = request[2].equals("HTTP/1.1");
+      while (!line.isEmpty()) {
+        line = LabSockets.line(in);
+        if (line == null) {
+          return;
+        }
+        keepAlive &= !line.equalsIgnoreCase("Connection: close");
+      }
+      answer(client, request[1], socket.getOutputStream());
+      if (!keepAlive) {
+        return;
       }
     }
   }
 
-  private void drip(HttpExchange exchange, int lines) throws IOException {
-    byte[] line = (name + "\n").getBytes(StandardCharsets.UTF_8);
-    exchange.sendResponseHeaders(200, (long) line.length * lines);
-    var to = exchange.getResponseBody();
-    for (int i = 0; i < lines; i++) {
-      to.write(line);
-      to.flush();
-      LockSupport.parkNanos(DRIP_NANOS);
+  private void answer(String client, String path, OutputStream out)
+      throws IOException, InterruptedException {
+    if (path.equals("/health")) {
+      send(out, head(3) + "ok\n");
+      return;
+    }
+    threads.say("request " + client + " " + path);
+    if (path.startsWith(DRIP)) {
+      long lines = Long.parseLong(path.substring(DRIP.length()));
+      send(out, head((name.length() + 1) * lines));
+      for (long i = 0; i < lines; i++) {
+        send(out, name + "\n");
+        LabThreads.pauseUntil(System.nanoTime() + DRIP_NANOS);
+      }
+    } else {
+      String first = name + " " + client + "\n";
+      String body = first + " ".repeat(Math.max(0, bytes - first.length()));
+      send(out, head(body.length()) + body);
     }
   }
 
-  private static void send(HttpExchange exchange, byte[] body) throws IOException {
-    exchange.sendResponseHeaders(200, body.length);
-    exchange.getResponseBody().write(body);
+  private static String head(long length) {
+    return "HTTP/1.1 200 OK\r\nContent-Length: " + length + "\r\n\r\n";
+  }
+
+  private static void send(OutputStream out, String text) throws IOException {
+    out.write(text.getBytes(StandardCharsets.US_ASCII));
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static dev.sluice.lab.Fabric.VIP;
 import static dev.sluice.lab.Fabric.VIP6;
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.Frr;
@@ -71,12 +72,6 @@ class AnnounceTest {
   }
 
   /** The router may have a peer's route before that peer has reported it. */
-  private static void awaitSuccessor(Director of) {
-    of.host()
-        .lab()
-        .await("a successor", () -> of.verb("drain", "director", "--dry-run").status() == 0);
-  }
-
   private static void succeeds(Director on, String... words) {
     Command.Result result = on.verb(words);
     assertThat(result.status()).as(result.err()).isZero();
@@ -128,11 +123,9 @@ class AnnounceTest {
     LabProcess _ = bird.start(fabric.birdOf(host, 11));
     fabric.awaitNextHops(VIP6, 11);
     assertThat(fabric.nextHops(VIP)).isEmpty();
-    LabProcess web = HeldConnections.serve(server, 80, 1);
+    LabThreads web = HeldConnections.serve(server, 80, 1);
     fabric.awaitNextHops(VIP, 11);
-    assertThat(
-            HeldConnections.kept(
-                HeldConnections.hold(fabric.client(), VIP, 80, 1, 1, lab.folder("open"))))
+    assertThat(HeldConnections.hold(fabric.client(), VIP, 80, 1, 1).kept())
         .isEqualTo(Map.of(80, 1));
     awaitCalm(a);
     a.awaitOutput(
@@ -143,7 +136,7 @@ class AnnounceTest {
     // As with BGP unnumbered, the way to a server has no address of its own.
     host.ip("link", "add", "uplink", "up", "type", "bridge");
     host.ip("route", "add", "2001:db8:100::/64", "dev", "uplink");
-    assertThat(host.ip("route", "get", "2001:db8:100::21")).contains("src 2001:db8::11");
+    assertThat(host.ip("route", "get", "2001:db8:100::21")).has(phrases("src 2001:db8::11"));
 
     assertThat(changeClasses(lab, fabric, a)).doesNotContain("Deleted " + VIP, "Deleted " + VIP6);
 
@@ -160,7 +153,7 @@ class AnnounceTest {
   void frrExportsTheClassesToo(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
     Host host = fabric.join("a", 11);
     var frr = new Frr(host, fabric.frrOf(host, 11));
     LabProcess _ = frr.start("bgpd");
@@ -187,7 +180,7 @@ class AnnounceTest {
   void frrExportsAnAddressThatVrrpHasToo(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
     Host host = fabric.join("a", 11);
     var frr = new Frr(host, fabric.frrOf(host, 11));
     LabProcess _ = frr.start("bgpd");
@@ -214,7 +207,7 @@ class AnnounceTest {
     succeeds(a, "reload");
     fabric.awaitNextHops(VIP, 11);
     fabric.awaitNextHops(VIP6, 11);
-    assertThat(host.ip("address", "show", "dev", "eth0")).contains(VIP, VIP6);
+    assertThat(host.ip("address", "show", "dev", "eth0")).has(phrases(VIP, VIP6));
 
     // A new zebra reads eth0 first.
     frr.kill();
@@ -280,7 +273,7 @@ class AnnounceTest {
   @Tag("long")
   void theLeaseOutlastsARestartAndNotADeath(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
     Host host = fabric.join("a", 11);
     var bird = new Bird(host);
     LabProcess _ = bird.start(fabric.birdOf(host, 11));
@@ -302,7 +295,7 @@ class AnnounceTest {
     assertThat(a.process().log()).doesNotContain("announced again");
     host.ip("link", "delete", "sluice-up");
     a.process().awaitLog("announced again; routers had lost the route", Lab.PATIENCE);
-    lab.await("the repair", () -> host.ip("-4", "address").contains(VIP));
+    lab.await("the repair", () -> Phrase.isIn(host.ip("-4", "address"), VIP));
     fabric.awaitNextHops(VIP, 11);
     fabric.awaitNextHops(VIP6, 11);
 
@@ -315,11 +308,11 @@ class AnnounceTest {
 
   @Test
   @Tag("long")
-  void clientsGoOnWhenDirectorsAreDrainedAndDie(Lab lab) throws IOException {
+  void clientsGoOnWhenDirectorsAreDrainedAndDie(Lab lab) {
     Assumptions.assumeTrue(Frr.installed("bgpd"), "needs FRR: apt-get install frr");
     Fabric fabric = fabric(lab);
     for (int number = 21; number <= 22; number++) {
-      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
+      HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
     // In turn, and without sloppy_tcp: only shared connections survive.
@@ -345,13 +338,12 @@ class AnnounceTest {
     fabric.awaitNextHops(VIP, 11, 12);
     lab.await("c to announce", () -> c.verb("get", "vips").out().contains("BACKUP"));
 
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
-    awaitSuccessor(a);
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
+    a.awaitSuccessor();
     Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out())
         .as(drained.err())
-        .contains(VIP + " is announced as drain; its clients go to 192.0.2.12");
+        .has(phrases(VIP + " is announced as drain; its clients go to 192.0.2.12"));
     assertThat(fabric.nextHops(VIP)).containsExactly(12);
     succeeds(a, "undrain", "director");
     fabric.awaitNextHops(VIP, 11, 12);
@@ -360,16 +352,15 @@ class AnnounceTest {
     fabric.awaitNextHops(VIP, 12);
     succeeds(b, "stop");
     fabric.awaitNextHops(VIP, 13);
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
   }
 
   @Test
   @Tag("rest")
-  void connectionsAreSharedOnceTheTableDoesNotFindThem(Lab lab) throws IOException {
+  void connectionsAreSharedOnceTheTableDoesNotFindThem(Lab lab) {
     Fabric fabric = fabric(lab);
     for (int number = 21; number <= 22; number++) {
-      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 2);
+      HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 2);
     }
     List<Director> both = alike(lab, fabric);
     Director a = both.getFirst();
@@ -377,35 +368,31 @@ class AnnounceTest {
     awaitWithholding(lab, fabric, b);
     long shared = entries(b, 80);
 
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
-    awaitYoungerOnes(lab, fabric, b, gate);
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
+    awaitYoungerOnes(lab, fabric, b);
     assertThat(entries(b, 80)).isEqualTo(shared);
 
     succeeds(b, "add", "real", "192.0.2.22:80", "--service", VIP + ":80");
     lab.await("all connections", () -> entries(b, 80) == entries(a, 80));
     succeeds(a, "stop");
     fabric.awaitNextHops(VIP, 12);
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
   }
 
   @Test
   @Tag("long")
   void aDirectorThatStopsTellsOfAllItsConnections(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 2);
+    HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 2);
     List<Director> both = alike(lab, fabric);
     awaitWithholding(lab, fabric, both.getLast());
     long shared = entries(both.getLast(), 80);
-    LabProcess clients =
-        HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, lab.folder("gate").resolve("open"));
-    clients.signal("STOP"); // without packets, the other director can only have been told
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
+    clients.pause(); // without packets, the other director can only have been told
     assertThat(entries(both.getLast(), 80)).isEqualTo(shared);
     long all = entries(both.getFirst(), 80);
     succeeds(both.getFirst(), "stop");
     lab.await("all connections", () -> entries(both.getLast(), 80) == all);
-    clients.kill();
   }
 
   @Test
@@ -442,21 +429,20 @@ class AnnounceTest {
   /** For a moment after an announcement has begun, all connections are shared. */
   private static void awaitWithholding(Lab lab, Fabric fabric, Director backup) {
     backup.process().awaitLog("-> backup", Lab.PATIENCE);
-    Path gate = lab.folder("probes").resolve("open");
     lab.await(
         "a connection that is not shared",
         () -> {
           long before = entries(backup, 80);
-          LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 80, 1, 1, gate);
-          awaitYoungerOnes(lab, fabric, backup, gate);
+          HeldConnections.hold(fabric.client(), VIP, 80, 1, 1);
+          awaitYoungerOnes(lab, fabric, backup);
           return entries(backup, 80) == before;
         });
   }
 
   /** Those of port 81 are to outlast a failed check, and so are always shared. */
-  private static void awaitYoungerOnes(Lab lab, Fabric fabric, Director backup, Path gate) {
+  private static void awaitYoungerOnes(Lab lab, Fabric fabric, Director backup) {
     long before = entries(backup, 81);
-    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 81, 1, 5, gate);
+    HeldConnections.hold(fabric.client(), VIP, 81, 1, 5);
     lab.await("the younger ones", () -> entries(backup, 81) == before + 5);
   }
 
@@ -464,7 +450,7 @@ class AnnounceTest {
     return of.verb("ipvsadm", "-Lnc")
         .orThrow()
         .lines()
-        .filter(l -> l.contains(VIP + ":" + port))
+        .filter(l -> Phrase.isIn(l, VIP + ":" + port))
         .count();
   }
 
@@ -472,11 +458,10 @@ class AnnounceTest {
   @Tag("long")
   void aDrainThatRoutersDoNotFollowIsNoSuccess(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
+    HeldConnections.serve(fabric.join("server", 21).hideVip(VIP), 80, 1);
     Director a = withBird(fabric, 11, VIP, SLOPPY + maglev("", "192.0.2.21")).start();
     fabric.awaitNextHops(VIP, 11);
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess _ = HeldConnections.hold(fabric.client(), VIP, 80, 1, 20, gate);
+    HeldConnections.hold(fabric.client(), VIP, 80, 1, 20);
     Command.Result drained = a.verb("drain", "director", "--wait", "--force");
     assertThat(drained.status()).isEqualTo(1);
     assertThat(drained.err()).contains("clients still come here after 15 s, and are served");
@@ -489,7 +474,7 @@ class AnnounceTest {
     // The router reaches the pair's address by ARP.
     fabric.router().ip("route", "add", "198.51.100.0/24", "dev", "eth0");
     for (int number = 21; number <= 22; number++) {
-      LabProcess _ = HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
+      HeldConnections.serve(fabric.join("s" + number, number).hideVip(VIP), 80, 1);
     }
     String services = SLOPPY + maglev("", "192.0.2.21", "192.0.2.22");
     List<Director> pair =
@@ -508,8 +493,7 @@ class AnnounceTest {
     }
     pair.getFirst().awaitMaster("web", VIP);
     lab.await("the backup", () -> pair.getLast().vrrpState("web").equals("BACKUP"));
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40, gate);
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 40);
 
     for (int i = 0; i < 2; i++) {
       pair.get(i).configure(instances.get(i) + announcing.get(i));
@@ -523,8 +507,7 @@ class AnnounceTest {
     }
     pair.forEach(director -> awaitCalm(director));
     assertThat(fabric.nextHops(VIP)).containsExactly(11, 12);
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 40));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
   }
 
   @Test
@@ -552,7 +535,7 @@ class AnnounceTest {
     LabProcess process =
         bird.start("protocol direct { ipv4 { preference 250; }; }\n" + fabric.birdOf(host, 12));
     fabric.awaitNextHops(VIP, 11, 12);
-    awaitSuccessor(a);
+    a.awaitSuccessor();
     process.kill();
     lab.await("a to miss b", () -> !a.verb("status").out().contains("also by"));
   }
@@ -561,8 +544,8 @@ class AnnounceTest {
   @Tag("long")
   void aSorryServerComesAfterADrainedDirector(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess web = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
-    LabProcess _ = HeldConnections.serve(fabric.join("s22", 22).hideVip(VIP), 80, 1);
+    LabThreads web = HeldConnections.serve(fabric.join("s21", 21).hideVip(VIP), 80, 1);
+    HeldConnections.serve(fabric.join("s22", 22).hideVip(VIP), 80, 1);
     Host _ = fabric.join("sorry", 23);
     String sorry =
         maglev(CHECK, "192.0.2.21").replace("mh-port", "mh-port\n sorry_server 192.0.2.23 80");
@@ -584,9 +567,9 @@ class AnnounceTest {
 
   @Test
   @Tag("long")
-  void aDrainKeepsConnectionsWithFullNatAndSaysThatAStopWillNot(Lab lab) throws IOException {
+  void aDrainKeepsConnectionsWithFullNatAndSaysThatAStopWillNot(Lab lab) {
     Fabric fabric = fabric(lab);
-    LabProcess _ = HeldConnections.serve(fabric.join("server", 21), 80, 1);
+    HeldConnections.serve(fabric.join("server", 21), 80, 1);
     Path key = lab.folder("key").resolve("sync.key");
     String rest =
         ConfigBlocks.connectionSync(key, "192.0.2.11", "192.0.2.12")
@@ -597,16 +580,14 @@ class AnnounceTest {
     SyncKey.writeTo(key);
     a.start();
     fabric.awaitNextHops(VIP, 11);
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 10, gate);
+    HeldConnections clients = HeldConnections.hold(fabric.client(), VIP, 80, 1, 10);
     b.start();
     fabric.awaitNextHops(VIP, 11, 12);
-    awaitSuccessor(a);
+    a.awaitSuccessor();
     Command.Result drained = a.verb("drain", "director", "--wait", "--deadline", "60s");
     assertThat(drained.out()).as(drained.err()).contains("end when this director stops");
     assertThat(fabric.nextHops(VIP)).containsExactly(12);
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 10));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 10));
   }
 
   private static Director withBird(Fabric fabric, int number, String address, String rest) {

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -55,7 +56,7 @@ class ApplyAllTest {
     Director lb2 =
         Director.sluice(lan.join(lab.host("lb2"), "10.77.1.2/24"), Requirements.launcher(), "")
             .start();
-    var _ = WebServer.start(web.hideVip(VIP), 80, 0);
+    WebServer.start(web.hideVip(VIP), 80, 0);
     String ssh = startSshd(lab, lb2);
     Path work = lab.folder("work");
     SyncKey.writeTo(beside(lb1, "key"));
@@ -75,20 +76,20 @@ class ApplyAllTest {
     Files.writeString(beside(lb1, "servers/first"), "real_server 10.77.1.9 80 { }\n");
     Command.Result mistyped = run(lb1, "apply", lb1.configurationFile().toString(), "--all", ssh);
     assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
-    assertThat(mistyped.err()).contains("lb2: 10.77.1.9:80");
+    assertThat(mistyped.err()).has(phrases("lb2: 10.77.1.9:80"));
     assertThat(lb1.process().log()).doesNotContain("10.77.1.9:80");
-    assertThat(beside(lb1, "servers/first")).content().contains("10.77.1.21");
-    assertThat(beside(lb1, "servers/.first.rejected")).content().contains("10.77.1.9");
+    assertThat(beside(lb1, "servers/first")).content().has(phrases("10.77.1.21"));
+    assertThat(beside(lb1, "servers/.first.rejected")).content().has(phrases("10.77.1.9"));
 
     Files.delete(servers.resolve("first"));
     Files.writeString(
         servers.resolve("second"),
         "real_server 10.77.1.21 80 { }\nreal_server 10.77.1.22 80 { }\n");
     assertThat(run(lb1, "apply", file, "--all", ssh).orThrow()).contains("is active on lb1, lb2");
-    assertThat(beside(lb2, "servers/second")).content().contains("10.77.1.22");
+    assertThat(beside(lb2, "servers/second")).content().has(phrases("10.77.1.22"));
 
     assertThat(beside(lb2, "servers/first")).doesNotExist();
-    assertThat(lb2.verb("status").out()).contains("10.77.1.22:80");
+    assertThat(lb2.verb("status").out()).has(phrases("10.77.1.22:80"));
     lab.await("both trials to end", () -> !lb2.verb("status").orThrow().contains("on trial"));
     probe.awaitAnswers(5, Lab.PATIENCE);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();

@@ -77,8 +77,7 @@ class BfdTest {
         .singleElement()
         .satisfies(
             silence -> assertThat(silence).isBetween(DETECTION_MILLIS, 2 * DETECTION_MILLIS));
-    assertThat(us.verb("why", "instance", "web").out())
-        .contains("BFD session peer is down: no packet from " + PEER);
+    us.awaitOutput("why instance web", "BFD session peer is down: no packet from " + PEER);
 
     lan.readmit(neighbour);
     us.awaitMaster("web", VIP);

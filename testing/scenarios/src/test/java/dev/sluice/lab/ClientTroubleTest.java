@@ -1,10 +1,10 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,21 +38,13 @@ class ClientTroubleTest {
         .collect(Collectors.toList());
   }
 
+  /** A symptom may be listed before the probe that finds its cause has ended. */
   private static void awaitSigns(Lab lab, Director director, String... kinds) {
     Await.until(
         "the signs " + List.of(kinds),
         Lab.PATIENCE,
         () -> signs(director).equals(List.of(kinds)),
         () -> director.verb("status").out() + "\n" + lab.logs(30));
-  }
-
-  /** A symptom may be listed before the probe that finds its cause has ended. */
-  private static void awaitStatus(Director director, String... texts) {
-    Await.until(
-        List.of(texts) + " in the status",
-        Lab.PATIENCE,
-        () -> Stream.of(texts).allMatch(director.verb("status").out()::contains),
-        () -> director.verb("status").out());
   }
 
   private static void awaitServed(Lab lab, Probe probe) {
@@ -88,13 +80,15 @@ class ClientTroubleTest {
     Probe probe = impatient(net.client);
 
     awaitSigns(lab, director, "unanswered");
-    awaitStatus(
-        director,
+    director.awaitOutput(
+        "status",
         "UP 1/1, clients not served",
         "no answer came back through this director",
         "on 10.92.0.11: ip route replace default via 10.92.0.1");
-    assertThat(director.verb("why", "real", "10.92.0.11").out())
-        .contains("is up, weight 1 of 1, but clients are affected", "ip route get 10.91.0.9");
+    director.awaitOutput(
+        "why real 10.92.0.11",
+        "is up, weight 1 of 1, but clients are affected",
+        "ip route get 10.91.0.9");
     assertThat(director.verb("why", "vip", VIP).out()).contains("never completed");
     assertThat(director.verb("doctor").out()).contains("fail  clients");
     assertThat(director.verb("metrics").out())
@@ -122,8 +116,8 @@ class ClientTroubleTest {
     Probe probe = impatient(net.client);
 
     awaitSigns(lab, director, "unanswered");
-    awaitStatus(
-        director,
+    director.awaitOutput(
+        "status",
         "10.92.0.11 answers clients through this director",
         "sysctl -w net.ipv4.conf.all.accept_local=1");
     assertThat(director.process().log()).doesNotContain("sluice realserver add");
@@ -145,8 +139,8 @@ class ClientTroubleTest {
 
     net.webs.forEach(web -> web.ip("addr", "del", VIP + "/32", "dev", "lo"));
     awaitSigns(lab, net.director, "unanswered");
-    assertThat(net.director.verb("why", "service", VIP).out())
-        .contains("clients not served", "sluice realserver add " + VIP);
+    net.director.awaitOutput(
+        "why service " + VIP, "clients not served", "sluice realserver add " + VIP);
 
     // One that forwards sends everything back, and is left alone.
     Host second = net.webs.get(1);
@@ -196,29 +190,14 @@ class ClientTroubleTest {
     node.sysctl("net.ipv4.ip_forward", "0");
     node.exec("nft", "delete", "table", "ip", "t");
     awaitSigns(lab, director, "unanswered");
-    awaitStatus(director, "on " + DirectRouting.REALS.get(1) + ": sluice realserver add " + VIP);
+    director.awaitOutput(
+        "status", "on " + DirectRouting.REALS.get(1) + ": sluice realserver add " + VIP);
     assertThat(director.process().log()).doesNotContain("comes back");
   }
 
   @Test
   @Tag("rest")
-  void clientsThatRepeatTheirSynAreReported(Lab lab) {
-    Requirements.nginx();
-    var net = DirectRouting.build(lab);
-    net.webs.forEach(web -> Nginx.web(web, 80));
-    net.startDirector();
-    // The servers answer the director, and their answers do not reach the client.
-    net.webs.forEach(web -> web.ip("route", "add", "blackhole", "10.91.0.9"));
-    for (int i = 0; i < 3; i++) {
-      Probe _ = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 300, 2500, 0));
-    }
-    awaitSigns(lab, net.director, "unanswered");
-    awaitStatus(net.director, "answers this director but not");
-  }
-
-  @Test
-  @Tag("rest")
-  void aServerThatAnswersForTheVip(Lab lab) {
+  void aServerThatAnswersForTheVipAndThenClientsThatRepeatTheirSyn(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
     net.webs.forEach(web -> Nginx.web(web, 80));
@@ -227,7 +206,8 @@ class ClientTroubleTest {
     net.startDirector();
 
     awaitSigns(lab, net.director, "address_taken");
-    awaitStatus(net.director, "clients go elsewhere", DirectRouting.REALS.get(1), "arp_ignore");
+    net.director.awaitOutput(
+        "status", "clients go elsewhere", DirectRouting.REALS.get(1), "arp_ignore");
     assertThat(net.director.verb("why", "vip", VIP).out().lines().findFirst().orElse(""))
         .contains(
             "is MASTER", "(" + DirectRouting.REALS.get(1) + ") says on eth0 that it has " + VIP);
@@ -243,6 +223,18 @@ class ClientTroubleTest {
     lab.await(
         "the client to learn the address",
         () -> !net.client.ip("neigh", "show", VIP).contains(stolen));
+
+    clientsThatRepeatTheirSynAreReported(lab, net);
+  }
+
+  private static void clientsThatRepeatTheirSynAreReported(Lab lab, DirectRouting net) {
+    // The servers answer the director, and their answers do not reach the client.
+    net.webs.forEach(web -> web.ip("route", "add", "blackhole", "10.91.0.9"));
+    for (int i = 0; i < 3; i++) {
+      Probe _ = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 300, 2500, 0));
+    }
+    awaitSigns(lab, net.director, "unanswered");
+    net.director.awaitOutput("status", "answers this director but not");
   }
 
   @Test
@@ -262,14 +254,14 @@ class ClientTroubleTest {
 
     awaitSigns(lab, director, "behind_router");
     Command.Result check = director.verb("check", director.configurationFile().toString());
-    assertThat(check.out()).contains("behind the router 10.91.0.60", "[server-behind-router]");
+    assertThat(check.out()).has(phrases("behind the router 10.91.0.60", "[server-behind-router]"));
     assertThat(check.status()).isEqualTo(0);
 
     // Once the router forwards, that is seen before a client comes.
     router.sysctl("net.ipv4.ip_forward", "1");
     awaitSigns(lab, director, "returning");
-    awaitStatus(
-        director,
+    director.awaitOutput(
+        "status",
         "clients not served",
         "sends packets back to the director",
         "lb_kind TUN",

@@ -66,8 +66,7 @@ class ClusterPairTest {
     lab.await(
         "lb1 to know its peer by name",
         () -> lb1.ask("status").get("peers").toString().contains("lb2"));
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess held = HeldConnections.hold(client, VIP, 80, 1, CONNECTIONS, gate);
+    HeldConnections held = HeldConnections.hold(client, VIP, 80, 1, CONNECTIONS);
     lab.await("lb2 to know the connections", () -> lb2.connections() >= CONNECTIONS);
 
     lan.isolate(lb1.host());
@@ -95,8 +94,7 @@ class ClusterPairTest {
       lab.await("requests after the drain", () -> results.size() >= enough);
     }
     assertThat(results).as("%s", lab.logs(60)).containsOnly("");
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(held))
+    assertThat(held.kept())
         .as("%s", lab.logs(60))
         .isEqualTo(Map.of(80, CONNECTIONS));
   }

@@ -133,7 +133,7 @@ class DaemonLifeTest {
     probe.awaitAnswers(50, Lab.PATIENCE);
     assertThat(probe.summary(start).failures()).isEmpty();
     assertUntouched(before, net.director.status());
-    probe.process().terminate(Lab.PATIENCE);
+    probe.kill();
 
     Probe.Summary even = Probe.sequence(net.client, DirectRouting.VIP, 80, 30);
     assertThat(even.perServer()).isEqualTo(DirectRouting.exactShares(30, 1, 1, 1));

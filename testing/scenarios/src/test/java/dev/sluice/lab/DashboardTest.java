@@ -73,7 +73,7 @@ class DashboardTest {
     Host living = lan.join(lab.host("living"), "10.90.0.11/24");
     Host mortal = lan.join(lab.host("mortal"), "10.90.0.12/24");
     WebServer.start(living, 80, 100);
-    LabProcess server = WebServer.start(mortal, 80, 100);
+    LabThreads server = WebServer.start(mortal, 80, 100);
     director.start();
     director.awaitMaster("<b>web</b>", VIP);
     LabProcess person = person(director, "browser.mjs");
@@ -99,7 +99,7 @@ class DashboardTest {
     needsBrowser();
     Segment lan = lab.segment("lan");
     Path key = lab.folder("key").resolve("sync.key");
-    LabProcess _ = WebServer.start(lan.join(lab.host("web"), "10.90.0.11/24"), 80, 100);
+    WebServer.start(lan.join(lab.host("web"), "10.90.0.11/24"), 80, 100);
     Director master = pair(lan.join(lab.host("a"), "10.90.0.1/24"), 150, key);
     Director backup = pair(lan.join(lab.host("b"), "10.90.0.2/24"), 100, key);
     SyncKey.writeTo(key);
@@ -137,6 +137,7 @@ class DashboardTest {
 
   /** Starts a scenario in a browser on the director. */
   private static LabProcess person(Director director, String scenario) {
+    director.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     String token = director.verb("token", "make", "person", "--admin").orThrow().strip();
     return director
         .host()

@@ -110,25 +110,17 @@ class DevicesTest {
     director.awaitMaster("web", VIP);
     String metric =
         "sluice_service_not_forwarded{service=\"" + VIP + ":80/tcp\",clients=\"here\"} 1";
-    awaitOutput(director, "plane: not attached to eth0", "events", "--no-wait");
-    awaitOutput(director, metric, "metrics");
-    awaitOutput(director, "UP 1/1, not forwarded", "status");
+    director.awaitOutput("events --no-wait", "plane: not attached to eth0");
+    director.awaitOutput("metrics", metric);
+    director.awaitOutput("status", "UP 1/1, not forwarded");
     assertThat(director.verb("doctor").out())
         .containsPattern("fail +plane +the forwarding plane is not attached to eth0")
         .doesNotContainPattern("(?m)^ok +(plane|eth0|clients) ");
 
     host.ip("link", "set", "dev", "eth0", "xdpdrv", "off");
-    awaitOutput(director, "plane: attached to eth0 now", "events", "--no-wait");
-    awaitOutput(director, "UP 1/1  connections", "status");
+    director.awaitOutput("events --no-wait", "plane: attached to eth0 now");
+    director.awaitOutput("status", "UP 1/1  connections");
     assertThat(director.verb("metrics").out()).doesNotContain(metric);
-  }
-
-  private static void awaitOutput(Director director, String text, String... words) {
-    Await.until(
-        text,
-        Lab.PATIENCE,
-        () -> director.verb(words).out().contains(text),
-        () -> director.verb(words).out());
   }
 
   /** The warning in {@code status} about a rule that no packet of the service will meet. */

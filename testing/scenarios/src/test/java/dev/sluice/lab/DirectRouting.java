@@ -62,8 +62,7 @@ final class DirectRouting {
   /** The network with web servers and a daemon that serve. */
   static DirectRouting serving(Lab lab) {
     var net = build(lab);
-    List<LabProcess> webs = net.webs.stream().map(web -> WebServer.launch(web, 80, 2_000)).toList();
-    webs.forEach(WebServer::awaitReady);
+    net.webs.forEach(web -> WebServer.start(web, 80, 2_000));
     net.startDirector();
     return net;
   }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -49,6 +48,7 @@ class DirectRoutingTest {
   @Test
   void noReplyBytePassesThroughTheDirector(Lab lab) throws IOException {
     Requirements.nginx();
+    Requirements.tool("tcpdump", "tcpdump");
     var net = DirectRouting.build(lab);
     for (Host web : net.webs) {
       Path root = lab.folder(web.name() + "-root");
@@ -57,10 +57,7 @@ class DirectRoutingTest {
           web, "0.0.0.0", 80, "server { listen 80; location / { root %s; } }".formatted(root));
     }
     net.startDirector();
-    List<LabProcess> captures = new ArrayList<>();
-    if (Command.find("tcpdump").isPresent()) {
-      captures.add(replyCapture(net));
-    }
+    LabProcess capture = replyCapture(net);
     Counters director = net.segment.counters(net.director.host());
     Counters client = net.segment.counters(net.client);
 
@@ -77,11 +74,9 @@ class DirectRoutingTest {
     assertThat(through.txBytes()).isGreaterThan(30L * 200);
     assertThat(through.rxBytes()).isLessThan(toClient.rxBytes() / 5);
     assertThat(through.txBytes()).isLessThan(toClient.rxBytes() / 5);
-    for (LabProcess capture : captures) {
-      capture.signal("INT");
-      capture.awaitLog("packets captured", Lab.PATIENCE);
-      assertThat(capture.log()).contains("0 packets captured");
-    }
+    capture.signal("INT");
+    capture.awaitLog("captured", Lab.PATIENCE);
+    assertThat(capture.log().lines()).contains("0 packets captured");
   }
 
   @Test

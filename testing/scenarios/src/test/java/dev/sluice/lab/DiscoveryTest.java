@@ -68,7 +68,7 @@ class DiscoveryTest {
         .lab()
         .await(
             server + " to be stored",
-            () -> Command.run(List.of("grep", "-qF", server, stored.toString())).status() == 0);
+            () -> Command.run(List.of("grep", "-qwF", server, stored.toString())).status() == 0);
     return stored;
   }
 
@@ -78,8 +78,7 @@ class DiscoveryTest {
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.97.0.9/24");
     Host names = lan.join(lab.host("names"), "10.97.0.53/24");
-    LabProcess _ =
-        HeldConnections.serve(lan.join(lab.host("web"), "10.97.0.11/24").hideVip(VIP), 80, 1);
+    HeldConnections.serve(lan.join(lab.host("web"), "10.97.0.11/24").hideVip(VIP), 80, 1);
     LabProcess dns =
         dnsmasq(
             names,
@@ -105,21 +104,14 @@ class DiscoveryTest {
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     director.awaitHook("eth0", "tcx");
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 5, gate);
+    HeldConnections clients = HeldConnections.hold(client, VIP, 80, 1, 5);
 
     director.configure(service(VIP + " 80", "DR", "dns web.test" + ASK, check) + others);
     assertThat(director.verb("reload").status()).isZero();
     assertThat(director.verb("set", "real", "10.97.0.11:25", "weight", "7").status()).isZero();
     Files.writeString(file, "10.97.0.13 weight 4\n10.97.0.11\n");
     await(director, 3, "10.97.0.11 25 7", "10.97.0.13 25 4");
-    lab.await(
-        "the first answer",
-        () ->
-            director
-                .verb("metrics")
-                .out()
-                .contains("{source=\"dns web.test at 10.97.0.53:53\"} 1"));
+    director.awaitOutput("metrics", "{source=\"dns web.test at 10.97.0.53:53\"} 1");
 
     Path _ = awaitStored(director, "10.97.0.12");
     dns.kill();
@@ -138,8 +130,7 @@ class DiscoveryTest {
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     director.awaitHook("eth0", "tcx");
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 5));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 5));
 
     LabProcess _ =
         dnsmasq(names, "--host-record=b.test,10.97.0.12", "--srv-host=_api._tcp.test,b.test,8081");
@@ -159,8 +150,7 @@ class DiscoveryTest {
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.97.0.9/24");
     Host first = lan.join(lab.host("first"), "10.97.0.11/24").hideVip(VIP);
-    LabProcess _ =
-        HeldConnections.serve(lan.join(lab.host("spare"), "10.97.0.123/24").hideVip(VIP), 80, 1);
+    HeldConnections.serve(lan.join(lab.host("spare"), "10.97.0.123/24").hideVip(VIP), 80, 1);
     LabProcess dns =
         dnsmasq(
             lan.join(lab.host("names"), "10.97.0.53/24"),
@@ -179,13 +169,11 @@ class DiscoveryTest {
     lab.await(
         "the plane", () -> director.ask("status").get("plane").get("kind").text().equals("xdp"));
     director.awaitHook("eth0", "tcx");
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess clients = HeldConnections.hold(client, VIP, 80, 1, 3, gate);
+    HeldConnections clients = HeldConnections.hold(client, VIP, 80, 1, 3);
 
-    LabProcess _ = HeldConnections.serve(first, 80, 1);
+    HeldConnections.serve(first, 80, 1);
     await(director, 0, "10.97.0.11 80 1", "10.97.0.123 80 0");
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, 3));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, 3));
     await(director, 0, "10.97.0.11 80 1");
 
     Path stored = awaitStored(director, "10.97.0.11");

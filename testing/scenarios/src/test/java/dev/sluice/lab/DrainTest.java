@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -40,7 +41,7 @@ class DrainTest {
     var net = new NatNetwork(lab, "10.97.1", "10.97.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 2; i++) {
-      var _ = WebServer.start(net.web(i), 80, 0);
+      WebServer.start(net.web(i), 80, 0);
     }
     Director director = Director.sluice(net.director, Requirements.launcher(), SERVICE).start();
     director.awaitReal("10.97.2.11", "up");
@@ -67,7 +68,7 @@ class DrainTest {
       Command.Result late =
           director.verb("drain", "real", real, "--deadline", "2s", "--then", "reset", "--wait");
       assertThat(late.status()).as("no").isEqualTo(3);
-      assertThat(late.err()).contains("1 connection is left at the deadline");
+      assertThat(late.err()).has(phrases("1 connection is left at the deadline"));
       lab.await("the client to be reset", () -> download.end().contains("reset"));
     }
     assertThat(director.verb("undrain", "real", real).status()).isZero();

@@ -67,6 +67,8 @@ class DropInTest {
     Requirements.root();
     Requirements.nginx();
     Requirements.tool("killall", "psmisc");
+    // Without it, each "no such process" of the cases would hold.
+    Requirements.tool("pgrep", "procps");
     List.of("keepalived", "curl", "gcc", "openssl").forEach(tool -> Requirements.tool(tool, tool));
     Path script =
         Requirements.launcher().resolveSibling("testing/scenarios/src/test/sh/drop-in/run");

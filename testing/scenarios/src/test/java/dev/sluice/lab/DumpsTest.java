@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -78,7 +79,7 @@ class DumpsTest {
     String ourStats = dump(ours, "USR2", temporary, "keepalived.stats");
     String theirStats = dump(theirs, "USR2", temporary, "keepalived.stats");
     assertThat(withoutNumbers(ourStats)).isEqualTo(withoutNumbers(theirStats));
-    assertThat(ourStats).contains("Became master: 1");
+    assertThat(ourStats).has(phrases("Became master: 1"));
 
     Json ourJson = Json.parse(dump(ours, "RTMIN+2", temporary, "keepalived.json"));
     Json theirJson = Json.parse(dump(theirs, "RTMIN+2", temporary, "keepalived.json"));
@@ -101,7 +102,7 @@ class DumpsTest {
 
     // Cleared: what comes now counts from zero.
     dump(ours, "RTMAX-1", temporary, "keepalived.stats");
-    assertThat(dump(ours, "USR2", temporary, "keepalived.stats")).contains("Became master: 0");
+    assertThat(dump(ours, "USR2", temporary, "keepalived.stats")).has(phrases("Became master: 0"));
   }
 
   private static String data(Json dump, String field) {

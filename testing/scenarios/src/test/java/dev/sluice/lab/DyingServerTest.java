@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
@@ -50,7 +51,7 @@ class DyingServerTest {
     assertThat(first.summary(Long.MIN_VALUE).failures()).isEmpty();
     awaitLog(net, "redispatched to other servers");
     assertThat(net.director.verb("why", "real", DYING).out())
-        .contains("is paused, weight 0 of 1", "redispatched from it");
+        .has(phrases("is paused, weight 0 of 1", "redispatched from it"));
     String labels = "{service=\"%s:80/tcp\",real=\"%s:80\"} ".formatted(DirectRouting.VIP, DYING);
     assertThat(net.director.verb("metrics").out())
         .contains("sluice_real_paused" + labels + "1", "sluice_real_redispatched_total" + labels)

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -142,8 +143,8 @@ class EventsTest {
         .containsSubsequence("Before this daemon started", night[2], night[1], night[0]);
     assertThat(b.verb("events", "--since", "yesterday").err()).contains("expected an age such as");
     assertThat(b.verb("metrics").orThrow())
-        .contains(
+        .has(phrases(
             "sluice_vrrp_flapping{instance=\"web\"} 1",
-            "sluice_vrrp_last_failover_timestamp_seconds{instance=\"web\"} ");
+            "sluice_vrrp_last_failover_timestamp_seconds{instance=\"web\"} "));
   }
 }

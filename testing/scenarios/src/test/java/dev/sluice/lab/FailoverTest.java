@@ -2,9 +2,6 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,7 +33,7 @@ class FailoverTest {
 
   /** The others are there, too: a plane that came into force late would lose some of all. */
   @Test
-  void whereTheChoiceIsAFunctionAllAreAdopted(Lab lab) throws IOException {
+  void whereTheChoiceIsAFunctionAllAreAdopted(Lab lab) {
     Map<String, Integer> kept = kept(lab, "DR", true);
     assertThat(FUNCTIONS)
         .as("%s%n%s", kept, lab.logs(20))
@@ -46,7 +43,7 @@ class FailoverTest {
   @ParameterizedTest
   @CsvSource({"DR,false", "DR,true", "NAT,false", "NAT,true"})
   @Tag("long")
-  void measure(String kind, boolean adopt, Lab lab) throws IOException {
+  void measure(String kind, boolean adopt, Lab lab) {
     Map<String, Integer> kept = kept(lab, kind, adopt);
     System.out.printf(
         "of %d connections kept, %s, adoption %s: %s%n", CONNECTIONS, kind, adopt, kept);
@@ -54,7 +51,7 @@ class FailoverTest {
   }
 
   /** The number of connections to three servers that outlive the master, by scheduler. */
-  private static Map<String, Integer> kept(Lab lab, String kind, boolean adopt) throws IOException {
+  private static Map<String, Integer> kept(Lab lab, String kind, boolean adopt) {
     Segment near = lab.segment("near");
     Segment far = lab.segment("far");
     Host client = near.join(lab.host("client"), "10.94.1.9/24");
@@ -83,15 +80,12 @@ class FailoverTest {
     awaitServers(b);
     b.awaitBackupOf("web", "10.94.1.1");
 
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder =
-        HeldConnections.hold(client, VIP, FIRST_PORT, ALL.size(), CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, FIRST_PORT, ALL.size(), CONNECTIONS);
     near.isolate(power);
     far.isolate(power, "eth1");
     b.awaitMaster("web", VIP);
-    Files.createFile(gate);
     Map<String, Integer> kept = new TreeMap<>();
-    HeldConnections.kept(holder).forEach((port, n) -> kept.put(ALL.get(port - FIRST_PORT), n));
+    holder.kept().forEach((port, n) -> kept.put(ALL.get(port - FIRST_PORT), n));
     return kept;
   }
 

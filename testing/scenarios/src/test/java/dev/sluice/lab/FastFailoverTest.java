@@ -92,8 +92,7 @@ class FastFailoverTest {
     double outage = outage(lab, lan, a, List.of(b));
     System.out.printf("outage with '%s': %.0f ms%n", more.replace('\n', ' '), outage);
     assertThat(outage).as(() -> lab.logs(40)).isLessThan(PLAIN_MILLIS / 2.0);
-    assertThat(b.verb("why", "instance", "web").out())
-        .contains("BFD lost contact with master 10.96.0.1: MASTER after ");
+    b.awaitOutput("why instance web", "BFD lost contact with master 10.96.0.1: MASTER after ");
 
     lan.mend(a.host());
     lab.await("a to be MASTER again", () -> a.isMaster("web", VIP) && !b.holds(VIP));

@@ -27,7 +27,7 @@ final class FaultyPair implements AutoCloseable {
   private final Host client;
   private final Path folder;
   private final List<Host> servers = new ArrayList<>();
-  private final List<LabProcess> programs = new ArrayList<>();
+  private final List<LabThreads> programs = new ArrayList<>();
   private final List<Director> directors = new ArrayList<>();
   private final Set<Director> frozen = new HashSet<>();
   private final List<LastingConnection> connections = new ArrayList<>();
@@ -63,7 +63,7 @@ final class FaultyPair implements AutoCloseable {
       directors.add(
           Director.of(host, Requirements.sluice(), PairConfiguration.file(i, settings, folder)));
     }
-    String _ = directors.getFirst().verb("sync-key", "" + folder.resolve("sync.key")).orThrow();
+    SyncKey.writeTo(folder.resolve("sync.key"));
     directors.forEach(Director::start);
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Site.Way;
@@ -70,7 +71,7 @@ class FrameSizeTest {
       }
     }
     assertThat(failures).as("%s", lab.logs(20)).isEmpty();
-    assertThat(site.client.ip("route", "get", Way.DR.vip)).contains("mtu 1400");
+    assertThat(site.client.ip("route", "get", Way.DR.vip)).has(phrases("mtu 1400"));
   }
 
   /** Has clients send segments for 1500 bytes, as where the narrow link is further on. */

@@ -3,9 +3,6 @@ package dev.sluice.lab;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,31 +37,30 @@ class FrozenMasterTest {
   }
 
   @Test
-  void aFrozenMasterLeavesTheVirtualMacToItsSuccessor(Lab lab) throws IOException {
+  void aFrozenMasterLeavesTheVirtualMacToItsSuccessor(Lab lab) {
     freezeAndThaw(pair(lab, "0.3", ""));
   }
 
   @Test
   @Tag("long")
-  void alsoWhenNoAdvertCarriesTheVirtualMac(Lab lab) throws IOException {
+  void alsoWhenNoAdvertCarriesTheVirtualMac(Lab lab) {
     freezeAndThaw(pair(lab, "0.3", "vmac_xmit_base"));
   }
 
   @Test
   @Tag("long")
-  void alsoWhenBfdIsFasterThanTheAdverts(Lab lab) throws IOException {
+  void alsoWhenBfdIsFasterThanTheAdverts(Lab lab) {
     freezeAndThaw(pair(lab, "2", "fast_failover on"));
   }
 
-  private static void freezeAndThaw(SyncedPair pair) throws IOException {
+  private static void freezeAndThaw(SyncedPair pair) {
     pair.a.process().signal("STOP");
     pair.b.awaitMaster("web", VIP);
     pair.lab.await("b to serve", () -> connectsAfterArp(pair));
     long sent = pair.a.host().counters(DEVICE).txPackets();
 
     pair.client.ip("neigh", "flush", "all");
-    Path gate = pair.lab.folder("gate").resolve("thawed");
-    LabProcess clients = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS, gate);
+    HeldConnections clients = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS);
     assertThat(pair.a.holds(VIP)).isTrue();
     assertThat(pair.a.host().counters(DEVICE).txPackets())
         .as("frames from the frozen master's virtual MAC")
@@ -73,8 +69,7 @@ class FrozenMasterTest {
     pair.a.process().signal("CONT");
     pair.awaitReady();
     pair.lab.await("a to answer ARP again", () -> connectsAfterArp(pair));
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(clients)).isEqualTo(Map.of(80, CONNECTIONS));
+    assertThat(clients.kept()).isEqualTo(Map.of(80, CONNECTIONS));
   }
 
   @Test

@@ -2,8 +2,6 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +48,7 @@ class FullNatFailoverTest {
         Host web = far.join(lab.host("web0" + i), "10.96.2.1" + i + "/24");
         webs.add(web);
         web.ip("route", "add", "default", "via", SEEN); // only NAT needs it
-        LabProcess _ = HeldConnections.serve(web, PORT, 2);
+        HeldConnections.serve(web, PORT, 2);
       }
       key = shares ? lab.folder("key").resolve("sync.key") : Path.of("");
       a = director("a", 1, 150);
@@ -117,26 +115,26 @@ class FullNatFailoverTest {
       lab.await("connections at the other one", () -> b.connections() >= connections);
     }
 
-    void assertKept(LabProcess holder) {
-      assertThat(HeldConnections.kept(holder).values())
+    void assertKept(HeldConnections holder) {
+      assertThat(holder.kept().values())
           .as("%s%n%s", holder.log(), lab.logs(60))
           .containsOnly(CONNECTIONS);
     }
   }
 
   @Test
-  void aDownloadAndAnUploadGoOnWhenTheMastersPowerFails(Lab lab) throws IOException {
+  void aDownloadAndAnUploadGoOnWhenTheMastersPowerFails(Lab lab) {
     transferThroughATakeover(lab, "FNAT");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"FNAT", "NAT"})
   @Tag("long")
-  void alsoBehindASynProxy(String kind, Lab lab) throws IOException {
+  void alsoBehindASynProxy(String kind, Lab lab) {
     transferThroughATakeover(lab, kind + "\n  syn_proxy");
   }
 
-  private static void transferThroughATakeover(Lab lab, String kind) throws IOException {
+  private static void transferThroughATakeover(Lab lab, String kind) {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
     Path files = lab.folder("files");
@@ -152,8 +150,7 @@ class FullNatFailoverTest {
                   .formatted(files));
     }
     pair.b.awaitInStep();
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(pair.client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(pair.client, VIP, PORT, 1, CONNECTIONS);
     LabProcess download =
         pair.client.start(
             "download", shell("curl -sS --limit-rate 6M http://" + VIP + "/big | sha256sum"));
@@ -175,7 +172,6 @@ class FullNatFailoverTest {
     assertThat(download.log()).as("%s", lab.logs(60)).startsWith(sum);
     assertThat(upload.log()).as("%s", lab.logs(60)).isEmpty();
     assertThat(Site.sum(files.resolve("copy"))).isEqualTo(sum);
-    Files.createFile(gate);
     pair.assertKept(holder);
   }
 
@@ -189,16 +185,15 @@ class FullNatFailoverTest {
    */
   @Test
   @Tag("rest")
-  void connectionsOutliveTheDaemonAndReloads(Lab lab) throws IOException {
+  void connectionsOutliveTheDaemonAndReloads(Lab lab) {
     Pair pair = new Pair(lab, false);
     pair.a.process().terminate(Lab.PATIENCE);
     pair.a.configure(pair.configuration(150, "NAT", "NAT"));
     pair.a.start();
     pair.a.awaitMaster("web", VIP);
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess nat = HeldConnections.hold(pair.client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections nat = HeldConnections.hold(pair.client, VIP, PORT, 1, CONNECTIONS);
     pair.reload("NAT", "FNAT");
-    LabProcess holder = HeldConnections.hold(pair.client, VIP, PORT + 1, 1, CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(pair.client, VIP, PORT + 1, 1, CONNECTIONS);
     assertThat(pair.webs.getFirst().exec("ss", "-Htn", "sport", "=", ":" + (PORT + 1)).lines())
         .as("the server sees an address that moves with a takeover")
         .isNotEmpty()
@@ -208,9 +203,8 @@ class FullNatFailoverTest {
     pair.a.awaitMaster("web", VIP);
     pair.reload("NAT", "FNAT\n  local_address 10.96.2.1");
     assertThat(pair.a.verb("drain", "real", "10.96.2.12").status()).isZero();
-    LabProcess more = HeldConnections.hold(pair.client, VIP, PORT + 1, 1, CONNECTIONS, gate);
+    HeldConnections more = HeldConnections.hold(pair.client, VIP, PORT + 1, 1, CONNECTIONS);
     assertThat(pair.a.verb("undrain", "real", "10.96.2.12").status()).isZero();
-    Files.createFile(gate);
     pair.assertKept(nat);
     pair.assertKept(holder);
     pair.assertKept(more);

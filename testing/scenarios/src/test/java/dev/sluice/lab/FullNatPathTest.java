@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Probe.Plan;
@@ -147,8 +148,8 @@ class FullNatPathTest {
     director.awaitReal("fd94:3::11", "unchecked");
     for (String vip : List.of(IPV4, IPV6)) {
       String seen = transfer(way, director, vip).detail();
-      assertThat(way.client.ip("route", "get", vip)).contains("mtu 1350");
-      assertThat(way.server.ip("route", "get", seen)).contains("mtu 1300");
+      assertThat(way.client.ip("route", "get", vip)).has(phrases("mtu 1350"));
+      assertThat(way.server.ip("route", "get", seen)).has(phrases("mtu 1300"));
     }
   }
 
@@ -182,8 +183,9 @@ class FullNatPathTest {
       Probe.Sample last = transfer(way, director, vip);
       assertThat(last.detail().contains(":")).as("%s", last).isEqualTo(vip.equals(IPV4));
       int differ = vip.equals(IPV4) ? -20 : 20;
-      assertThat(way.client.ip("route", "get", vip)).contains("mtu " + (1350 + differ));
-      assertThat(way.server.ip("route", "get", last.detail())).contains("mtu " + (1300 - differ));
+      assertThat(way.client.ip("route", "get", vip)).has(phrases("mtu " + (1350 + differ)));
+      assertThat(way.server.ip("route", "get", last.detail()))
+          .has(phrases("mtu " + (1300 - differ)));
     }
   }
 

@@ -67,10 +67,9 @@ class GrowingPlaneTest {
     String vips = BOTH.stream().map(way -> way.vip).collect(Collectors.joining(","));
     Probe load = Probe.start(site.client, new Probe.Plan(vips, 80, "/", 20, 20_000, 0));
     load.awaitAnswers(50, Lab.PATIENCE);
-    Path gate = lab.folder("gate").resolve("open");
-    List<LabProcess> held =
+    List<HeldConnections> held =
         BOTH.stream()
-            .map(way -> HeldConnections.hold(site.client, way.vip, 7000, 1, HELD, gate))
+            .map(way -> HeldConnections.hold(site.client, way.vip, 7000, 1, HELD))
             .toList();
     long start = System.nanoTime();
     long packets = total(site, Way.NAT, 7000, "in_packets");
@@ -90,10 +89,9 @@ class GrowingPlaneTest {
     assertThat(total(site, Way.DR, 514, "connections")).isGreaterThan(CROWD - 2000);
     assertThat(total(site, Way.NAT, 7000, "connections")).isEqualTo(HELD);
     assertThat(total(site, Way.NAT, 7000, "in_packets")).isGreaterThan(packets);
-    Files.createFile(gate);
-    for (LabProcess holder : held) {
-      assertThat(HeldConnections.kept(holder)).as("%s", lab.logs(40)).containsOnlyKeys(7000);
-      assertThat(HeldConnections.kept(holder)).containsEntry(7000, HELD);
+    for (HeldConnections holder : held) {
+      assertThat(holder.kept()).as("%s", lab.logs(40)).containsOnlyKeys(7000);
+      assertThat(holder.kept()).containsEntry(7000, HELD);
     }
     assertThat(site.director.process().log().split(GROWN, -1)).as("it happens once").hasSize(2);
   }

@@ -35,6 +35,7 @@ final class GuestTest {
     constructor.setAccessible(true);
     int status = 0;
     try (Lab lab = Lab.open()) {
+      LabExtension.spareCompiler(lab);
       try {
         test.invoke(constructor.newInstance(), lab);
       } catch (InvocationTargetException e) {

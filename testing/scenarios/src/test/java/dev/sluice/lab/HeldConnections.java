@@ -1,157 +1,126 @@
 package dev.sluice.lab;
 
-import java.io.BufferedReader;
+import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.TimeUnit;
 
-/**
- * Connections that last, a program of its own: {@code HeldConnections serve FIRST-PORT PORTS}
- * answers each line with the same line; {@code HeldConnections hold ADDRESS FIRST-PORT PORTS
- * CONNECTIONS GATE} opens so many connections to each port, asks on each five times a second, and
- * once the file GATE is there asks a last time and says {@code kept PORT} or {@code lost PORT
- * REASON}.
- */
+/** Connections that last: on each a client sends five lines a second, and a server echoes them. */
 public final class HeldConnections {
-  private static final long PAUSE_NANOS = 200_000_000;
+  private static final int PAUSE_MILLIS = 200;
   private static final int TIMEOUT_MILLIS = 20_000;
+  private static final byte[] QUESTION = "still there?\n".getBytes(StandardCharsets.US_ASCII);
 
-  private HeldConnections() {}
+  private final LabThreads threads;
+  private final CountDownLatch opened;
+  private final CountDownLatch released = new CountDownLatch(1);
+  private final CountDownLatch ended;
+  private final Map<Integer, Integer> kept = new TreeMap<>();
+  private boolean paused;
 
-  public static LabProcess serve(Host host, int firstPort, int ports) {
-    return start(host, "serve", "" + firstPort, "" + ports);
+  private HeldConnections(Host host, int connections) {
+    threads = host.threads("holder");
+    opened = new CountDownLatch(connections);
+    ended = new CountDownLatch(connections);
   }
 
-  public static LabProcess hold(
-      Host host, String address, int firstPort, int ports, int connections, Path gate) {
-    LabProcess holder =
-        start(host, "hold", address, "" + firstPort, "" + ports, "" + connections, gate.toString());
-    holder.awaitLog("ready", Duration.ofMinutes(3));
-    return holder;
-  }
-
-  /** The number of connections to each port that were kept; all ports are in it. */
-  public static Map<Integer, Integer> kept(LabProcess holder) {
-    holder.awaitLog("done", Duration.ofMinutes(3));
-    Map<Integer, Integer> kept = new TreeMap<>();
-    for (String line : holder.log().lines().toList()) {
-      String[] words = line.split(" ", 3);
-      if (words[0].equals("kept") || words[0].equals("lost")) {
-        kept.merge(Integer.parseInt(words[1]), words[0].equals("kept") ? 1 : 0, Integer::sum);
-      }
-    }
-    return kept;
-  }
-
-  private static LabProcess start(Host host, String... arguments) {
-    List<String> command =
-        new ArrayList<>(JavaProgram.command(HeldConnections.class, List.of(arguments)));
-    command.remove(JavaProgram.IPV4_ONLY);
-    LabProcess process = host.start("holder", command);
-    if (arguments[0].equals("serve")) {
-      process.awaitLog("ready", Duration.ofMinutes(3));
-    }
-    return process;
-  }
-
-  /** The program. */
-  public static void main(String[] arguments) throws IOException, InterruptedException {
-    if (arguments[0].equals("serve")) {
-      serve(Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
-    } else {
-      hold(arguments);
-    }
-  }
-
-  private static void serve(int firstPort, int ports) throws IOException {
+  /** Starts the server. */
+  public static LabThreads serve(Host host, int firstPort, int ports) {
+    LabThreads server = host.threads("echo");
     for (int i = 0; i < ports; i++) {
-      var server = new ServerSocket(firstPort + i, 1024);
-      var _ = Thread.ofPlatform().start(() -> accept(server));
+      server.listen(firstPort + i, one -> one.getInputStream().transferTo(one.getOutputStream()));
     }
-    System.out.println("ready");
+    return server;
   }
 
-  private static void accept(ServerSocket server) {
-    while (true) {
-      try {
-        Socket socket = server.accept();
-        var _ = Thread.startVirtualThread(() -> echo(socket));
-      } catch (IOException e) {
-        System.out.println("cannot accept: " + e.getMessage());
-      }
-    }
-  }
-
-  private static void echo(Socket socket) {
-    try (socket) {
-      socket.setTcpNoDelay(true);
-      socket.getInputStream().transferTo(socket.getOutputStream());
-    } catch (IOException _) {
-      // The client will say so.
-    }
-  }
-
-  private static void hold(String[] arguments) throws InterruptedException {
-    int firstPort = Integer.parseInt(arguments[2]);
-    int ports = Integer.parseInt(arguments[3]);
-    int connections = Integer.parseInt(arguments[4]);
-    Path gate = Path.of(arguments[5]);
-    var open = new CountDownLatch(ports * connections);
-    List<Thread> threads = new ArrayList<>();
+  /** Opens so many connections to each port, and waits until each has an answer or has failed. */
+  public static HeldConnections hold(
+      Host host, String address, int firstPort, int ports, int connections) {
+    var held = new HeldConnections(host, ports * connections);
     for (int i = 0; i < ports * connections; i++) {
-      int port = firstPort + i % ports;
-      threads.add(
-          Thread.startVirtualThread(() -> {
-            String end = hold(new InetSocketAddress(arguments[1], port), gate, open);
-            System.out.println(end.isEmpty() ? "kept " + port : "lost " + port + " " + end);
-          }));
+      var to = new InetSocketAddress(address, firstPort + i % ports);
+      held.threads.start(() -> held.keep(to));
     }
-    open.await();
-    System.out.println("ready");
-    for (Thread thread : threads) {
-      thread.join();
-    }
-    System.out.println("done");
+    held.await("the connections to open", held.opened);
+    return held;
   }
 
-  /** Why it ended too early; empty: it did not. */
-  private static String hold(InetSocketAddress to, Path gate, CountDownLatch open) {
-    try (var socket = new Socket()) {
+  /**
+   * Asks a last time on each connection, and closes it.
+   *
+   * @return for each port, the number of connections that got all their answers
+   */
+  public Map<Integer, Integer> kept() {
+    released.countDown();
+    await("the last answers", ended);
+    synchronized (this) {
+      return new TreeMap<>(kept);
+    }
+  }
+
+  /** Why connections were lost. */
+  public String log() {
+    return threads.log();
+  }
+
+  /** Sends no further line until {@link #resume}. */
+  synchronized void pause() {
+    paused = true;
+  }
+
+  synchronized void resume() {
+    paused = false;
+    notifyAll();
+  }
+
+  private void await(String what, CountDownLatch latch) {
+    Await.until(what, Lab.PATIENCE, () -> latch.getCount() == 0, this::log);
+  }
+
+  private void keep(InetSocketAddress to) throws InterruptedException {
+    boolean open = false;
+    try (Socket socket = SocketChannel.open().socket()) {
       socket.connect(to, TIMEOUT_MILLIS);
       socket.setTcpNoDelay(true);
       socket.setSoTimeout(TIMEOUT_MILLIS);
-      var in =
-          new BufferedReader(
-              new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+      var in = new BufferedInputStream(socket.getInputStream(), QUESTION.length);
       ask(socket, in);
-      open.countDown();
-      while (!Files.exists(gate)) {
-        LockSupport.parkNanos(PAUSE_NANOS);
+      open = true;
+      opened.countDown();
+      while (!released.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
         ask(socket, in);
       }
       ask(socket, in);
-      return "";
+      count(to, 1);
     } catch (IOException e) {
-      open.countDown();
-      return String.valueOf(e.getMessage());
+      threads.say("lost " + to.getPort() + " " + e);
+      count(to, 0);
     }
+    if (!open) {
+      opened.countDown();
+    }
+    ended.countDown();
   }
 
-  private static void ask(Socket socket, BufferedReader in) throws IOException {
-    socket.getOutputStream().write("still there?\n".getBytes(StandardCharsets.US_ASCII));
-    if (in.readLine() == null) {
+  private synchronized void count(InetSocketAddress to, int connections) {
+    kept.merge(to.getPort(), connections, Integer::sum);
+  }
+
+  private void ask(Socket socket, InputStream in) throws IOException, InterruptedException {
+    synchronized (this) {
+      while (paused) {
+        wait();
+      }
+      socket.getOutputStream().write(QUESTION);
+    }
+    if (LabSockets.line(in) == null) {
       throw new IOException("closed by the server");
     }
   }

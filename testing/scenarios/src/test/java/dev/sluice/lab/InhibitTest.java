@@ -28,7 +28,7 @@ class InhibitTest {
     var net = new NatNetwork(lab, "10.97.1", "10.97.2");
     Host client = net.client;
     net.director.address("eth0", VIP + "/32");
-    List<LabProcess> webs = new ArrayList<>();
+    List<LabThreads> webs = new ArrayList<>();
     List<LabProcess> resolvers = new ArrayList<>();
     for (int i = 1; i <= 2; i++) {
       Host server = net.web(i);

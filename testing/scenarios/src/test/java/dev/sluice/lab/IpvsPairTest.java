@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +26,7 @@ class IpvsPairTest {
   private static final int CONNECTIONS = 30;
 
   @Test
-  void connectionsOutliveChangesOfTheirDirector(Lab lab) throws IOException {
+  void connectionsOutliveChangesOfTheirDirector(Lab lab) {
     IpvsGuest.need();
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.96.1.9/24");
@@ -47,22 +46,20 @@ class IpvsPairTest {
     ours.process().awaitLog("1 service added", Lab.PATIENCE);
     awaitService(lab, client);
 
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess first = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections first = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     assertThat(ours.holds(VIP)).isFalse();
     awaitKnown(lab, ours, CONNECTIONS);
 
     ours.configure(configuration("eth0", 200));
     ours.reload();
     lab.await("sluice to be MASTER", () -> ours.holds(VIP));
-    LabProcess second = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections second = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     old.awaitLog("known " + 2 * CONNECTIONS, Lab.PATIENCE);
 
     ours.process().terminate(Lab.PATIENCE);
     awaitService(lab, client);
-    Files.createFile(gate);
-    for (LabProcess holder : List.of(first, second)) {
-      assertThat(HeldConnections.kept(holder))
+    for (HeldConnections holder : List.of(first, second)) {
+      assertThat(holder.kept())
           .as(holder.log())
           .isEqualTo(Map.of(PORT, CONNECTIONS));
     }
@@ -89,8 +86,7 @@ class IpvsPairTest {
             .start();
     xdp.awaitMaster("web", VIP);
     awaitService(lab, client);
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
 
     LabProcess ipvs =
         IpvsGuest.startSluice(
@@ -103,8 +99,7 @@ class IpvsPairTest {
     xdp.configure(configuration("eth0", 200));
     xdp.start().awaitMaster("web", VIP);
     awaitService(lab, client);
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(holder)).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
+    assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
   }
 
   private static void awaitService(Lab lab, Host client) {

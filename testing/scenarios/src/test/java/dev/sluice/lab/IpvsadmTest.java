@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.NetworkNamespace;
@@ -248,7 +249,7 @@ class IpvsadmTest {
       runtime.toString(),
       Requirements.launcher().toString()
     };
-    assertThat(host.run(line).out()).contains("-A -t 10.0.1.50:80");
+    assertThat(host.run(line).out()).has(phrases("-A -t 10.0.1.50:80"));
     Command.Result elsewhere = lab.host("elsewhere").run(line);
     assertThat(elsewhere.status()).isEqualTo(255);
     assertThat(elsewhere.out()).isEmpty();

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -93,7 +94,7 @@ class KernelIpvsadmTest {
     assertThat(run(ours, command, "-R", RULES))
         .isEqualTo(run(theirs, List.of("ipvsadm"), "-R", RULES));
     assertThat(ours.exec("ipvsadm", "-Sn"))
-        .contains("-f 7")
+        .has(phrases("-f 7"))
         .isEqualTo(theirs.exec("ipvsadm", "-Sn"));
     for (String line : LINES) {
       assertThat(run(ours, command, line, ""))

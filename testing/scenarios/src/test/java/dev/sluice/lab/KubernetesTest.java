@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static dev.sluice.lab.KubernetesCluster.CLIENT;
 import static dev.sluice.lab.KubernetesCluster.SERVICES;
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
@@ -267,7 +268,7 @@ class KubernetesTest {
     downloads.forEach(LastingConnection::close);
     old.remove();
     probe.awaitAnswers(50, PATIENCE);
-    probe.process().kill();
+    probe.kill();
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
   }
 
@@ -315,7 +316,9 @@ class KubernetesTest {
         () -> why("service", "default/b-waiting"),
         text -> text.contains("is pending: pool tiny has no free IPv4 address"));
     assertThat(first.verb("status").out())
-        .contains("Service default/b-waiting: pool tiny", "default/a-older", "pool tiny: 1 of 1");
+        .has(
+            phrases(
+                "Service default/b-waiting: pool tiny", "default/a-older", "pool tiny: 1 of 1"));
     assertThat(first.verb("top").out()).contains("default/a-older");
     await(
         "the dashboard's data",
@@ -324,7 +327,7 @@ class KubernetesTest {
             all.get("services").text().contains("default/a-older")
                 && all.get("directors").text().contains("192.0.2.200"));
     assertThat(first.verb("metrics").out())
-        .contains("sluice_kubernetes_pending_services 1", "name=\"default/a-older\"");
+        .has(phrases("sluice_kubernetes_pending_services 1", "name=\"default/a-older\""));
 
     // As a second master would have done it.
     cluster.service("c-younger", "web", "", "");
@@ -624,7 +627,7 @@ class KubernetesTest {
     await(
         "'" + beginning + "' from " + address,
         () -> get(from, address, port),
-        answer -> answer.startsWith(beginning));
+        answer -> answer.startsWith(beginning) && Phrase.isIn(answer, beginning));
   }
 
   /** The first service of this name in a director's status; of any, without one. */

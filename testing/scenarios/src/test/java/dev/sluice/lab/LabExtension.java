@@ -40,11 +40,21 @@ public final class LabExtension
   public Lab resolveParameter(ParameterContext parameter, ExtensionContext context) {
     Requirements.root();
     Lab lab = Lab.open();
+    lab.verbs(InProcessVerbs::run);
     if (!context.getRequiredTestClass().isAnnotationPresent(Isolated.class)) {
       lab.shareMachine();
+      spareCompiler(lab);
     }
     context.getStore(STORE).put("lab", lab);
     return lab;
+  }
+
+  /**
+   * A scenario's daemons end before the optimizing compiler pays. One with its own value of the
+   * variable has the shipped flags.
+   */
+  static void spareCompiler(Lab lab) {
+    lab.environment("SLUICE_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
   }
 
   @Override

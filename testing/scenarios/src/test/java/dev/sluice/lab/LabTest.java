@@ -81,6 +81,38 @@ class LabTest {
   }
 
   @Test
+  void aKilledServerRefusesEndsItsConnectionsAndCanStartAgain(Lab lab) {
+    Host host = lab.host("web01");
+    LabThreads server = WebServer.start(host, 80, 0);
+    try (var download = LastingConnection.open(host, "127.0.0.1", 80)) {
+      download.awaitMore(Lab.PATIENCE);
+      server.kill();
+      assertThat(LabSockets.get(host, null, "127.0.0.1", 80, 30_000)).isEqualTo("refused");
+      lab.await("the download to end", () -> download.end().equals("the server ended it"));
+    }
+    WebServer.start(host, 80, 0);
+    assertThat(Probe.sequence(host, "127.0.0.1", 80, 1).perServer()).containsOnlyKeys("web01");
+  }
+
+  @Test
+  void threadsEndWithTheirLab() {
+    Requirements.root();
+    try (Lab lab = Lab.open()) {
+      Host host = lab.host("mortal-threads");
+      HeldConnections.serve(host, 80, 1);
+      HeldConnections.hold(host, "127.0.0.1", 80, 1, 3).pause();
+      assertThat(threadsOf("mortal-threads")).as("a listener, and both ends of each").isEqualTo(7);
+    }
+    Await.until("the threads to end", Lab.PATIENCE, () -> threadsOf("mortal-threads") == 0);
+  }
+
+  private static long threadsOf(String host) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().startsWith(host + "-"))
+        .count();
+  }
+
+  @Test
   void nothingIsLeftBehind() {
     Requirements.root();
     long pid;
@@ -105,8 +137,8 @@ class LabTest {
   @ValueSource(strings = {"INT", "TERM"})
   void nothingIsLeftBehindWhenInterrupted(String signal, Lab lab) {
     Host host = lab.host("runner");
-    LabProcess program =
-        host.start("interrupted", JavaProgram.command(InterruptedLab.class, List.of()));
+    List<String> command = JavaProgram.command(InterruptedLab.class, GuestTest.FLAGS, List.of());
+    LabProcess program = host.start("interrupted", command);
     program.awaitLog("lab slc", Lab.PATIENCE);
     String[] words =
         program
@@ -131,7 +163,7 @@ class LabTest {
     LabProcess process = host.start("false", List.of("sh", "-c", "echo no such thing; exit 3"));
     assertThatThrownBy(() -> process.awaitLog("ready", Lab.PATIENCE))
         .isInstanceOf(LabException.class)
-        .hasMessageContaining("ended with 3")
+        .hasMessageContaining("ended with 3 ")
         .hasMessageContaining("no such thing");
   }
 

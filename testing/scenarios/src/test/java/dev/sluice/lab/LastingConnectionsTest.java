@@ -2,8 +2,6 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +43,7 @@ class LastingConnectionsTest {
 
   @Test
   @Tag("rest")
-  void allGoOnWhileDirectorsComeAndGo(Lab lab) throws IOException {
+  void allGoOnWhileDirectorsComeAndGo(Lab lab) {
     Segment near = lab.segment("near");
     Segment far = lab.segment("far");
     Host client = near.join(lab.host("client"), "10.95.1.9/24");
@@ -66,11 +64,10 @@ class LastingConnectionsTest {
     awaitServers(b);
     b.awaitInStep();
 
-    Path gate = lab.folder("gate").resolve("open");
-    List<LabProcess> holders =
+    List<HeldConnections> holders =
         List.of(
-            HeldConnections.hold(client, VIP, FIRST_PORT, SERVICES.size(), CONNECTIONS, gate),
-            HeldConnections.hold(client, VIP6, FIRST_PORT, SERVICES6.size(), CONNECTIONS, gate));
+            HeldConnections.hold(client, VIP, FIRST_PORT, SERVICES.size(), CONNECTIONS),
+            HeldConnections.hold(client, VIP6, FIRST_PORT, SERVICES6.size(), CONNECTIONS));
     awaitConnections(lab, b, (SERVICES.size() + SERVICES6.size()) * CONNECTIONS);
     near.isolate(power);
     far.isolate(power, "eth1");
@@ -88,18 +85,17 @@ class LastingConnectionsTest {
     b.awaitMaster("web", VIP);
     a.start();
     a.awaitMaster("web", VIP);
-    Files.createFile(gate);
     holders.forEach(holder -> assertKept(lab, holder, CONNECTIONS));
   }
 
   /** Packets come with the first advert. One director has ip_forward on, the other off. */
   @Test
-  void allGoOnWhenAVirtualMacMoves(Lab lab) throws IOException {
+  void allGoOnWhenAVirtualMacMoves(Lab lab) {
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.95.1.9/24");
     for (int i = 1; i <= 2; i++) {
       Host web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
-      LabProcess _ = HeldConnections.serve(web, FIRST_PORT, 1);
+      HeldConnections.serve(web, FIRST_PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
     List<Director> pair = new ArrayList<>();
@@ -118,20 +114,19 @@ class LastingConnectionsTest {
     pair.forEach(Director::start);
     a.awaitMaster("web", VIP);
     b.awaitInStep();
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, BUSY, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, BUSY);
     awaitConnections(lab, b, BUSY);
 
+    a.awaitSuccessor();
     assertThat(a.verb("switchover", "web").status()).isZero();
     b.awaitMaster("web", VIP);
     b.process().terminate(Lab.PATIENCE);
     a.awaitMaster("web", VIP);
-    Files.createFile(gate);
     assertKept(lab, holder, BUSY);
   }
 
-  private static void assertKept(Lab lab, LabProcess holder, int connections) {
-    Map<Integer, Integer> kept = HeldConnections.kept(holder);
+  private static void assertKept(Lab lab, HeldConnections holder, int connections) {
+    Map<Integer, Integer> kept = holder.kept();
     assertThat(kept.values()).as("by port: %s%n%s", kept, lab.logs(30)).containsOnly(connections);
   }
 
@@ -141,7 +136,7 @@ class LastingConnectionsTest {
    */
   @Test
   @Tag("rest")
-  void aDirectorWhoseCableIsBackHarmsNobody(Lab lab) throws IOException {
+  void aDirectorWhoseCableIsBackHarmsNobody(Lab lab) {
     Requirements.nginx();
     Requirements.tool("curl", "curl");
     Requirements.tool("nft", "nftables");
@@ -153,7 +148,7 @@ class LastingConnectionsTest {
     for (int i = 1; i <= 2; i++) {
       Host web = lan.join(lab.host("web0" + i), "10.95.1.1" + i + "/24").hideVip(VIP);
       webs.add(web);
-      LabProcess _ = HeldConnections.serve(web, FIRST_PORT, 1);
+      HeldConnections.serve(web, FIRST_PORT, 1);
       Nginx _ = Nginx.start(web, "0.0.0.0", 80, "server { listen 80; root %s; }".formatted(files));
     }
     Path key = lab.folder("key").resolve("sync.key");
@@ -176,8 +171,7 @@ class LastingConnectionsTest {
       director.awaitReal("10.95.1.12", "up");
     }
     b.awaitInStep();
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, FIRST_PORT, 1, CONNECTIONS);
     LabProcess download =
         client.start(
             "download",
@@ -192,7 +186,6 @@ class LastingConnectionsTest {
     loseFirstTries(webs.getFirst());
     lan.mend(a.host());
     a.awaitMaster("web", VIP);
-    Files.createFile(gate);
     assertKept(lab, holder, CONNECTIONS);
     lab.await("the download to end", () -> !download.alive());
     assertThat(download.log()).startsWith(sum);

@@ -46,7 +46,9 @@ record LiveProblems(Director director) {
         Lab.PATIENCE,
         () ->
             found.addAll(
-                all().stream().filter(p -> p.is(code) && p.summary().contains(words)).toList()),
+                all().stream()
+                    .filter(p -> p.is(code) && Phrase.isIn(p.summary(), words))
+                    .toList()),
         () -> all().toString());
     return ProblemLifecycle.raised(code, () -> found).problem();
   }

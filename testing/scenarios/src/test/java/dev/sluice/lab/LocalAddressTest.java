@@ -27,7 +27,7 @@ class LocalAddressTest {
     Host machine = front.join(lab.host("director"), "10.94.1.1/24");
     back.join(machine, "eth1", "10.94.2.1/24");
     Host server = back.join(lab.host("web"), "10.94.2.11/24");
-    LabProcess web = WebServer.start(server, 8080, 100);
+    LabThreads web = WebServer.start(server, 8080, 100);
     machine.address("eth0", VIP + "/32");
     machine.sysctl("net.ipv4.ip_forward", "1");
     Director director =
@@ -56,9 +56,9 @@ class LocalAddressTest {
             .start();
     director.awaitReal("10.94.2.11", "up");
     director.process().awaitLog("1 service added", Lab.PATIENCE);
+    lab.await("its addresses", () -> machine.holds("10.94.2.201") && machine.holds("10.94.2.202"));
     Probe.Summary all = Probe.sequence(client, VIP, 80, 20);
     assertThat(all.failures()).as("%s", lab.logs(30)).isEmpty();
-    web.awaitLog("request 10.94.2.201 ", Lab.PATIENCE);
-    web.awaitLog("request 10.94.2.202 ", Lab.PATIENCE);
+    assertThat(web.log()).contains("request 10.94.2.201 ", "request 10.94.2.202 ");
   }
 }

@@ -83,9 +83,7 @@ class LostNotificationsTest {
   @Tag("xdp")
   void aServerWhoseNewAddressWasLostGetsItsPacketsThere(Lab lab) {
     DirectRouting net = DirectRouting.build(lab);
-    List<LabProcess> servers =
-        net.webs.stream().map(web -> WebServer.launch(web, 80, 200)).toList();
-    servers.forEach(WebServer::awaitReady);
+    net.webs.forEach(web -> WebServer.start(web, 80, 200));
     net.startDirector();
     Host web = net.webs.getFirst();
     Host director = net.director.host();

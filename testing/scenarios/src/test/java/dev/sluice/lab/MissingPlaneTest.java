@@ -25,8 +25,7 @@ class MissingPlaneTest {
     net.director.start();
 
     lab.await("the instance to be in FAULT", () -> net.director.vrrpState("web").equals("FAULT"));
-    String status = net.director.verb("status").out();
-    assertThat(status).contains("others could exchange what is pinned there; remove it");
+    net.director.awaitOutput("status", "others could exchange what is pinned there; remove it");
     assertThat(net.director.verb("why", "vip", DirectRouting.VIP).out())
         .contains("no plane forwards for its addresses", "remove it");
     // A reload tries again, and fails again: the instance does not go up and down meanwhile.

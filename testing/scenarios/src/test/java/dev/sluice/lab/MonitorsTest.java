@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -57,11 +58,11 @@ class MonitorsTest {
         director.process()::log);
 
     assertThat(as(MONITORS, director, "status").out())
-        .contains("192.0.2.10:80/tcp", "10.0.0.11:80");
-    assertThat(as(MONITORS, director, "get", "reals").out()).contains("10.0.0.11:80");
+        .has(phrases("192.0.2.10:80/tcp", "10.0.0.11:80"));
+    assertThat(as(MONITORS, director, "get", "reals").out()).has(phrases("10.0.0.11:80"));
     assertThat(as(MONITORS, director, "metrics").out())
         .contains("sluice_real_up{service=\"192.0.2.10:80/tcp\",real=\"10.0.0.11:80\"} 1\n");
-    assertThat(as(MONITORS, director, "ipvsadm", "-Ln").out()).contains("TCP  192.0.2.10:80");
+    assertThat(as(MONITORS, director, "ipvsadm", "-Ln").out()).has(phrases("TCP  192.0.2.10:80"));
     Command.Result connections = as(MONITORS, director, "which", "198.51.100.7", "192.0.2.10:80");
     assertThat(connections.err()).contains("'which' is for root and for members of group sluice;");
     Command.Result refused = as(MONITORS, director, "reload");

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -55,11 +56,12 @@ class NamesTest {
     var net = new NatNetwork(lab, "10.149.1", "10.149.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 2; i++) {
-      var _ = WebServer.start(net.web(i), 80, 0);
+      WebServer.start(net.web(i), 80, 0);
     }
     Director lb = Director.sluice(net.director, Requirements.launcher(), CONFIGURATION).start();
     lb.awaitReal("10.149.2.11", "up");
     lb.awaitReal("10.149.2.12", "up");
+    lb.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     String token = lb.verb("token", "make", "test").orThrow().strip();
 
     assertThat(lb.verb("drain", "real", "web2", "--wait").orThrow())
@@ -106,7 +108,7 @@ class NamesTest {
         .isGreaterThanOrEqualTo(old.get("connections").number());
     assertThat(check(now).get("runs").number())
         .isGreaterThanOrEqualTo(check(old).get("runs").number());
-    assertThat(get(lb, token, "/metrics")).contains("sluice_real_up" + labels + "} 1");
+    assertThat(get(lb, token, "/metrics")).has(phrases("sluice_real_up" + labels + "} 1"));
     assertThat(lb.verb("undrain", "real", "green").orThrow()).contains("new connections again");
 
     var _ =

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -51,7 +52,7 @@ class OutgrownPlaneTest {
     }
 
     assertThat(director.verb("status").out()).doesNotContain("no room");
-    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).contains(":81 -r 10.93.1.11:80");
+    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).has(phrases(":81 -r 10.93.1.11:80"));
     lab.await("the log", () -> director.process().log().contains("plane was replaced"));
     assertThat(director.process().log()).doesNotContain("no room");
   }

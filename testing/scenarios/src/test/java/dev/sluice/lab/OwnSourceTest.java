@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -66,7 +67,7 @@ class OwnSourceTest {
     Director sluice = Director.of(host, Requirements.sluice(), configuration()).start();
     lab.await("MASTER", () -> sluice.isMaster("web", Way.FOUR.vip));
     for (Way way : List.of(Way.FOUR, Way.PREFERRED, Way.ALONE)) {
-      assertThat(host.ip("route", "get", way.real)).contains(" src " + way.vip);
+      assertThat(host.ip("route", "get", way.real)).has(phrases(" src " + way.vip));
     }
 
     // What was asked before the addresses came says nothing.

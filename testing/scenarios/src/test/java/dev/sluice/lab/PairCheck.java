@@ -111,7 +111,7 @@ final class PairCheck {
         .host()
         .exec(command.split(" ", -1))
         .lines()
-        .filter(line -> line.contains(words))
+        .filter(line -> Phrase.isIn(line, words))
         .count();
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
@@ -78,7 +79,7 @@ class PlaneChoiceTest {
     director.reload();
     director.awaitMaster("web", VIP);
     String table = host.exec("ipvsadm", "-Sn");
-    assertThat(table).contains("-A -t " + VIP);
+    assertThat(table).has(phrases("-A -t " + VIP));
 
     // Nor does it take away what a killed daemon has left.
     director.process().kill();

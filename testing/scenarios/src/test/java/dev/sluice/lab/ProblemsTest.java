@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -62,7 +63,7 @@ class ProblemsTest {
     assertThat(a.status().get("warnings").items().getFirst().text()).startsWith(outage);
     assertThat(a.verb("status").out())
         .containsSubsequence("Trouble", "service_down", "servers_down")
-        .contains("199 more");
+        .has(phrases("199 more"));
     assertThat(a.verb("top").out()).contains(outage);
     lab.await("the outage first at the peer", () -> isCriticalFirst(b, outage));
     assertThat(new LiveProblems(b).awaitRaised(ProblemCode.SERVICE_DOWN, outage).severity())

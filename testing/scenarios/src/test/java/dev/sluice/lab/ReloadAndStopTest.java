@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -52,7 +53,7 @@ class ReloadAndStopTest {
     assertThat(broken.status()).isEqualTo(1);
     assertThat(broken.out()).isEmpty();
     assertThat(broken.err())
-        .contains(director.configurationFile() + ":1", "generation 4 stays active")
+        .has(phrases(director.configurationFile() + ":1", "generation 4 stays active"))
         .hasLineCount(1);
     assertThat(director.verb("reload", "--json").out()).contains("\"result\":\"refused\"");
     assertThat(director.verb("status").out()).contains("was refused at");
@@ -80,7 +81,7 @@ class ReloadAndStopTest {
     assertThat(director.verb("reload").status()).isZero();
     Files.delete(part);
     assertThat(director.verb("reload").err())
-        .contains(director.configurationFile() + ":1")
+        .has(phrases(director.configurationFile() + ":1"))
         .contains("no file matches 'conf.d/*.conf'");
     assertThat(director.holds(VIP)).isTrue();
 

@@ -2,7 +2,6 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +24,7 @@ class RemovedServerTest {
     Host client = lan.join(lab.host("client"), "10.94.1.9/24");
     for (int i = 1; i <= 2; i++) {
       Host web = lan.join(lab.host("web0" + i), "10.94.1.1" + i + "/24").hideVip(VIP);
-      LabProcess _ = HeldConnections.serve(web, PORT, 1);
+      HeldConnections.serve(web, PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
     Director a =
@@ -43,14 +42,13 @@ class RemovedServerTest {
     b.start();
     a.awaitMaster("web", VIP);
     b.awaitInStep();
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     lab.await("connections at the other one", () -> b.connections() == CONNECTIONS);
 
     b.configure(configuration(100, 1, key));
     b.reload();
     lab.await("the reload", () -> b.ask("status").get("generation").number() == 2);
-    LabProcess more = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS, gate);
+    HeldConnections more = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     lab.await("a warning about the difference", () -> !differences(b).isEmpty());
     assertThat(differences(b)).singleElement().asString().contains("10.94.1.12:8000");
     lab.await("the master to know", () -> a.status().toString().contains("not in sync: it lacks"));
@@ -65,8 +63,7 @@ class RemovedServerTest {
     a.reload();
     b.awaitMaster("web", VIP);
     lab.await("in step", () -> a.isInStep() && b.isInStep());
-    Path _ = Files.createFile(gate);
-    lab.await("the clients to end", () -> !holder.alive() && !more.alive());
+    List.of(holder, more).forEach(HeldConnections::kept);
     assertThat(differences(a)).isEmpty();
     assertThat(differences(b)).isEmpty();
   }

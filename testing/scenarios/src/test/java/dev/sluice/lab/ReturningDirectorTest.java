@@ -8,7 +8,6 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -36,25 +35,23 @@ class ReturningDirectorTest {
   private static final int ADVERTS = 8;
 
   /** Connections to port 80 that last throughout, and new ones to port 81 that last a second. */
-  private record Clients(Lab lab, Path gate, LabProcess lasting, Probe arriving) {
+  private record Clients(Lab lab, HeldConnections lasting, Probe arriving) {
     static Clients start(SyncedPair pair) {
       WebServer.start(pair.servers.getFirst(), 81, 0);
-      Path gate = pair.lab.folder("gate").resolve("open");
-      LabProcess lasting = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS, gate);
+      HeldConnections lasting = HeldConnections.hold(pair.client, VIP, 80, 1, CONNECTIONS);
       Probe arriving =
           Probe.start(pair.client, new Probe.Plan(VIP, 81, "/drip/10", 100, 20_000, 0));
       arriving.awaitAnswers(1, Lab.PATIENCE);
-      return new Clients(pair.lab, gate, lasting, arriving);
+      return new Clients(pair.lab, lasting, arriving);
     }
 
-    void assertNoneFailed() throws IOException {
+    void assertNoneFailed() {
       arriving.awaitAnswers(20, Lab.PATIENCE);
-      Files.createFile(gate);
-      assertThat(HeldConnections.kept(lasting))
+      assertThat(lasting.kept())
           .as("%s%n%s", lasting.log(), lab.logs(60))
           .isEqualTo(Map.of(80, CONNECTIONS));
       assertThat(arriving.summary(Long.MIN_VALUE).failures()).as("%s", lab.logs(60)).isEmpty();
-      arriving.process().kill();
+      arriving.kill();
     }
   }
 
@@ -131,7 +128,7 @@ class ReturningDirectorTest {
   }
 
   @Test
-  void anUpgradeHandsOverAndComesBackButNotToADrainedPeer(Lab lab) throws IOException {
+  void anUpgradeHandsOverAndComesBackButNotToADrainedPeer(Lab lab) {
     SyncedPair pair = pair(lab, "DR", "fast_failover on");
     Director a = pair.a.start();
     Director b = pair.b.start();
@@ -196,7 +193,7 @@ class ReturningDirectorTest {
             "'" + text + "' from a dry run",
             () -> {
               Command.Result result = director.verb("drain", "director", "--dry-run");
-              return (result.out() + result.err()).contains(text);
+              return Phrase.isIn(result.out() + result.err(), text);
             });
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Site.Way;
@@ -68,9 +69,9 @@ class SctpServiceTest {
     Await.until(
         "messages by " + way,
         Lab.PATIENCE,
-        () -> server.log().lines().anyMatch(line -> line.startsWith(BYTES + ", " + MESSAGES)),
+        () -> server.log().lines().anyMatch(line -> line.startsWith(BYTES + ", " + MESSAGES + ",")),
         () -> client.log() + site.lab.logs(20));
-    assertThat(server.log()).contains(String.valueOf(MESSAGES * BYTES));
+    assertThat(server.log()).has(phrases(String.valueOf(MESSAGES * BYTES)));
   }
 
   private static String service(Way way, int web, int port) {

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -90,7 +91,7 @@ class ServerDrainTest {
       assertThat(call.ask()).as("while its check fails").isEqualTo("web1");
       Command.Result last = a.verb("drain", "real", SECOND, "--keep", "1");
       assertThat(last.status()).isEqualTo(1);
-      assertThat(last.err()).contains("0 healthy servers left");
+      assertThat(last.err()).has(phrases("0 healthy servers left"));
       assertThat(a.verb("drain", "real", SECOND, "--dry-run").err())
           .contains("the last healthy server");
 
@@ -103,7 +104,7 @@ class ServerDrainTest {
           "a to count the connection at b",
           () ->
               http(a, token, "wait?real=" + FIRST + "&wait_seconds=1", null)
-                  .matches("(?s).*1 connection is left.*409"));
+                  .matches("(?s).*\\b1 connection is left.*409"));
       lab.await("a to show the drain", () -> drain(a).equals("draining"));
 
       assertThat(

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.SyncedPair.SECOND_VIP;
 import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
@@ -86,8 +87,8 @@ class SharedChangesTest {
     b.awaitReal(SERVERS[1], "up");
     succeeds(b, "set", "real", SERVERS[1], "weight", "5");
     a.start();
-    lab.await("a to name the loser", () -> a.process().log().contains("has lost to the weight 5"));
-    assertThat(a.process().log()).contains("the weight 4 of 10.98.0.12:80");
+    a.process().awaitLog("has lost to the weight 5", Lab.PATIENCE);
+    assertThat(a.process().log()).has(phrases("the weight 4 of 10.98.0.12:80"));
     lab.await("a to follow", () -> overrides(a).equals(List.of("10.98.0.12:80  5")));
   }
 

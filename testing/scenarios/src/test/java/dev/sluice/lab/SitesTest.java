@@ -1,6 +1,7 @@
 package dev.sluice.lab;
 
 import static dev.sluice.lab.Fabric.VIP;
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.TwoSites.Place;
@@ -37,11 +38,14 @@ class SitesTest {
     Requirements.tool("curl", "curl");
   }
 
-  private static List<LabProcess> serve(List<Host> servers) {
+  private static TwoSites sites(Lab lab) {
+    SyncKey.writeTo(lab.folder("etc").resolve("sync.key"));
+    return new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+  }
+
+  private static List<LabThreads> serve(List<Host> servers) {
     servers.forEach(Site::unwrap);
-    List<LabProcess> webs = servers.stream().map(host -> WebServer.launch(host, 80, 0)).toList();
-    webs.forEach(WebServer::awaitReady);
-    return webs;
+    return servers.stream().map(host -> WebServer.start(host, 80, 0)).toList();
   }
 
   private static void awaitCarrying(Lab lab, TwoSites sites, Place... these) {
@@ -85,7 +89,7 @@ class SitesTest {
 
   @Test
   void aDrainedSiteLosesNoConnection(Lab lab) throws IOException {
-    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    var sites = sites(lab);
     Place north = sites.north();
     Place south = sites.south();
     Path file = lab.folder("dns").resolve("health");
@@ -121,7 +125,7 @@ class SitesTest {
         "south to report its route",
         () -> first.verb("drain", "site", "north", "--dry-run").status() == 0);
     assertThat(succeeds(first, "drain", "site", "north", "--wait"))
-        .contains("its clients go to 10.2.0.11", "not confirmed by 10.2.0.12:");
+        .has(phrases("its clients go to 10.2.0.11", "not confirmed by 10.2.0.12:"));
     awaitCarrying(lab, sites, south);
     assertThat(answering(sites)).containsExactlyInAnyOrder("south-web1", "south-web2");
     LastingConnection.awaitMore(downloads, Lab.PATIENCE);
@@ -159,7 +163,7 @@ class SitesTest {
   @Test
   @Tag("rest")
   void aCopiedSiteBlockAndDrainingEverySiteAreTrouble(Lab lab) throws IOException {
-    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    var sites = sites(lab);
     String north = sites.configuration(sites.north(), "", "TUN", "");
     Director near = sites.start(sites.north(), 0, north);
     Director far = sites.start(sites.south(), 0, north);
@@ -187,10 +191,10 @@ class SitesTest {
   @Test
   @Tag("long")
   void aSiteBorrowsServersAndThenGivesItsClientsAway(Lab lab) {
-    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    var sites = sites(lab);
     Place north = sites.north();
     Place south = sites.south();
-    List<LabProcess> own = serve(north.servers());
+    List<LabThreads> own = serve(north.servers());
     serve(south.servers());
     sites.both().forEach(place -> place.directors().getFirst().sysctl("net.ipv4.ip_forward", "1"));
     Director near =
@@ -226,13 +230,12 @@ class SitesTest {
   @Test
   @Tag("long")
   void aDirectorSaysWhatItDoesNotKnowOrCannotKeep(Lab lab) throws IOException {
-    var sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
+    var sites = sites(lab);
     Place north = sites.north();
     sites.both().forEach(place -> serve(place.servers()));
     north.directors().forEach(each -> each.sysctl("net.ipv4.ip_forward", "1"));
     Host host = north.directors().getFirst();
     Path key = lab.folder("etc").resolve("sync.key");
-    String _ = host.exec(Requirements.launcher().toString(), "sync-key", key.toString());
     String peers =
         ConfigBlocks.connectionSync(key, north.address(12)).replace("}", "sync_wait 60\n}");
     String file = sites.configuration(north, "", "FNAT", CHECK);

@@ -113,7 +113,7 @@ record SnmpMachine(Host host, Path folder) {
   }
 
   void awaitValue(String name, String value) {
-    host.lab().await(name + " to be " + value, () -> ask("snmpget", name).contains(value));
+    host.lab().await(name + " to be " + value, () -> Phrase.isIn(ask("snmpget", name), value));
   }
 
   /** The objects below some names, in the order of the walks. */

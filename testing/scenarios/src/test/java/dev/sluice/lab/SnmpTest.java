@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.SnmpMachine.MIB;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -90,7 +91,7 @@ class SnmpTest {
     assertThat(machine.set(PREEMPT, 3).err()).contains("wrongValue");
     assertThat(machine.set(INSTANCE + ".28.1", 1).err()).contains("notWritable");
     machine.set(PRIORITY, 80).orThrow();
-    assertThat(machine.ask("snmpget", PRIORITY)).contains("INTEGER: 80");
+    assertThat(machine.ask("snmpget", PRIORITY)).has(phrases("INTEGER: 80"));
     two.awaitMaster("web", VIP);
     machine.set(PREEMPT, 2).orThrow();
     machine.set(PRIORITY, 120).orThrow();
@@ -147,8 +148,8 @@ class SnmpTest {
     machine.awaitValue(MIB + ".3.4.1.17.1.1", "Gauge32: 1");
     assertThat(machine.ask("snmpget", MIB + ".3.4.1.14.1.1")).containsPattern("32: [1-9]");
     machine.set(MIB + ".3.4.1.7.1.1", 7).orThrow();
-    assertThat(machine.ask("snmpget", MIB + ".3.4.1.7.1.1")).contains("INTEGER: 7");
-    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).contains("-w 7");
+    assertThat(machine.ask("snmpget", MIB + ".3.4.1.7.1.1")).has(phrases("INTEGER: 7"));
+    assertThat(director.verb("ipvsadm", "-Sn").orThrow()).has(phrases("-w 7"));
   }
 
   /** More than fit into the agent's socket: it must not be left waiting for us, and we for it. */

@@ -5,9 +5,6 @@ import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -28,19 +25,19 @@ class SplitTest {
 
   /** With sloppy_tcp the winner would give an unknown connection to the next server in turn. */
   @Test
-  void inASyncGroupWithSloppyTcp(Lab lab) throws IOException {
+  void inASyncGroupWithSloppyTcp(Lab lab) {
     splitAndFreeze(lab, GROUP + SLOPPY, "");
   }
 
   @Test
   @Tag("rest")
-  void withVirtualMacs(Lab lab) throws IOException {
+  void withVirtualMacs(Lab lab) {
     splitAndFreeze(lab, "", "use_vmac");
   }
 
   @Test
   @Tag("long")
-  void withAllOfThem(Lab lab) throws IOException {
+  void withAllOfThem(Lab lab) {
     splitAndFreeze(lab, GROUP + SLOPPY, "use_vmac");
   }
 
@@ -53,7 +50,7 @@ class SplitTest {
         + SyncedPair.service(SECOND_VIP);
   }
 
-  private static void splitAndFreeze(Lab lab, String blocks, String line) throws IOException {
+  private static void splitAndFreeze(Lab lab, String blocks, String line) {
     Requirements.tool("nft", "nftables");
     var pair = new SyncedPair(lab, priority -> blocks + file(priority, line)).start();
     Director a = pair.a;
@@ -75,8 +72,8 @@ class SplitTest {
    * A virtual MAC draws clients to the winner with its first advert, a moment before the loser's
    * answer starts the hold (docs/concepts/failover.md). The paused clients skip that moment.
    */
-  private static void heal(SyncedPair pair, List<LabProcess> paused) {
-    paused.forEach(clients -> clients.signal("STOP"));
+  private static void heal(SyncedPair pair, List<HeldConnections> paused) {
+    paused.forEach(HeldConnections::pause);
     pair.lab.await(
         "their last segments to be acknowledged",
         () ->
@@ -86,7 +83,7 @@ class SplitTest {
     if (!paused.isEmpty()) {
       pair.a.process().awaitLog("won a conflict", Lab.PATIENCE);
     }
-    paused.forEach(clients -> clients.signal("CONT"));
+    paused.forEach(HeldConnections::resume);
   }
 
   private static boolean isQuiet(Host host) {
@@ -97,8 +94,7 @@ class SplitTest {
 
   /** Opens connections at b while a is away; some are busy when a returns, some idle. */
   private static void outlive(
-      SyncedPair pair, String fault, Runnable begin, Consumer<List<LabProcess>> end)
-      throws IOException {
+      SyncedPair pair, String fault, Runnable begin, Consumer<List<HeldConnections>> end) {
     // Else the connections might reach the winner before their next packets do, by luck.
     Host winner = pair.a.host();
     winner.exec(
@@ -107,10 +103,9 @@ class SplitTest {
             + " add rule inet late in tcp sport 8849 drop");
     begin.run();
     awaitMaster(pair.b);
-    Path gate = pair.lab.folder("gate").resolve(fault);
-    List<LabProcess> busy = List.of(hold(pair, VIP, gate), hold(pair, SECOND_VIP, gate));
-    LabProcess idle = hold(pair, VIP, gate);
-    idle.signal("STOP");
+    List<HeldConnections> busy = List.of(hold(pair, VIP), hold(pair, SECOND_VIP));
+    HeldConnections idle = hold(pair, VIP);
+    idle.pause();
 
     end.accept(busy);
     awaitMaster(pair.a);
@@ -120,17 +115,16 @@ class SplitTest {
     winner.exec("nft", "delete table inet late");
     pair.awaitReady();
 
-    idle.signal("CONT");
-    Files.createFile(gate);
-    for (LabProcess clients : List.of(busy.getFirst(), busy.getLast(), idle)) {
-      assertThat(HeldConnections.kept(clients))
+    idle.resume();
+    for (HeldConnections clients : List.of(busy.getFirst(), busy.getLast(), idle)) {
+      assertThat(clients.kept())
           .as("after the %s: %s", fault, clients.log())
           .isEqualTo(Map.of(80, CONNECTIONS));
     }
   }
 
-  private static LabProcess hold(SyncedPair pair, String vip, Path gate) {
-    return HeldConnections.hold(pair.client, vip, 80, 1, CONNECTIONS, gate);
+  private static HeldConnections hold(SyncedPair pair, String vip) {
+    return HeldConnections.hold(pair.client, vip, 80, 1, CONNECTIONS);
   }
 
   private static void awaitMaster(Director director) {

@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -65,7 +66,7 @@ class StrictCommandsTest {
   private static void dryRunsChangeNothing(Director director, Http http) throws IOException {
     director.configure(BASE + MORE);
     assertThat(http.post("reload?dry_run=1", "")).contains("possible", "192.0.2.11:80/tcp added");
-    assertThat(socket(director, "{'verb':'reload','generation':7}")).contains("is 1, not 7");
+    assertThat(socket(director, "{'verb':'reload','generation':7}")).has(phrases("is 1, not 7"));
     assertThat(generation(director)).isEqualTo("1");
     assertThat(socket(director, "{'verb':'reload','generation':1}")).contains("in_force");
 
@@ -89,7 +90,7 @@ class StrictCommandsTest {
     String set =
         "{'by':'ann\\nFORGED','changes':[{'operation':'set','real':'192.0.2.21','weight':2}]}";
     assertThat(socket(director, "{'verb':'change-services','services':" + set + "}"))
-        .contains("has weight 2");
+        .has(phrases("has weight 2"));
     director.process().awaitLog("ann?FORGED", Lab.PATIENCE);
     for (String line :
         List.of("status", "status --json", "why vip 192.0.2.10", "metrics", "switchover x")) {

@@ -1,8 +1,8 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,8 +43,8 @@ class SwitchoverTest {
     Host client = host(lab, lan, "client", 9);
     for (int i = 1; i <= 2; i++) {
       Host web = host(lab, lan, "web0" + i, 10 + i).hideVip(VIP);
-      LabProcess _ = WebServer.start(web, 80, 200);
-      LabProcess _ = HeldConnections.serve(web, HELD_PORT, 1);
+      WebServer.start(web, 80, 200);
+      HeldConnections.serve(web, HELD_PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
     Director a = Director.of(host(lab, lan, "a", 1), Requirements.sluice(), pair(150, key));
@@ -67,8 +67,7 @@ class SwitchoverTest {
     refused(a.verb("switchover", "web", "--to", "10.98.0.7"), "names no director 10.98.0.7");
     refused(a.verb("switchover", "web", "--back"), "web is not on standby");
 
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess holder = HeldConnections.hold(client, VIP, HELD_PORT, 1, HELD, gate);
+    HeldConnections holder = HeldConnections.hold(client, VIP, HELD_PORT, 1, HELD);
     List<Probe> probes = new ArrayList<>();
     for (int i = 0; i < CLIENTS; i++) {
       probes.add(Probe.start(client, new Probe.Plan(VIP, 80, "/", 0, 10_000, 0)));
@@ -86,7 +85,7 @@ class SwitchoverTest {
     for (Probe probe : probes) {
       Probe.Summary all = probe.summary(Long.MIN_VALUE);
       assertThat(all.failures()).as("%s%n%s", all, lab.logs(60)).isEmpty();
-      probe.process().kill();
+      probe.kill();
     }
 
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
@@ -94,8 +93,7 @@ class SwitchoverTest {
     a.process().awaitLog("MASTER -> BACKUP (priority 150): switchover by ", Lab.PATIENCE);
     standsBackUntilItIsCalled(a);
     done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
-    Files.createFile(gate);
-    assertThat(HeldConnections.kept(holder)).containsExactly(Map.entry(HELD_PORT, HELD));
+    assertThat(holder.kept()).containsExactly(Map.entry(HELD_PORT, HELD));
 
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
     b.process().kill();
@@ -158,11 +156,11 @@ class SwitchoverTest {
 
   private static void done(Command.Result result, String text) {
     assertThat(result.status()).as(result.out() + result.err()).isZero();
-    assertThat(result.out()).contains(text);
+    assertThat(result.out()).has(phrases(text));
   }
 
   private static void refused(Command.Result result, String reason) {
     assertThat(result.status()).as(result.out() + result.err()).isEqualTo(3);
-    assertThat(result.err()).contains(reason);
+    assertThat(result.err()).has(phrases(reason));
   }
 }

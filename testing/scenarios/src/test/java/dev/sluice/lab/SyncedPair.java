@@ -38,7 +38,7 @@ final class SyncedPair {
 
   private Host server(int index) {
     Host host = lan.join(lab.host("web0" + (index + 1)), SERVERS[index] + "/24");
-    LabProcess _ = HeldConnections.serve(host.hideVip(VIP).hideVip(SECOND_VIP), 80, 1);
+    HeldConnections.serve(host.hideVip(VIP).hideVip(SECOND_VIP), 80, 1);
     return host;
   }
 
@@ -73,7 +73,6 @@ final class SyncedPair {
 
   /** Whether a new connection to an address is served. */
   boolean serves(String vip) {
-    LabProcess holder = HeldConnections.hold(client, vip, 80, 1, 1, lab.folder("open"));
-    return HeldConnections.kept(holder).containsValue(1);
+    return HeldConnections.hold(client, vip, 80, 1, 1).kept().containsValue(1);
   }
 }

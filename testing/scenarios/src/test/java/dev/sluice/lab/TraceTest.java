@@ -1,5 +1,6 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -38,6 +39,7 @@ class TraceTest {
                     + ConfigBlocks.service(VIP, "DR", "", "10.90.0.11"))
             .start();
     director.awaitMaster("web", VIP);
+    director.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     String token = director.verb("token", "make", "test").orThrow().strip();
     LabProcess watcher =
         host.start(
@@ -123,7 +125,7 @@ class TraceTest {
 
     for (LabProcess capture : captures) {
       assertThat(capture.exitStatus()).as(capture.log()).isZero();
-      assertThat(capture.log()).contains("2 packets captured, 0 missed");
+      assertThat(capture.log()).has(phrases("2 packets captured, 0 missed"));
     }
     assertThat(Files.getPosixFilePermissions(folder.resolve("file")))
         .isEqualTo(PosixFilePermissions.fromString("rw-------"));

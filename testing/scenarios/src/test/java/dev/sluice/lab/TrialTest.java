@@ -35,7 +35,7 @@ class TrialTest {
   void theServiceComesBackByItself(Lab lab) throws IOException {
     var net = new NatNetwork(lab, "10.96.1", "10.96.2");
     net.director.address("eth0", VIP + "/32");
-    var _ = WebServer.start(net.web(1), 80, 0);
+    WebServer.start(net.web(1), 80, 0);
     Director director =
         Director.sluice(net.director, Requirements.launcher(), SERVICE.formatted(VIP, 80)).start();
     Probe probe = Probe.start(net.client, new Probe.Plan(VIP, 80, "/", 10, 30_000, 0));

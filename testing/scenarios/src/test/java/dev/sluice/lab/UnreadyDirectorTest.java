@@ -1,12 +1,12 @@
 package dev.sluice.lab;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.SyncedPair.B;
 import static dev.sluice.lab.SyncedPair.SERVERS;
 import static dev.sluice.lab.SyncedPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,8 +69,7 @@ class UnreadyDirectorTest {
     Requirements.tool("nft", "nftables");
     SyncedPair pair = pair(lab).start();
     Director a = pair.a;
-    LabProcess _ =
-        HeldConnections.hold(pair.client, VIP, 80, 1, 4, lab.folder("gate").resolve("x"));
+    HeldConnections.hold(pair.client, VIP, 80, 1, 4);
     lab.await("the connections", () -> pair.b.connections() == 4);
 
     refuse(pair, 1, pair.b, B);
@@ -123,7 +122,7 @@ class UnreadyDirectorTest {
     awaitOutput(master, List.of("drain", "director", "--dry-run"), reasons);
     Command.Result result = master.verb(command.toArray(String[]::new));
     assertThat(result.status()).as(result.out() + result.err()).isEqualTo(3);
-    assertThat(result.err()).contains(reasons).contains("--force");
+    assertThat(result.err()).has(phrases(reasons)).contains("--force");
     assertThat(master.isMaster("web", VIP)).isTrue();
   }
 
@@ -131,7 +130,7 @@ class UnreadyDirectorTest {
     Await.until(
         List.of(texts) + " from " + command,
         Lab.PATIENCE,
-        () -> Stream.of(texts).allMatch(output(director, command)::contains),
+        () -> phrases(texts).matches(output(director, command)),
         () -> output(director, command));
   }
 

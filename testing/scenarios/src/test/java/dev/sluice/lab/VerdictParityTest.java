@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -36,6 +37,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("its checks have a second and no second try")
 @ExtendWith(LabExtension.class)
 class VerdictParityTest {
+  private static @Nullable SSLContext certificate;
+
   private static final Duration DEADLINE = Duration.ofSeconds(90);
   private static final Pattern LINE = Pattern.compile("RS \\[127\\.1\\.0\\.(\\d+)].* (UP|DOWN)");
 
@@ -245,7 +248,15 @@ class VerdictParityTest {
     return (up ? "up   " : "down ") + c.port() + " " + c.check();
   }
 
-  static SSLContext certificate(Path folder) throws Exception {
+  /** Made once, in the first caller's folder: keytool takes seconds. */
+  static synchronized SSLContext certificate(Path folder) throws Exception {
+    if (certificate == null) {
+      certificate = newCertificate(folder);
+    }
+    return certificate;
+  }
+
+  private static SSLContext newCertificate(Path folder) throws Exception {
     Path store = folder.resolve("store.p12");
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     String _ =

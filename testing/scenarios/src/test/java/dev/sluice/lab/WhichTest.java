@@ -54,7 +54,7 @@ class WhichTest {
     var net = new NatNetwork(lab, "10.103.1", "10.103.2");
     net.director.address("eth0", VIP + "/32");
     for (int i = 1; i <= 3; i++) {
-      var _ = WebServer.start(net.web(i), 80, 0);
+      WebServer.start(net.web(i), 80, 0);
     }
     Director director = Director.sluice(net.director, Requirements.launcher(), SERVICES).start();
     director.awaitReal("10.103.2.11", "up");

@@ -30,11 +30,13 @@ public record Terminal(
    * and a log that lost its dashes helps nobody.
    */
   public static Terminal ofProcess(StandardOutput out) {
+    return of(out, new FileOutputStream(FileDescriptor.err), System.getenv());
+  }
+
+  /** Streams that get what those of a process would. */
+  public static Terminal of(OutputStream out, OutputStream err, Map<String, String> environment) {
     return new Terminal(
-        utf8(new EscapingOutput(out)),
-        utf8(new EscapingOutput(new FileOutputStream(FileDescriptor.err))),
-        System.getenv(),
-        utf8(out));
+        utf8(new EscapingOutput(out)), utf8(new EscapingOutput(err)), environment, utf8(out));
   }
 
   private static PrintStream utf8(OutputStream stream) {

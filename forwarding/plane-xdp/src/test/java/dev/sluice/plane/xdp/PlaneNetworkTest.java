@@ -131,7 +131,7 @@ class PlaneNetworkTest {
       steady.awaitAnswers(100, PATIENCE);
       Probe.Summary all = steady.summary(Long.MIN_VALUE);
       assertThat(all.failures()).isEmpty();
-      steady.process().kill();
+      steady.kill();
       second.kill();
       LabProcess remove = net.daemon("remove", "rr");
       remove.awaitLog("removed", PATIENCE);
@@ -188,7 +188,7 @@ class PlaneNetworkTest {
       assertThat(lasting.samples(Long.MIN_VALUE)).as("the download has not ended").isEmpty();
       steady.awaitAnswers(100, PATIENCE);
       assertThat(steady.summary(Long.MIN_VALUE).failures()).isEmpty();
-      steady.process().kill();
+      steady.kill();
       lasting.awaitDone(LASTING);
       assertThat(lasting.summary(Long.MIN_VALUE).failures()).isEmpty();
     }

@@ -12,7 +12,6 @@ import dev.sluice.lab.KubernetesDemo;
 import dev.sluice.lab.KubernetesPod;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabException;
-import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.LabSockets;
 import dev.sluice.lab.WebServer;
 import java.io.OutputStream;
@@ -193,7 +192,7 @@ public final class KubernetesBench {
             "nft",
             "add table ip fleet; add chain ip fleet in { type nat hook prerouting priority dstnat; };"
                 + " add rule ip fleet in ip protocol tcp redirect to :8080");
-    LabProcess _ = WebServer.start(fleet, 8080, 0);
+    var _ = WebServer.start(fleet, 8080, 0);
     for (int n = 0; n < NODES; n++) {
       fleet.address("eth0", node(n) + "/24");
       cluster.addNode("node" + n, node(n));

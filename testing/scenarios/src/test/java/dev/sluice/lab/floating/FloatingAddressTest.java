@@ -1,5 +1,6 @@
 package dev.sluice.lab.floating;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.floating.Cloud.ADDRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +12,6 @@ import dev.sluice.lab.Host;
 import dev.sluice.lab.Json;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabExtension;
-import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.Requirements;
 import dev.sluice.lab.Segment;
 import dev.sluice.lab.SyncKey;
@@ -54,7 +54,7 @@ class FloatingAddressTest {
     client = outside.join(lab.host("client"), "10.94.0.9/24");
     Host web = outside.join(lab.host("web"), "10.94.0.11/24");
     List.of(client, web).forEach(host -> host.ip("route", "add", "default", "via", "10.94.0.254"));
-    LabProcess _ = HeldConnections.serve(web, 80, 1);
+    HeldConnections.serve(web, 80, 1);
     cloud = new HetznerCloud(router);
     cloud.start();
     token = Files.writeString(lab.folder("token").resolve("token"), cloud.token);
@@ -64,6 +64,7 @@ class FloatingAddressTest {
     b = director(2, key).start();
     awaitAt(a, 1);
     List.of(a, b).forEach(Director::awaitInStep);
+    a.awaitSuccessor();
   }
 
   private Director director(int id, Path key) {
@@ -115,20 +116,25 @@ class FloatingAddressTest {
         "trouble: " + words, () -> director.ask("status").get("warnings").text().contains(words));
   }
 
-  private LabProcess hold(Path gate) {
-    return HeldConnections.hold(client, ADDRESS, 80, 1, CONNECTIONS, gate);
+  /** A director that does not wait for the provider has let the address go by then. */
+  private void awaitMoreRequests() {
+    int before = cloud.requests().size();
+    lab.await("more requests to the provider", () -> cloud.requests().size() >= before + 4);
   }
 
-  private static void assertKept(LabProcess holder) {
-    assertThat(HeldConnections.kept(holder)).as(holder.log()).isEqualTo(Map.of(80, CONNECTIONS));
+  private HeldConnections hold() {
+    return HeldConnections.hold(client, ADDRESS, 80, 1, CONNECTIONS);
+  }
+
+  private static void assertKept(HeldConnections holder) {
+    assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(80, CONNECTIONS));
   }
 
   @Test
   void aSwitchoverWaitsForTheProviderAndAHealedPartitionEndsAtTheMaster(Lab of) throws Exception {
     Requirements.tool("nft", "nftables");
     startPair(of);
-    Path gate = lab.folder("gate").resolve("open");
-    LabProcess before = hold(gate);
+    HeldConnections before = hold();
     cloud.stalled = true;
     var switchover =
         CompletableFuture.supplyAsync(
@@ -145,16 +151,15 @@ class FloatingAddressTest {
             .at();
     System.out.println(
         "first call after the election: " + Duration.between(elected, called).toMillis() + " ms");
-    LabProcess meanwhile = hold(gate);
+    awaitMoreRequests();
+    HeldConnections meanwhile = hold();
     assertThat(switchover).isNotDone();
-    assertThat(b.verb("why", "vip", ADDRESS).out())
-        .contains("has not confirmed", "held by 1 since");
+    b.awaitOutput("why vip " + ADDRESS, "has not confirmed", "held by 1 since");
     cloud.stalled = false;
     switchover.get().orThrow();
     assertThat(cloud.holder()).isEqualTo(2);
     a.verb("switchover", "web", "--back").orThrow();
     assertThat(cloud.holder()).isOne();
-    Files.createFile(gate);
     assertKept(before);
     assertKept(meanwhile);
 
@@ -174,7 +179,7 @@ class FloatingAddressTest {
         "back at the master after the late action: "
             + Duration.between(resumed, Instant.now()).toMillis()
             + " ms");
-    assertKept(hold(gate));
+    assertKept(hold());
     assertThat(a.verb("status").out()).contains("Floating addresses", "held by 1 (this director)");
     lab.await("b to remove the address", () -> !b.holds(ADDRESS));
 
@@ -183,7 +188,8 @@ class FloatingAddressTest {
         CompletableFuture.supplyAsync(
             () -> a.verb("stop"), task -> Thread.ofPlatform().start(task));
     lab.await("b to ask for the address", cloud::isLocked);
-    assertKept(hold(gate));
+    awaitMoreRequests();
+    assertKept(hold());
     assertThat(stop).isNotDone();
     cloud.stalled = false;
     stop.get().orThrow();
@@ -208,23 +214,23 @@ class FloatingAddressTest {
     Files.writeString(token, cloud.token);
     lab.await("the new token to be used", () -> floating(b).get("troubles").items().isEmpty());
 
-    Path gate = lab.folder("gate").resolve("open");
     cloud.down = true;
     lan.isolate(a.host());
     b.awaitMaster("web", ADDRESS);
     awaitTrouble(b, "HTTP 502");
     assertThat(b.vrrpState("web")).isEqualTo("MASTER");
-    assertThat(b.verb("metrics").out())
-        .contains("sluice_floating_state{address=\"203.0.113.10\",state=\"moving\"} 1");
+    b.awaitOutput(
+        "metrics", "sluice_floating_state{address=\"203.0.113.10\",state=\"moving\"} 1");
     cloud.down = false;
     awaitAt(b, 2);
-    Files.createFile(gate);
-    assertKept(hold(gate));
+    assertKept(hold());
 
     cloud.assign(3);
     awaitTrouble(b, "3 holds it, which is neither");
     awaitAt(b, 2);
-    assertThat(b.process().log()).contains("taking it from 1").doesNotContain("-secret", "FAULT");
+    assertThat(b.process().log())
+        .has(phrases("taking it from 1"))
+        .doesNotContain("-secret", "FAULT");
     assertThat(doctor.out() + b.ask("status")).doesNotContain("-secret");
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.lab.floating;
 import static dev.sluice.announce.provider.ProviderCall.CHECK;
 import static dev.sluice.announce.provider.ProviderCall.READ;
 import static dev.sluice.announce.provider.ProviderCall.TAKE;
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.floating.Cloud.ADDRESS;
 import static dev.sluice.lab.floating.Tenant.holder;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -55,7 +56,7 @@ class ProvidersTest {
     assertThat(client.call(CHECK)).isEqualTo(DONE);
     assertThat(cloud.holder()).as("a check moves nothing").isZero();
     assertThat(client.call(TAKE)).isEqualTo(DONE);
-    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).has(phrases("via 10.95.0.1"));
 
     cloud.assign(2);
     cloud.refusesReassignment = true;
@@ -141,7 +142,7 @@ class ProvidersTest {
     assertThat(holder(client)).isEqualTo("2");
     assertThat(client.call(CHECK)).isEqualTo(DONE);
     assertThat(client.call(TAKE)).isEqualTo(DONE);
-    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).has(phrases("via 10.95.0.1"));
     cloud.stalled = true;
     int _ = cloud.begin(() -> {});
     assertRefused(client.call(TAKE), Reason.BUSY, "pending event");
@@ -163,7 +164,7 @@ class ProvidersTest {
     ProviderClient client = tenant.client(ADDRESS, Cloud.URL, "provider aws_private");
     assertThat(holder(client)).isEqualTo("eni-2");
     assertThat(client.call(TAKE)).isEqualTo(DONE);
-    assertThat(tenant.router.ip("route", "show", ADDRESS)).contains("via 10.95.0.1");
+    assertThat(tenant.router.ip("route", "show", ADDRESS)).has(phrases("via 10.95.0.1"));
     assertThat(holder(client)).isEqualTo("eni-1");
     cloud.remaining = 0;
     assertRefused(client.call(READ), Reason.RATE_LIMITED, "Request limit exceeded.");
@@ -208,7 +209,7 @@ class ProvidersTest {
     hcloud.apply("floating-ip assign 7 2").orThrow();
     assertThat(cloud.holder()).isEqualTo(2);
     assertThat(hcloud.apply("floating-ip describe 7 -o format={{.IP}}@{{.Server.ID}}").orThrow())
-        .contains("203.0.113.10@2");
+        .has(phrases("203.0.113.10@2"));
     cloud.stalled = true;
     int _ = cloud.begin(() -> {});
     assertThat(hcloud.apply("floating-ip assign 7 1").err()).contains("(locked)");
@@ -240,7 +241,7 @@ class ProvidersTest {
                 "/usr/bin/python3",
                 "-c",
                 program))
-        .contains("completed 2");
+        .has(phrases("completed 2"));
   }
 
   @Test

@@ -95,7 +95,7 @@ class InvalidAdvertTest {
   }
 
   /** V-28: version 2 does not learn intervals. */
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
+  @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
   void version2AdvertsWithAnotherIntervalAreIgnored(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v2("1")).start();
     AdvertForger stranger = pair.stranger();
@@ -104,20 +104,6 @@ class InvalidAdvertTest {
     }
     pair.awaitAdverts(pair.preferred, 5);
     assertThat(pair.preferred.timesBackup()).as("times it was BACKUP").isEqualTo(1);
-  }
-
-  /** V-37: keepalived itself flaps on the first of them. */
-  @Scenario(SLUICE_SLUICE)
-  void anAdvertWithoutIntervalOrAddressIsDiscarded(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.2")).start();
-    AdvertForger stranger = pair.stranger();
-    for (int i = 0; i < REPEAT; i++) {
-      stranger.send(ForgedAdvert.v3(254).interval(0));
-      stranger.send(ForgedAdvert.v3(254).withoutAddress());
-    }
-    pair.awaitAdverts(pair.preferred, 12);
-    assertThat(pair.preferred.timesBackup()).as("times it was BACKUP").isEqualTo(1);
-    assertThat(pair.counter(pair.preferred, "no_address")).isPositive();
   }
 
   /** V-30, V-32: no header, or one made with another key, proves nothing. */
@@ -140,11 +126,16 @@ class InvalidAdvertTest {
    * are believed while they come, the others are not; and nothing is left of them afterwards.
    */
   @Scenario({SLUICE_SLUICE, SLUICE_KEEPALIVED, KEEPALIVED_SLUICE})
-  void aStormOfRightAdvertsLeavesNoTrace(Lab lab, Pairing pairing) {
+  void emptyAdvertsAndAStormOfRightOnesLeaveNoTrace(Lab lab, Pairing pairing) {
     RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.5")).start();
     AdvertForger stranger = pair.stranger();
     Capture wire = pair.wire();
     long begin = System.nanoTime();
+    // V-37: keepalived itself flaps on the first advert without an interval or an address.
+    for (int i = 0; pairing == SLUICE_SLUICE && i < REPEAT; i++) {
+      stranger.send(ForgedAdvert.v3(254).interval(0));
+      stranger.send(ForgedAdvert.v3(254).withoutAddress());
+    }
     for (int i = 0; i < 2_000; i++) {
       stranger.send(ForgedAdvert.v3(1));
       stranger.send(ForgedAdvert.v3(99));
@@ -154,6 +145,7 @@ class InvalidAdvertTest {
     assertThat(pair.preferred.timesBackup()).as("times the master was BACKUP").isEqualTo(1);
     if (pairing == SLUICE_SLUICE) {
       assertThat(wire.adverts(begin, RouterPair.OTHER)).as("the backup spoke").isEmpty();
+      assertThat(pair.counter(pair.preferred, "no_address")).isPositive();
     }
     for (int i = 0; i < 3_000; i++) {
       stranger.send(ForgedAdvert.v3(254));

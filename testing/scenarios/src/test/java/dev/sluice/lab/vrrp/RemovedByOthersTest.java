@@ -1,5 +1,6 @@
 package dev.sluice.lab.vrrp;
 
+import static dev.sluice.lab.Phrases.phrases;
 import static dev.sluice.lab.vrrp.Pairing.SLUICE_KEEPALIVED;
 import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -94,7 +95,7 @@ class RemovedByOthersTest {
   }
 
   private static boolean shows(RouterPair pair, String what, String text) {
-    return pair.preferred.host().ip(what, "show").contains(text);
+    return phrases(text).matches(pair.preferred.host().ip(what, "show"));
   }
 
   /** The other router heard the master all the time, and nothing else. */

@@ -1,0 +1,68 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.Phrases.phrases;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The verbs that other scenarios call in their own JVM work through the launcher, too. */
+@Tag("netns")
+@Tag("xdp")
+@ExtendWith(LabExtension.class)
+class VerbProcessesTest {
+  private static final String VIP = "10.90.0.100";
+  private static final String SERVER = "10.90.0.11";
+
+  private final Set<String> called = new HashSet<>();
+  private final Director director;
+
+  VerbProcessesTest(Lab lab) {
+    director =
+        Director.of(
+            lab.segment("lan").join(lab.host("director"), "10.90.0.1/24"),
+            Requirements.sluice(),
+            ConfigBlocks.instance(100, "0.3", VIP + "/24")
+                + ConfigBlocks.service(VIP, "DR", "", SERVER));
+  }
+
+  @Test
+  void eachVerbWorksAsAProcess() {
+    director.start().awaitMaster("web", VIP);
+    director.awaitHook("eth0", "tcx");
+
+    expect("status", 0, "MASTER");
+    expect("get services", 0, VIP + ":80/tcp");
+    expect("metrics", 0, "sluice_vrrp_state{instance=\"web\",state=\"MASTER\"} 1");
+    expect("why instance web", 0, "web is MASTER for ");
+    expect("which 10.90.0.9 " + VIP + ":80", 0, SERVER + ":80");
+    expect("events --no-wait", 0, "-> MASTER");
+    expect("diff", 0, "matches the running configuration, generation 1");
+    expect("reload", 0, "generation 2 of ");
+    expect("add real 10.90.0.12:80 --service " + VIP, 0, "10.90.0.12:80");
+    expect("set real " + SERVER + " weight 7", 0, "weight 7");
+    expect("ipvsadm -Sn", 0, "-r " + SERVER + ":80 -g -w 7");
+    expect("reset real " + SERVER, 0, SERVER + ":80");
+    expect("drain real " + SERVER, 0, SERVER + ":80");
+    expect("undrain real " + SERVER, 0, "new connections again");
+    expect("switchover web", 3, "use --force");
+    expect("token create test", 0, "test");
+
+    assertThat(called).isEqualTo(InProcessVerbs.VERBS);
+  }
+
+  private void expect(String line, int status, String output) {
+    List<String> command = new ArrayList<>(List.of(line.split(" ", -1)));
+    called.add(command.getFirst());
+    command.addFirst(Requirements.launcher().toString());
+    command.add("--runtime-dir=" + director.runtimeDirectory());
+    Command.Result result = director.host().run(command, Lab.PATIENCE);
+    assertThat(result.status()).as("%s", result).isEqualTo(status);
+    assertThat(result.out() + result.err()).as(line).has(phrases(output));
+  }
+}
