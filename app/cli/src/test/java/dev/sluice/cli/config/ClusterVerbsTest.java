@@ -57,7 +57,7 @@ class ClusterVerbsTest {
     assertThat(whole.exitCode()).as(whole.err()).isZero();
     assertThat(whole.out())
         .containsPattern("15.000 s - +15\\.\\d+ s +nobody")
-        .contains("0 reset, 0 lost");
+        .contains(", 0 reset, 0 lost");
     assertThat(
             CommandLine.run(
                 "simulate", expand(file, "lb1"), expand(file, "lb2"), "--kill", "lb1@15s"))

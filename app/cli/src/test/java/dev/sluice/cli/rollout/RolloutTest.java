@@ -436,7 +436,7 @@ class RolloutTest {
             run(new Goal.Apply("new.conf", FakeMachine.set(B), Map.of("lb2", 4), null), MEMBERS)
                 .reasons()
                 .getFirst())
-        .contains("2 files there, but 3 here");
+        .containsPattern("\\b2 files there, but 3 here");
   }
 
   @Test

@@ -66,7 +66,7 @@ class SimulateConnectionsTest {
   @Test
   void aFailoverResetsConnectionsWithoutSyncAndKeepsThemWithIt() throws IOException {
     assertThat(simulate(VRRP + SERVICE, "--kill a@20.5s"))
-        .contains("10 reset b does not know them: it has no connection_sync", "no warnings");
+        .contains(" 10 reset b does not know them: it has no connection_sync", "no warnings");
     assertThat(simulate(VRRP + SYNC + SERVICE, "--kill a@20.5s"))
         .contains("kept (10 through a change of director), 0 reset, 0 lost");
   }
@@ -90,7 +90,7 @@ class SimulateConnectionsTest {
   @Test
   void aServerThatTheBackupLacksCostsItsConnections() throws IOException {
     assertThat(simulate(VRRP + SYNC + SERVICE.replace("small", "b"), "--kill a@20.5s"))
-        .contains("5 reset their server 10.0.1.2:80 is down or missing on b");
+        .contains(" 5 reset their server 10.0.1.2:80 is down or missing on b");
   }
 
   @Test
@@ -102,13 +102,13 @@ class SimulateConnectionsTest {
   @Test
   void connectionsAreLostInALongOutage() throws IOException {
     assertThat(simulate(VRRP + SERVICE, "--kill a@20s --kill b@20s --start b@60s"))
-        .contains("10 lost no answer for 30 s: their packets go to a, which is down or cut off");
+        .contains(" 10 lost no answer for 30 s: their packets go to a, which is down or cut off");
   }
 
   @Test
   void aDrainOfAnAnnouncingDirectorKeepsConnectionsOnlyIfTheyAreShared() throws IOException {
     assertThat(simulate(ANNOUNCE + SERVICE, "--drain a@30s"))
-        .contains("5 reset b does not know them");
+        .contains(" 5 reset b does not know them");
     assertThat(simulate(ANNOUNCE + SYNC + SERVICE, "--drain a@30s"))
         .contains("kept (5 through a change of director), 0 reset, 0 lost");
   }

@@ -439,7 +439,7 @@ public class StatusTextTest {
     assertThat(text)
         .as("the first signs, each once")
         .containsOnlyOnce("192.0.2.0:80/tcp: it refuses")
-        .contains("90 not shown: ");
+        .contains(" 90 not shown: ");
     assertThat(reads[0]).isLessThanOrEqualTo(5 * size);
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.linux.netlink;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.Sockaddr;
@@ -114,6 +115,7 @@ class LinkNetlinkTest {
 
   @Test
   void aTableOfNftables() throws Exception {
+    assumeTrue(Files.isExecutable(Path.of("/usr/sbin/nft")), "needs nft: apt-get install nftables");
     NftTable table =
         new NftTable(
             "slc_test",
@@ -163,16 +165,14 @@ class LinkNetlinkTest {
     try (Nftables nftables = opened) {
       nftables.replace(table);
       assertThat(ping(pair.right, "10.77.0.1")).isFalse();
-      if (Files.isExecutable(Path.of("/usr/sbin/nft"))) {
-        Process nft =
-            new ProcessBuilder("ip", "netns", "exec", pair.left, "/usr/sbin/nft", "list", "ruleset")
-                .redirectErrorStream(true)
-                .start();
-        assertThat(new String(nft.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-            .contains("table inet slc_test")
-            .contains("ip daddr @vips drop")
-            .contains("oifname @links drop");
-      }
+      Process nft =
+          new ProcessBuilder("ip", "netns", "exec", pair.left, "/usr/sbin/nft", "list", "ruleset")
+              .redirectErrorStream(true)
+              .start();
+      assertThat(new String(nft.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .contains("table inet slc_test")
+          .contains("ip daddr @vips drop")
+          .contains("oifname @links drop");
       nftables.delete("slc_test");
       nftables.delete("slc_test");
       assertThat(ping(pair.right, "10.77.0.1")).isTrue();

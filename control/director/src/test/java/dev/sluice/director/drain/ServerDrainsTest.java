@@ -105,7 +105,7 @@ class ServerDrainsTest {
     assertThat(drained(director).notes())
         .singleElement()
         .asString()
-        .contains("1 connection is not counted");
+        .containsPattern("\\b1 connection is not counted");
   }
 
   @Test
@@ -298,14 +298,14 @@ class ServerDrainsTest {
     ServiceChange first = of(ServiceChange.Operation.DRAIN);
     assertThat(left(director, first.keeping(1))).isEqualTo(new LastServers(null, null));
     assertThat(left(director, first.keeping(2)).refusal())
-        .contains("1 healthy server left, and 2 must stay");
+        .contains("have 1 healthy server left, and 2 must stay");
     assertThat(
             left(
                     director,
                     first.keeping(1),
                     ServiceChange.of(ServiceChange.Operation.MAINTENANCE, null, "192.0.2.22"))
                 .refusal())
-        .contains("0 healthy servers");
+        .contains("have 0 healthy servers");
     director.check(false, Blocks.TWO);
     assertThat(left(director, first).warning())
         .contains("the last healthy server of 192.0.2.10:80/tcp");

@@ -79,7 +79,7 @@ class TableAgreementTest {
     assertThat(difference(WHOLE, less.told())).contains("192.0.2.23:80 takes clients here and not");
     assertThat(difference(less, WHOLE.told()))
         .contains("192.0.2.23:80 takes clients there and not");
-    assertThat(difference(WHOLE, digest(THREE, reals(1)).told())).contains("3 here, 1 there");
+    assertThat(difference(WHOLE, digest(THREE, reals(1)).told())).contains(": 3 here, 1 there");
     assertThat(difference(WHOLE, digest(THREE, reals(1, 1, 2)).told())).contains("other weights");
     assertThat(difference(WHOLE, digest(reals(1, 1), reals(1, 1)).told())).contains("configured");
     assertThat(difference(WHOLE, digest(THREE, THREE, true, true).told())).contains("configured");

@@ -105,11 +105,12 @@ class DirectorDrainTest {
         .contains("no other director is known here", "--force");
 
     pair.connect(pair.a, 3);
-    assertThat(pair.order(pair.a, FORCED_DRY_RUN).connections()).contains("3 connections");
+    assertThat(pair.order(pair.a, FORCED_DRY_RUN).connections())
+        .containsPattern("\\b3 connections");
     DirectorAnswer done = pair.order(pair.a, FORCED);
     assertThat(moves(done)).containsExactly("web 10.98.0.2");
     assertThat(done.connections())
-        .contains("3 connections break: the other directors do not know them");
+        .containsPattern("\\b3 connections break: the other directors do not know them");
     assertThat(pair.holders(WEB)).containsExactly(pair.b);
   }
 

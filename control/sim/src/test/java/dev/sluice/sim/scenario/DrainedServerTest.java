@@ -140,7 +140,7 @@ class DrainedServerTest {
         .containsOnlyNulls();
 
     pair.change(pair.b, ServiceChange.of(Operation.DRAIN, null, "10.98.0.12"), false);
-    assertThat(dryRun(pair, keepingOne).refused()).contains("0 healthy servers left");
+    assertThat(dryRun(pair, keepingOne).refused()).contains("have 0 healthy servers left");
     assertThat(dryRun(pair, first(Operation.DRAIN)).note()).contains("the last healthy server");
   }
 
