@@ -66,6 +66,7 @@ class CheckEngineTlsTest {
         new ProcessBuilder(
                 List.of(
                     keytool,
+                    "-J-XX:TieredStopAtLevel=1",
                     "-genkeypair",
                     "-alias",
                     "a",

@@ -51,6 +51,9 @@ final class NewKey {
         List.of(
             program.toString(),
             "-J-Duser.language=en",
+            // It ends before the optimising compiler or the default collector has paid off.
+            "-J-XX:TieredStopAtLevel=1",
+            "-J-XX:+UseSerialGC",
             "-genkeypair",
             "-alias",
             "1",

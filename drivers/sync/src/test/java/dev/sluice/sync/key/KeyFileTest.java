@@ -8,14 +8,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The key file on disk: who may read it, what a change leaves, what cannot be read. */
 final class KeyFileTest {
+  @TempDir static Path once;
+  private static Path made;
+
   @TempDir Path folder;
   private Path file;
+
+  /** Once, because each new key starts a JVM. */
+  @BeforeAll
+  static void make() throws IOException {
+    made = once.resolve("sync.key");
+    KeyChange.make(made);
+  }
 
   @BeforeEach
   void name() {
@@ -28,10 +39,9 @@ final class KeyFileTest {
 
   @Test
   void aNewFileIsItsOwnersAlone() throws IOException {
-    KeyChange.make(file);
-    assertThat(mode(file)).isEqualTo("rw-------");
-    assertThat(folder.toFile().list()).containsExactly("sync.key");
-    assertThat(ClusterKeys.read(file).warning()).isEmpty();
+    assertThat(mode(made)).isEqualTo("rw-------");
+    assertThat(once.toFile().list()).containsExactly("sync.key");
+    assertThat(ClusterKeys.read(made).warning()).isEmpty();
   }
 
   @Test
@@ -48,7 +58,7 @@ final class KeyFileTest {
   @Test
   void aChangeKeepsOwnerGroupModeAndLink() throws IOException {
     Path real = folder.resolve("real.key");
-    KeyChange.make(real);
+    Files.copy(made, real);
     Files.createSymbolicLink(file, real);
     Files.setPosixFilePermissions(real, PosixFilePermissions.fromString("rw-r--r--"));
     try {
@@ -67,7 +77,7 @@ final class KeyFileTest {
 
   @Test
   void theNewestKeyIsTheOneThatStays() throws IOException {
-    KeyChange.make(file);
+    Files.copy(made, file);
     ClusterKey first = ClusterKeys.read(file).keys().getFirst();
     assertThatThrownBy(() -> KeyChange.dropOld(file)).hasMessageContaining("only one key");
     KeyChange.add(file);
@@ -81,7 +91,7 @@ final class KeyFileTest {
 
   @Test
   void aFileThatAllMayReadIsUsedWithAWarning() throws IOException {
-    KeyChange.make(file);
+    Files.copy(made, file);
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
     assertThat(ClusterKeys.read(file).warning()).endsWith("chmod 600 " + file);
   }
@@ -102,8 +112,7 @@ final class KeyFileTest {
 
   @Test
   void halfAFileIsDamaged() throws IOException {
-    KeyChange.make(file);
-    byte[] whole = Files.readAllBytes(file);
+    byte[] whole = Files.readAllBytes(made);
     for (int length = 0; length < whole.length; length += 97) {
       Files.write(file, java.util.Arrays.copyOf(whole, length));
       assertThatThrownBy(() -> ClusterKeys.read(file)).isInstanceOf(KeyFileException.class);

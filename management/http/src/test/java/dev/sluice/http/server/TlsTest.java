@@ -74,6 +74,7 @@ class TlsTest {
     Process keytool =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
                 "-genkeypair",
                 "-keysize",
                 algorithm.equals("RSA") ? "2048" : "256", // the defaults of certbot
