@@ -22,6 +22,19 @@
   </dependencies>
 
   <profiles>
+    <!-- The first tier plays too few rounds to pay for the optimising compiler. -->
+    <profile>
+      <id>first-tier</id>
+      <activation>
+        <property>
+          <name>excludedGroups</name>
+          <value>rest | long</value>
+        </property>
+      </activation>
+      <properties>
+        <jit.level>1</jit.level>
+      </properties>
+    </profile>
     <!-- JAZZER_FUZZ=1 mvn -Pfuzz -pl base/config test -Dtest=ConfigFuzz -->
     <profile>
       <id>fuzz</id>

@@ -10,8 +10,6 @@
   <artifactId>sluice-linux</artifactId>
 
   <properties>
-    <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
-    <forkCount>2</forkCount>
     <!-- A test counts what optimised code allocates. -->
     <jit.level>4</jit.level>
   </properties>

@@ -14,8 +14,6 @@
     <forkCount>2</forkCount>
     <!-- Its checks time out within fractions of a second: no other module is tested meanwhile. -->
     <skipTests>${skip.exclusive}</skipTests>
-    <!-- Its tests run thousands of checks. -->
-    <jit.level>4</jit.level>
   </properties>
 
   <dependencies>

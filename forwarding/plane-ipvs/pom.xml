@@ -9,11 +9,6 @@
   </parent>
   <artifactId>sluice-plane-ipvs</artifactId>
 
-  <properties>
-    <!-- A guest kernel has one processor: two classes run at a time. -->
-    <forkCount>2</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

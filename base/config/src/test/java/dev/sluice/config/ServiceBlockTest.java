@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +134,16 @@ final class ServiceBlockTest {
   /** Pieces of the whole language, put anywhere into a valid block. */
   @Test
   void noMutationReachesTheMachine(@TempDir Path folder) throws IOException {
+    mutations(folder, 0, 400);
+  }
+
+  @Test
+  @Tag("rest")
+  void noMutationReachesTheMachineInTheOtherRounds(@TempDir Path folder) throws IOException {
+    mutations(folder, 400, 4000);
+  }
+
+  private void mutations(Path folder, int from, int to) throws IOException {
     Path file = Files.writeString(folder.resolve("private"), "snmp_name CANARY\nCANARY\n");
     List<String> constructs =
         List.of(
@@ -172,7 +183,7 @@ final class ServiceBlockTest {
       lines.add(row.name() + " " + (values.isEmpty() ? file : values.getFirst()));
     }
     int accepted = 0;
-    for (int seed = 0; seed < 4000; seed++) {
+    for (int seed = from; seed < to; seed++) {
       String text = mutated(new Random(seed), constructs, lines);
       String what = "seed " + seed + ":\n" + text;
       ServiceBlock block = parse(text);
@@ -187,7 +198,9 @@ final class ServiceBlockTest {
             .noneMatch(c -> c instanceof Checker.FileValue);
       }
     }
-    assertThat(accepted).as("both outcomes are exercised").isBetween(200, 3800);
+    assertThat(accepted)
+        .as("both outcomes are exercised")
+        .isBetween((to - from) / 20, (to - from) * 19 / 20);
   }
 
   private static String mutated(Random random, List<String> constructs, List<String> lines) {

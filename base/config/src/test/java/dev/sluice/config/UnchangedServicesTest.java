@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,25 +59,35 @@ final class UnchangedServicesTest {
   /** The file is changed a line or two at a time, as people do, and read again each time. */
   @Test
   void aSecondReadingGivesWhatAFirstOneGives() throws IOException {
-    reread(20261221);
-    reread(Long.getLong("sluice.seed", 1_000_000));
+    reread(20261221, 0, 15);
+    reread(Long.getLong("sluice.seed", 1_000_000), 0, 15);
   }
 
-  private void reread(long seed) throws IOException {
+  @Test
+  @Tag("rest")
+  void aSecondReadingGivesWhatAFirstOneGivesInTheOtherRounds() throws IOException {
+    reread(20261221, 15, 150);
+    reread(Long.getLong("sluice.seed", 1_000_000), 15, 150);
+  }
+
+  /** The rounds before {@code from} only draw their numbers. */
+  private void reread(long seed, int from, int to) throws IOException {
     Random random = new Random(seed);
     List<String> texts = texts();
     Path file = folder.resolve("keepalived.conf");
-    for (int round = 0; round < 150; round++) {
+    for (int round = 0; round < to; round++) {
       List<String> lines = new ArrayList<>();
       lines.addAll(Arrays.asList(texts.get(random.nextInt(texts.size())).split("\n", -1)));
       lines.addAll(Arrays.asList(texts.get(random.nextInt(texts.size())).split("\n", -1)));
       ConfigFile kept = new ConfigFile(file);
       for (int change = 0; change < 6; change++) {
-        Files.write(file, lines, StandardCharsets.UTF_8);
-        assertSame(
-            kept.read(Corpus.machine()),
-            new ConfigFile(file).read(Corpus.machine()),
-            "seed " + seed + ", round " + round + ", change " + change);
+        if (round >= from) {
+          Files.write(file, lines, StandardCharsets.UTF_8);
+          assertSame(
+              kept.read(Corpus.machine()),
+              new ConfigFile(file).read(Corpus.machine()),
+              "seed " + seed + ", round " + round + ", change " + change);
+        }
         change(lines, random);
       }
     }

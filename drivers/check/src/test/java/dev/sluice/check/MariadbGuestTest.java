@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Timeout;
  * of the loopback, and only for clients that it finds a name of.
  */
 @Tag("netns")
+@Tag("rest")
 @Timeout(180)
 class MariadbGuestTest {
   private static final String NAME = "slcmy" + ProcessHandle.current().pid();

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -89,8 +90,21 @@ class RestoreFuzzTest {
         only != null
             ? LongStream.of(only)
             : LongStream.concat(
-                LongStream.rangeClosed(1, SEEDS), LongStream.range(drawn, drawn + DRAWN));
+                LongStream.rangeClosed(1, SEEDS / 10), LongStream.range(drawn, drawn + DRAWN / 10));
     seeds.forEach(RestoreFuzzTest::restore);
+  }
+
+  @Test
+  @Tag("rest")
+  void anyInputInTheOtherRounds() {
+    if (Long.getLong("sluice.ipvsadm.seed") == null) {
+      long drawn = Long.getLong("sluice.seed", 1_000_000);
+      LongStream seeds =
+          LongStream.concat(
+              LongStream.rangeClosed(SEEDS / 10 + 1, SEEDS),
+              LongStream.range(drawn + DRAWN / 10, drawn + DRAWN));
+      seeds.forEach(RestoreFuzzTest::restore);
+    }
   }
 
   private static void restore(long seed) {

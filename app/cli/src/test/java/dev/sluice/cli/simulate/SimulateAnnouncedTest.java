@@ -10,10 +10,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** {@code sluice simulate} with directors that announce: a and b, and c as their backup. */
 class SimulateAnnouncedTest {
@@ -136,15 +138,28 @@ class SimulateAnnouncedTest {
   @Test
   void randomFaultsLeaveNoAddressUncarried() {
     assertThat(played("--runs 100", ExitCode.OK))
-        .contains("100 runs", "no client went unserved")
+        .containsPattern("\\b100 runs")
+        .contains("no client went unserved")
         .doesNotContain("in 0 the maglev");
   }
 
+  static List<String> keywords() {
+    return List.of("alpha", "quorum 2", "inhibit_on_failure", "slow_start 5");
+  }
+
   @ParameterizedTest
-  @CsvSource({"alpha", "quorum 2", "inhibit_on_failure", "slow_start 5"})
+  @MethodSource("keywords")
   void norDoTheyWith(String keyword) throws IOException {
     write("", keyword, CHECK);
-    played("--runs 40", ExitCode.OK);
+    played("--runs 4", ExitCode.OK);
+  }
+
+  @ParameterizedTest
+  @Tag("rest")
+  @MethodSource("keywords")
+  void norDoTheyInTheOtherRoundsWith(String keyword) throws IOException {
+    write("", keyword, CHECK);
+    played("--seed 5 --runs 36", ExitCode.OK);
   }
 
   /** Two directors and two servers in north, and the same in south, which is the backup. */
@@ -190,7 +205,14 @@ class SimulateAnnouncedTest {
   @Test
   void randomFaultsOfSitesLeaveNoAddressUncarried() throws IOException {
     twoSites();
-    assertThat(played("--runs 100", ExitCode.OK)).contains("no client went unserved");
+    assertThat(played("--runs 10", ExitCode.OK)).contains("no client went unserved");
+  }
+
+  @Test
+  @Tag("rest")
+  void randomFaultsOfSitesLeaveNoAddressUncarriedInTheOtherRounds() throws IOException {
+    twoSites();
+    assertThat(played("--seed 11 --runs 90", ExitCode.OK)).contains("no client went unserved");
   }
 
   @Test

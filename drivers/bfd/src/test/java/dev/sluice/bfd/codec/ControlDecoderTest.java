@@ -133,11 +133,12 @@ class ControlDecoderTest {
       assertThat(again).isEqualTo(Arrays.copyOf(bytes, again.length));
       for (Association association : associations) {
         BfdCounter fault = association.verify(decoder, i, 0);
-        assertThat(fault == null)
-            .as("seed %d, packet %d", SEED, i)
-            .isEqualTo(
-                !decoder.authenticated()
-                    && association.authentication().kind() == BfdAuthentication.Kind.NONE);
+        boolean good =
+            !decoder.authenticated()
+                && association.authentication().kind() == BfdAuthentication.Kind.NONE;
+        if ((fault == null) != good) {
+          throw new AssertionError("seed " + SEED + ", packet " + i + ": the fault is " + fault);
+        }
       }
     }
     assertThat(passed).isGreaterThan(FUZZED / 4);

@@ -56,7 +56,7 @@ class RealPeersTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "FRR")
   void aPeerThatDiesIsNoticedAndComesBack(Kind kind) {
     try (Pair pair = Pair.of(kind, Wish.every(50, PATIENT))) {
       TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, PATIENT));
@@ -67,6 +67,13 @@ class RealPeersTest {
       pair.peer().start();
       speaker.await(BfdState.UP);
     }
+  }
+
+  @ParameterizedTest
+  @Tag("rest")
+  @EnumSource(names = "FRR", mode = EnumSource.Mode.EXCLUDE)
+  void soAreTheOtherPeers(Kind kind) {
+    aPeerThatDiesIsNoticedAndComesBack(kind);
   }
 
   /** The new one has another discriminator, which the peer learns while it still knows the old. */
@@ -146,13 +153,20 @@ class RealPeersTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = "KEEPALIVED")
   void byIpv6(Kind kind) {
     try (Pair pair = Pair.of(kind, Wish.every(50, PATIENT).between("fd77::2", "fd77::1"))) {
       pair.speaker().apply(to("fd77::2", 50, PATIENT)).awaitUp(DETECTION);
       pair.peer().kill();
       BfdEvent.TimedOut _ = pair.speaker().awaitEvent(BfdEvent.TimedOut.class);
     }
+  }
+
+  @ParameterizedTest
+  @Tag("rest")
+  @EnumSource(names = "KEEPALIVED", mode = EnumSource.Mode.EXCLUDE)
+  void byIpv6WithTheOtherPeers(Kind kind) {
+    byIpv6(kind);
   }
 
   /** B-13: they call, we answer. */
@@ -203,7 +217,7 @@ class RealPeersTest {
 
   /** BIRD alone can authenticate. */
   @ParameterizedTest
-  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @EnumSource(names = "METICULOUS_SHA1")
   void withAuthentication(BfdAuthentication.Kind kind) {
     String words =
         switch (kind) {
@@ -227,5 +241,14 @@ class RealPeersTest {
       pair.peer().start();
       speaker.await(BfdState.UP);
     }
+  }
+
+  @ParameterizedTest
+  @Tag("rest")
+  @EnumSource(
+      names = {"NONE", "METICULOUS_SHA1"},
+      mode = EnumSource.Mode.EXCLUDE)
+  void withAuthenticationOfTheOtherKinds(BfdAuthentication.Kind kind) {
+    withAuthentication(kind);
   }
 }

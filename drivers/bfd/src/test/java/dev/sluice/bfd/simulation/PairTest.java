@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 class PairTest {
   private static final long RUNS = Long.getLong("sluice.bfd.seeds", 500);
+  private static final Long ONLY = Long.getLong("sluice.bfd.seed");
   private static final List<Kind> KINDS = List.of(Kind.values());
   private static final long[] MILLIS = {10, 20, 50, 100, 300};
 
@@ -92,9 +94,16 @@ class PairTest {
     }
   }
 
-  private static void each(LongConsumer story) {
-    Long only = Long.getLong("sluice.bfd.seed");
-    (only == null ? LongStream.rangeClosed(1, RUNS) : LongStream.of(only))
+  private static LongStream firstSeeds() {
+    return ONLY == null ? LongStream.rangeClosed(1, RUNS / 10) : LongStream.of(ONLY);
+  }
+
+  private static LongStream otherSeeds() {
+    return ONLY == null ? LongStream.rangeClosed(RUNS / 10 + 1, RUNS) : LongStream.empty();
+  }
+
+  private static void each(LongStream seeds, LongConsumer story) {
+    seeds
         .parallel()
         .forEach(seed -> {
           try {
@@ -108,7 +117,17 @@ class PairTest {
   /** B-18 among others: whatever happened, a healed network is enough. */
   @Test
   void afterAnyTurmoilBothComeUpAndStayUp() {
-    each(seed -> {
+    turmoil(firstSeeds());
+  }
+
+  @Test
+  @Tag("rest")
+  void afterAnyTurmoilBothComeUpAndStayUpInTheOtherRounds() {
+    turmoil(otherSeeds());
+  }
+
+  private static void turmoil(LongStream seeds) {
+    each(seeds, seed -> {
       Pair pair = new Pair(seed, 1);
       for (int i = pair.world.random.nextInt(12); i > 0; i--) {
         trouble(pair);
@@ -147,7 +166,17 @@ class PairTest {
    */
   @Test
   void whatTheMultiplierToleratesMovesNothing() {
-    each(seed -> {
+    tolerated(firstSeeds());
+  }
+
+  @Test
+  @Tag("rest")
+  void whatTheMultiplierToleratesMovesNothingInTheOtherRounds() {
+    tolerated(otherSeeds());
+  }
+
+  private static void tolerated(LongStream seeds) {
+    each(seeds, seed -> {
       Pair pair = new Pair(seed, 3);
       pair.comeUp();
       int before = pair.a.changes.size() + pair.b.changes.size();
@@ -184,7 +213,17 @@ class PairTest {
 
   @Test
   void aDeadPeerIsNoticedWithinTheDetectionTimeAndNotBefore() {
-    each(seed -> {
+    deadPeer(firstSeeds());
+  }
+
+  @Test
+  @Tag("rest")
+  void aDeadPeerIsNoticedWithinTheDetectionTimeAndNotBeforeInTheOtherRounds() {
+    deadPeer(otherSeeds());
+  }
+
+  private static void deadPeer(LongStream seeds) {
+    each(seeds, seed -> {
       Pair pair = new Pair(seed, 1);
       pair.comeUp();
       SimulatedClock world = pair.world;

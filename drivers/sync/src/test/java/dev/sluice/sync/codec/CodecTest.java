@@ -22,6 +22,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CodecTest {
@@ -307,8 +308,18 @@ class CodecTest {
   /** Any input gives messages or a reason, and takes little memory. */
   @Test
   void anyBytesAreMessagesOrRefused() throws IOException {
+    fuzz(0, 2_000);
+  }
+
+  @Test
+  @Tag("rest")
+  void anyBytesAreMessagesOrRefusedInTheOtherRounds() throws IOException {
+    fuzz(2_000, 20_000);
+  }
+
+  private void fuzz(int from, int to) throws IOException {
     int refused = 0;
-    for (int seed = 0; seed < 20_000; seed++) {
+    for (int seed = from; seed < to; seed++) {
       var random = new Random(seed);
       byte[] bytes =
           written(
@@ -333,7 +344,7 @@ class CodecTest {
         assertThat(e).hasMessageStartingWith("it ");
       }
     }
-    assertThat(refused).isBetween(1_000, 19_000);
+    assertThat(refused).isBetween((to - from) / 20, (to - from) * 19 / 20);
   }
 
   /** Bytes as a network brings them: now few, now many. */

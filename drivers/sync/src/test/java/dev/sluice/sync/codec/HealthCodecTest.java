@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class HealthCodecTest {
@@ -167,8 +168,18 @@ class HealthCodecTest {
 
   @Test
   void anyBytesAreASummaryOrRefused() throws IOException {
+    fuzz(0, 1_000);
+  }
+
+  @Test
+  @Tag("rest")
+  void anyBytesAreASummaryOrRefusedInTheOtherRounds() throws IOException {
+    fuzz(1_000, 10_000);
+  }
+
+  private void fuzz(int from, int to) throws IOException {
     int refused = 0;
-    for (int seed = 0; seed < 10_000; seed++) {
+    for (int seed = from; seed < to; seed++) {
       var random = new Random(seed);
       Message sent = summary(health(random, random.nextInt(4), random.nextInt(4)));
       byte[] bytes = CodecTest.written(sent);
@@ -183,6 +194,6 @@ class HealthCodecTest {
         assertThat(e).hasMessageStartingWith("it ");
       }
     }
-    assertThat(refused).isBetween(500, 9_500);
+    assertThat(refused).isBetween((to - from) / 20, (to - from) * 19 / 20);
   }
 }

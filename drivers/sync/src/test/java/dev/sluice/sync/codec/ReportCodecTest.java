@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReportCodecTest {
@@ -146,7 +147,17 @@ class ReportCodecTest {
 
   @Test
   void anyBytesAreASummaryOrRefused() throws IOException {
-    for (int seed = 0; seed < 3_000; seed++) {
+    fuzz(0, 300);
+  }
+
+  @Test
+  @Tag("rest")
+  void anyBytesAreASummaryOrRefusedInTheOtherRounds() throws IOException {
+    fuzz(300, 3_000);
+  }
+
+  private void fuzz(int from, int to) throws IOException {
+    for (int seed = from; seed < to; seed++) {
       var random = new Random(seed);
       Message sent = summary(report(random, random.nextInt(20)));
       byte[] bytes = CodecTest.written(sent);

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,7 +24,19 @@ class SimulationTest {
 
   @Test
   void inTheEndEachKnowsAll() {
-    for (int seed = 0; seed < RUNS; seed++) {
+    play(0, RUNS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void inTheEndEachKnowsAllInTheOtherRounds() {
+    play(RUNS / 10, RUNS);
+  }
+
+  private static void play(int from, int to) {
+    snapshots = 0;
+    catchUps = 0;
+    for (int seed = from; seed < to; seed++) {
       try {
         new Run(seed).run();
       } catch (AssertionError | IOException | RuntimeException e) {
@@ -31,8 +44,8 @@ class SimulationTest {
       }
     }
     // Both ways into step were taken often.
-    assertThat(snapshots).isGreaterThan(RUNS);
-    assertThat(catchUps).isGreaterThan(RUNS);
+    assertThat(snapshots).isGreaterThan(to - from);
+    assertThat(catchUps).isGreaterThan(to - from);
   }
 
   private static final class Run {

@@ -1,7 +1,6 @@
 package dev.sluice.vrrp.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.vrrp.VrrpCounter;
@@ -338,16 +337,15 @@ class AdvertDecoderTest {
       }
       byte[] cut = Arrays.copyOf(bytes, random.nextInt(80));
       ExpectedAdvert demands = all[i % all.length];
-      assertThatCode(
-              () -> {
-                decode(cut, demands);
-                AdvertDecoder v6 = new AdvertDecoder();
-                if (v6.load6(MemorySegment.ofArray(cut), cut.length, 1, 2, 3, 4, 255)) {
-                  var _ = new AdvertCheck(v6, demands, true, 0);
-                }
-              })
-          .as("seed %d run %d", seed, i)
-          .doesNotThrowAnyException();
+      try {
+        decode(cut, demands);
+        AdvertDecoder v6 = new AdvertDecoder();
+        if (v6.load6(MemorySegment.ofArray(cut), cut.length, 1, 2, 3, 4, 255)) {
+          var _ = new AdvertCheck(v6, demands, true, 0);
+        }
+      } catch (RuntimeException e) {
+        throw new AssertionError("seed " + seed + " run " + i, e);
+      }
     }
   }
 }

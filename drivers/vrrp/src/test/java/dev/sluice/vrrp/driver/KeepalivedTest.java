@@ -80,7 +80,7 @@ class KeepalivedTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = {"V2_PASS", "V3_IPV6"})
   void weAreBetter(Dialect dialect) {
     Keepalived.assumePresent();
     try (TestNet net = new TestNet()) {
@@ -105,7 +105,16 @@ class KeepalivedTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @Tag("rest")
+  @EnumSource(
+      names = {"V2_PASS", "V3_IPV6"},
+      mode = EnumSource.Mode.EXCLUDE)
+  void weAreBetterInTheOtherDialects(Dialect dialect) {
+    weAreBetter(dialect);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "V3")
   void keepalivedIsBetter(Dialect dialect) {
     Keepalived.assumePresent();
     try (TestNet net = new TestNet()) {
@@ -144,6 +153,13 @@ class KeepalivedTest {
         }
       }
     }
+  }
+
+  @ParameterizedTest
+  @Tag("rest")
+  @EnumSource(names = "V3", mode = EnumSource.Mode.EXCLUDE)
+  void keepalivedIsBetterInTheOtherDialects(Dialect dialect) {
+    keepalivedIsBetter(dialect);
   }
 
   @Test

@@ -8,8 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A director that is killed or hangs cannot hold an address for ever. */
 @Tag("netns")
@@ -54,9 +52,18 @@ class LeaseNetnsTest {
     return !text.contains(VIP) && !text.contains("fd77::100") && !text.contains("10.77.0.101");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"KILL", "STOP"})
-  void theAddressesOfADeadMasterGoByThemselves(String signal) {
+  @Test
+  void theAddressesOfADeadMasterGoByThemselves() {
+    addressesGoAfter("KILL");
+  }
+
+  @Test
+  @Tag("rest")
+  void soDoThoseOfAFrozenOne() {
+    addressesGoAfter("STOP");
+  }
+
+  private static void addressesGoAfter(String signal) {
     try (TestNet net = new TestNet();
         TestRouter two = new TestRouter(net.host(2))) {
       two.apply(conf(100, ""));

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A director that cannot forward an address of an instance. */
 class BarredTest {
+  private static final int SEEDS = Integer.getInteger("sluice.vrrp.seeds", 500);
   private final Segment one = new Segment("A");
   private final Segment group = new Segment("A", "B");
 
@@ -266,7 +268,17 @@ class BarredTest {
   /** Bars, offers, splits and freezes at random: no group tears, and one master remains. */
   @Test
   void anyHistorySettlesOnOneMaster() {
-    for (int seed = 0; seed < Integer.getInteger("sluice.vrrp.seeds", 500); seed++) {
+    histories(0, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void anyHistorySettlesOnOneMasterInTheOtherRounds() {
+    histories(SEEDS / 10, SEEDS);
+  }
+
+  private void histories(int from, int to) {
+    for (int seed = from; seed < to; seed++) {
       Random random = new Random(seed);
       Segment net = random.nextBoolean() ? new Segment("A", "B") : new Segment("A");
       List<Node> nodes = new ArrayList<>();

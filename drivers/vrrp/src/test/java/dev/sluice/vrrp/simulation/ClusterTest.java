@@ -35,7 +35,15 @@ class ClusterTest {
   @Test
   void everyClusterKeepsTheRules() {
     Long only = Long.getLong("sluice.vrrp.seed");
-    judge(only == null ? LongStream.rangeClosed(1, RUNS) : LongStream.of(only));
+    judge(only == null ? LongStream.rangeClosed(1, RUNS / 10) : LongStream.of(only));
+  }
+
+  @Test
+  @Tag("rest")
+  void everyClusterKeepsTheRulesInTheOtherRounds() {
+    if (Long.getLong("sluice.vrrp.seed") == null) {
+      judge(LongStream.rangeClosed(RUNS / 10 + 1, RUNS));
+    }
   }
 
   @Test

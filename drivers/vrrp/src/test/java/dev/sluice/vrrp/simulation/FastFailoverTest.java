@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code fast_failover on}, with an advert a second. */
@@ -73,7 +74,17 @@ class FastFailoverTest {
 
   @Test
   void threeBackupsLeaveOneMasterWithinAnIntervalAfterTheFailure() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    threeBackups(1, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void threeBackupsLeaveOneMasterWithinAnIntervalAfterTheFailureInTheOtherRounds() {
+    threeBackups(SEEDS / 10 + 1, SEEDS);
+  }
+
+  private static void threeBackups(int first, int last) {
+    for (int seed = first; seed <= last; seed++) {
       var random = new Random(seed);
       int[] priorities = {200, 100 + random.nextInt(90), 100 + random.nextInt(90), 100};
       Cluster cluster = cluster(seed, seed % 3 == 0 ? "fast_release on" : "", priorities);
@@ -101,7 +112,17 @@ class FastFailoverTest {
   /** BFD's thread alone stood still, or its packets alone are lost. */
   @Test
   void aMasterThatOnlyBfdDoesNotHearStaysTheOnlyOne() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    unheardByBfd(1, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void aMasterThatOnlyBfdDoesNotHearStaysTheOnlyOneInTheOtherRounds() {
+    unheardByBfd(SEEDS / 10 + 1, SEEDS);
+  }
+
+  private static void unheardByBfd(int first, int last) {
+    for (int seed = first; seed <= last; seed++) {
       Cluster cluster = cluster(seed, seed % 2 == 0 ? "fast_release on" : "", 150, 100);
       cluster.at(BLOW, new ClusterEvent.NeighbourLost(1, 0));
       for (int i = 0; i < 500; i++) {
@@ -114,7 +135,17 @@ class FastFailoverTest {
   /** As in plain VRRP there are two masters as long as the way from one to the other is cut. */
   @Test
   void afterALossInOneDirectionOneMasterIsLeftWithinAnInterval() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    lossInOneDirection(1, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void afterALossInOneDirectionOneMasterIsLeftWithinAnIntervalInTheOtherRounds() {
+    lossInOneDirection(SEEDS / 10 + 1, SEEDS);
+  }
+
+  private static void lossInOneDirection(int first, int last) {
+    for (int seed = first; seed <= last; seed++) {
       Cluster cluster = cluster(seed, "", 150, 100);
       cluster.at(BLOW, new ClusterEvent.Cut(0, 1, null));
       cluster.at(BLOW + MOST_SILENCE, new ClusterEvent.NeighbourLost(1, 0));

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -81,7 +82,17 @@ class StepDownTest {
   /** The better ones are 4 ms apart for each 1/256 s of skew: a message arrives before that. */
   @Test
   void afterAFaultTheBestOfThreeBackupsFollowsAlone() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    fault(1, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void afterAFaultTheBestOfThreeBackupsFollowsAloneInTheOtherRounds() {
+    fault(SEEDS / 10 + 1, SEEDS);
+  }
+
+  private static void fault(int first, int last) {
+    for (int seed = first; seed <= last; seed++) {
       int[] priorities = priorities(seed);
       int best = Arrays.stream(priorities).skip(1).max().orElseThrow();
       Cluster cluster = cluster(seed, "", priorities);
@@ -100,7 +111,17 @@ class StepDownTest {
 
   @Test
   void aMasterThatFallsBehindIsRelievedWithinAnEighthOfASecond() {
-    for (int seed = 1; seed <= SEEDS; seed++) {
+    fallBehind(1, SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void aMasterThatFallsBehindIsRelievedWithinAnEighthOfASecondInTheOtherRounds() {
+    fallBehind(SEEDS / 10 + 1, SEEDS);
+  }
+
+  private static void fallBehind(int first, int last) {
+    for (int seed = first; seed <= last; seed++) {
       int[] priorities = priorities(seed);
       Cluster cluster = cluster(seed, "fast_release on", priorities);
       cluster.at(BLOW, weight(0, -150));

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.SortedSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -63,8 +64,21 @@ class VrrpReloadEquivalenceTest {
         only != null
             ? LongStream.of(only)
             : LongStream.concat(
-                LongStream.rangeClosed(1, SEEDS), LongStream.range(drawn, drawn + DRAWN));
+                LongStream.rangeClosed(1, SEEDS / 10), LongStream.range(drawn, drawn + DRAWN / 10));
     seeds.parallel().forEach(VrrpReloadEquivalenceTest::compare);
+  }
+
+  @Test
+  @Tag("rest")
+  void aReloadLeadsWhereAStartLeadsInTheOtherRounds() {
+    if (Long.getLong("sluice.vrrp.seed") == null) {
+      long drawn = Long.getLong("sluice.seed", 1_000_000);
+      LongStream seeds =
+          LongStream.concat(
+              LongStream.rangeClosed(SEEDS / 10 + 1, SEEDS),
+              LongStream.range(drawn + DRAWN / 10, drawn + DRAWN));
+      seeds.parallel().forEach(VrrpReloadEquivalenceTest::compare);
+    }
   }
 
   private static void compare(long seed) {

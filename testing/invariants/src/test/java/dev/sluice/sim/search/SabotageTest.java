@@ -16,6 +16,7 @@ import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -98,7 +99,12 @@ class SabotageTest {
   void aFailingSeedIsReportedWithTheCommandThatReplaysIt() {
     Simulator simulator = withoutResetHold();
 
-    var failure = Search.of(simulator, 1, 40).failures().firstEntry();
+    var failure =
+        LongStream.rangeClosed(1, 40)
+            .mapToObj(seed -> Search.of(simulator, seed, 1).failures().firstEntry())
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseThrow();
 
     assertThat(Search.report(simulator, failure.getKey(), failure.getValue().invariant()))
         .contains("VIOLATION", "replay: ./dev sim --replay " + failure.getKey() + " --faults ");

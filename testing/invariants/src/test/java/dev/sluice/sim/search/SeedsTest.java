@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random clusters under random faults. */
@@ -20,29 +21,50 @@ class SeedsTest {
   private static final int TRACED_SEEDS = 40;
 
   @Test
-  void aThousandSeedsHoldAndReachTheStatesThatMatter() {
-    var simulator = new Simulator();
+  void twoHundredSeedsHold() {
+    var _ = assertHold(1, 200);
+  }
 
-    Search.Outcome outcome = Search.of(simulator, 1, 1_000);
+  private static Findings assertHold(long firstSeed, long seeds) {
+    var simulator = new Simulator();
+    Search.Outcome outcome = Search.of(simulator, firstSeed, seeds);
 
     var first = outcome.failures().firstEntry();
     if (first != null) {
       fail(Search.report(simulator, first.getKey(), first.getValue().invariant()));
     }
+    return outcome.findings();
+  }
+
+  @Test
+  @Tag("rest")
+  void eightHundredMoreHoldAndReachTheStatesThatMatter() {
+    Findings findings = assertHold(201, 800);
+
     for (Findings.Landmark landmark : Findings.Landmark.values()) {
-      assertThat(outcome.findings().count(landmark)).as("%s", landmark).isGreaterThan(5);
+      assertThat(findings.count(landmark)).as("%s", landmark).isGreaterThan(5);
     }
     for (Invariant invariant : Invariant.values()) {
-      assertThat(outcome.findings().count(invariant)).as("%s", invariant).isPositive();
+      assertThat(findings.count(invariant)).as("%s", invariant).isPositive();
     }
     for (Excuse excuse : Excuse.values()) {
-      assertThat(outcome.findings().count(excuse)).as("%s", excuse).isPositive();
+      assertThat(findings.count(excuse)).as("%s", excuse).isPositive();
     }
   }
 
   /** Each JVM has its own order in {@code Set.copyOf}, and its own hashes of enums. */
   @Test
   void aSeedGivesTheSameTraceInAnotherJvm() throws Exception {
+    compareTraces(1, TRACED_SEEDS / 10);
+  }
+
+  @Test
+  @Tag("rest")
+  void aSeedGivesTheSameTraceInAnotherJvmInTheOtherRounds() throws Exception {
+    compareTraces(TRACED_SEEDS / 10 + 1, TRACED_SEEDS);
+  }
+
+  private static void compareTraces(int first, int last) throws Exception {
     String path =
         System.getProperty("java.class.path")
             + File.pathSeparator
@@ -55,11 +77,13 @@ class SeedsTest {
                 "-XX:hashCode=3",
                 "--class-path",
                 path,
-                Traces.class.getName())
+                Traces.class.getName(),
+                String.valueOf(first),
+                String.valueOf(last))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     try {
-      List<String> here = Traces.digests();
+      List<String> here = Traces.digests(first, last);
 
       assertThat(other.inputReader(UTF_8).lines()).containsExactlyElementsOf(here);
     } finally {
@@ -72,13 +96,13 @@ class SeedsTest {
     private Traces() {}
 
     public static void main(String[] words) {
-      digests().forEach(System.out::println);
+      digests(Integer.parseInt(words[0]), Integer.parseInt(words[1])).forEach(System.out::println);
     }
 
-    static List<String> digests() {
+    static List<String> digests(int first, int last) {
       var simulator = new Simulator();
       List<String> all = new ArrayList<>();
-      for (int seed = 1; seed <= TRACED_SEEDS; seed++) {
+      for (int seed = first; seed <= last; seed++) {
         List<String> lines = simulator.play(RandomStories.of(seed), Simulator.Detail.TRACE).lines();
         all.add("seed " + seed + ": " + lines.size() + " lines, hash " + lines.hashCode());
       }
