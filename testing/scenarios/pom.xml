@@ -40,11 +40,6 @@
       <artifactId>sluice-announce</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>sluice-cli</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

@@ -1,10 +1,15 @@
 package dev.sluice.lab;
 
-import dev.sluice.cli.Main;
-import dev.sluice.cli.command.Terminal;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -12,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Runs the verbs of {@link Director#verb} in the test's JVM, where that makes no difference. */
 final class InProcessVerbs {
@@ -38,6 +44,8 @@ final class InProcessVerbs {
           "undrain",
           "which",
           "why");
+
+  private static @Nullable ClassLoader build;
 
   private InProcessVerbs() {}
 
@@ -66,10 +74,37 @@ final class InProcessVerbs {
     }
   }
 
-  private static Command.Result call(List<String> command) {
+  /** The jars that the launcher runs. Maven cannot supply them: the planes' tests need this module. */
+  private static synchronized ClassLoader build() throws IOException {
+    if (build == null) {
+      String app = Files.readAllLines(Requirements.repository().resolve(".build/app")).getFirst();
+      List<URL> jars = new ArrayList<>();
+      try (var modules = Files.newDirectoryStream(Path.of(app, "modules"))) {
+        for (Path jar : modules) {
+          jars.add(jar.toUri().toURL());
+        }
+      }
+      build = new URLClassLoader(jars.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    }
+    return build;
+  }
+
+  private static Command.Result call(List<String> command)
+      throws IOException, ReflectiveOperationException {
+    ClassLoader loader = build();
+    Thread.currentThread().setContextClassLoader(loader);
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
-    int status = Main.run(command.subList(1, command.size()), Terminal.of(out, err, Map.of()));
+    Class<?> type = loader.loadClass("dev.sluice.cli.command.Terminal");
+    Object terminal =
+        type.getMethod("of", OutputStream.class, OutputStream.class, Map.class)
+            .invoke(null, out, err, Map.of());
+    int status =
+        (int)
+            loader
+                .loadClass("dev.sluice.cli.Main")
+                .getMethod("run", List.class, type)
+                .invoke(null, command.subList(1, command.size()), terminal);
     return new Command.Result(
         command,
         status,
