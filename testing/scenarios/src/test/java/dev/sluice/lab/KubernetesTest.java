@@ -72,6 +72,7 @@ class KubernetesTest {
     Assumptions.assumeTrue(
         KubernetesCluster.programs(launcher).isPresent(), KubernetesCluster.MISSING);
     lab = Lab.open();
+    lab.verbs(InProcessVerbs::run);
     cluster = new KubernetesCluster(lab, launcher);
     api = cluster.api();
     cluster.client().address("eth0", OTHER_CLIENT + "/24");

@@ -43,6 +43,7 @@ class KubernetesUpgradeTest {
     Assumptions.assumeTrue(
         KubernetesCluster.programs(Requirements.launcher()).isPresent(), KubernetesCluster.MISSING);
     lab = Lab.open();
+    lab.verbs(InProcessVerbs::run);
     cluster = new KubernetesCluster(lab, Requirements.launcher());
     shell(KubernetesTest.printed("kubernetes.md", "sh"));
     pair =

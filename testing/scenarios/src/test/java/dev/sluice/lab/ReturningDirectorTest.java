@@ -142,7 +142,7 @@ class ReturningDirectorTest {
     Clients clients = Clients.start(pair);
 
     a.verb("drain", "director", "--until-restart").orThrow();
-    assertThat(b.holds(VIP)).isTrue();
+    lab.await("b to have the address", () -> b.holds(VIP));
     a.process().kill();
     a.start().awaitMaster("web", VIP);
     lab.await("b to release the address", () -> !b.holds(VIP));

@@ -74,8 +74,9 @@ class SwitchoverTest {
     }
     awaitAnswers(probes, 300);
     for (int round = 0; round < ROUNDS; round++) {
+      a.awaitSuccessor();
       done(a.verb("switchover", "web"), "10.98.0.2 is MASTER of web after ");
-      assertThat(b.holds(VIP)).isTrue();
+      lab.await("b to have the address", () -> b.holds(VIP));
       assertThat(a.holds(VIP)).isFalse();
       done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
       assertThat(a.holds(VIP)).isTrue();
@@ -88,6 +89,7 @@ class SwitchoverTest {
       probe.kill();
     }
 
+    a.awaitSuccessor();
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
     b.process().awaitLog("BACKUP -> MASTER (priority 100): switchover by ", Lab.PATIENCE);
     a.process().awaitLog("MASTER -> BACKUP (priority 150): switchover by ", Lab.PATIENCE);
@@ -95,6 +97,7 @@ class SwitchoverTest {
     done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
     assertThat(holder.kept()).containsExactly(Map.entry(HELD_PORT, HELD));
 
+    a.awaitSuccessor();
     done(a.verb("switchover", "web"), "10.98.0.2 is MASTER");
     b.process().kill();
     a.awaitMaster("web", VIP);

@@ -94,7 +94,7 @@ class UnreadyDirectorTest {
     assertThat(forced.out() + forced.err()).contains(B + " is MASTER of web", SERVICE);
     assertThat(forced.out())
         .contains("this director stays on standby until 'sluice undrain director'");
-    assertThat(pair.b.holds(VIP)).isTrue();
+    lab.await("b to have the address", () -> pair.b.holds(VIP));
     assertThat(a.verb("status").out()).contains("on standby for");
 
     pair.servers.forEach(server -> server.exec("nft", "delete table inet f"));

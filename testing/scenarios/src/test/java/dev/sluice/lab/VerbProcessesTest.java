@@ -20,43 +20,39 @@ class VerbProcessesTest {
   private static final String SERVER = "10.90.0.11";
 
   private final Set<String> called = new HashSet<>();
-  private final Director director;
 
-  VerbProcessesTest(Lab lab) {
-    director =
+  @Test
+  void eachVerbWorksAsAProcess(Lab lab) {
+    Director director =
         Director.of(
             lab.segment("lan").join(lab.host("director"), "10.90.0.1/24"),
             Requirements.sluice(),
             ConfigBlocks.instance(100, "0.3", VIP + "/24")
                 + ConfigBlocks.service(VIP, "DR", "", SERVER));
-  }
-
-  @Test
-  void eachVerbWorksAsAProcess() {
     director.start().awaitMaster("web", VIP);
     director.awaitHook("eth0", "tcx");
 
-    expect("status", 0, "MASTER");
-    expect("get services", 0, VIP + ":80/tcp");
-    expect("metrics", 0, "sluice_vrrp_state{instance=\"web\",state=\"MASTER\"} 1");
-    expect("why instance web", 0, "web is MASTER for ");
-    expect("which 10.90.0.9 " + VIP + ":80", 0, SERVER + ":80");
-    expect("events --no-wait", 0, "-> MASTER");
-    expect("diff", 0, "matches the running configuration, generation 1");
-    expect("reload", 0, "generation 2 of ");
-    expect("add real 10.90.0.12:80 --service " + VIP, 0, "10.90.0.12:80");
-    expect("set real " + SERVER + " weight 7", 0, "weight 7");
-    expect("ipvsadm -Sn", 0, "-r " + SERVER + ":80 -g -w 7");
-    expect("reset real " + SERVER, 0, SERVER + ":80");
-    expect("drain real " + SERVER, 0, SERVER + ":80");
-    expect("undrain real " + SERVER, 0, "new connections again");
-    expect("switchover web", 3, "use --force");
-    expect("token create test", 0, "test");
+    expect(director, "status", 0, "MASTER");
+    expect(director, "get services", 0, VIP + ":80/tcp");
+    expect(director, "metrics", 0, "sluice_vrrp_state{instance=\"web\",state=\"MASTER\"} 1");
+    expect(director, "why instance web", 0, "web is MASTER for ");
+    expect(director, "which 10.90.0.9 " + VIP + ":80", 0, SERVER + ":80");
+    expect(director, "events --no-wait", 0, "-> MASTER");
+    expect(director, "diff", 0, "matches the running configuration, generation 1");
+    expect(director, "reload", 0, "generation 2 of ");
+    expect(director, "add real 10.90.0.12:80 --service " + VIP, 0, "10.90.0.12:80");
+    expect(director, "set real " + SERVER + " weight 7", 0, "weight 7");
+    expect(director, "ipvsadm -Sn", 0, "-r " + SERVER + ":80 -g -w 7");
+    expect(director, "reset real " + SERVER, 0, SERVER + ":80");
+    expect(director, "drain real " + SERVER, 0, SERVER + ":80");
+    expect(director, "undrain real " + SERVER, 0, "new connections again");
+    expect(director, "switchover web", 3, "use --force");
+    expect(director, "token create test", 0, "test");
 
     assertThat(called).isEqualTo(InProcessVerbs.VERBS);
   }
 
-  private void expect(String line, int status, String output) {
+  private void expect(Director director, String line, int status, String output) {
     List<String> command = new ArrayList<>(List.of(line.split(" ", -1)));
     called.add(command.getFirst());
     command.addFirst(Requirements.launcher().toString());
