@@ -62,7 +62,8 @@
     <skipTests>${skip.shared}</skipTests>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.* -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
+    <errorprone.excluded>.*/target/generated-(test-)?sources/.*</errorprone.excluded>
+    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
     <jspecify.version>1.0.0</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>
@@ -349,13 +350,17 @@
   </build>
 
   <profiles>
-    <!-- The static checks take most of a build's time. -Dunchecked neither runs nor fetches them. -->
+    <!-- The static checks take most of a build's time. -Dunchecked neither runs nor fetches them,
+         and tools/checks.sh marks the modules that need none. -->
     <profile>
       <id>checks</id>
       <activation>
         <property>
           <name>!unchecked</name>
         </property>
+        <file>
+          <missing>${basedir}/target/unchanged</missing>
+        </file>
       </activation>
       <build>
         <plugins>

@@ -3,9 +3,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
@@ -14,13 +14,16 @@ import org.w3c.dom.NodeList;
 import org.xml.sax.SAXException;
 
 /**
- * Sums up the Surefire reports of a checkout: {@code java TestReport.java CHECKOUT}. Exits with 1
- * if a test failed or none passed. With {@code CI=true}, an unexpected skip counts as a failure.
+ * Sums up the Surefire reports of a checkout: {@code java TestReport.java CHECKOUT COST FAILURE...}.
+ * The cost is printed, and each further word names a failure outside the tests. Exits with 1 if
+ * anything failed or no test passed. With {@code CI=true}, an unexpected skip counts as a failure.
  */
 final class TestReport {
   private static final String EXPECTED_SKIPS = "testing/expected-skips";
-  private static final int LISTED = 20;
-  private static final int EXPLAINED = 5;
+
+  /** The frames of a stack trace that are the same in every test. */
+  private static final Pattern FRAMEWORK =
+      Pattern.compile("\tat (org[.]junit[.]|org[.]apache[.]maven[.]|java[.]base/).*");
 
   /** A test that did not pass: {@code Class#method}, and why. */
   private record Outcome(String test, String reason) {}
@@ -32,7 +35,6 @@ final class TestReport {
     }
   }
 
-  private final Map<String, Double> secondsByClass = new TreeMap<>();
   private final List<Outcome> failed = new ArrayList<>();
   private final List<Outcome> skipped = new ArrayList<>();
   private int passed;
@@ -49,7 +51,8 @@ final class TestReport {
     if ("true".equals(System.getenv("CI"))) {
       report.failUnexpectedSkips(root.resolve(EXPECTED_SKIPS));
     }
-    report.print();
+    Stream.of(arguments).skip(2).forEach(what -> report.failed.add(new Outcome(what, "")));
+    report.print(arguments[1]);
     System.exit(report.passed > 0 && report.failed.isEmpty() ? 0 : 1);
   }
 
@@ -62,8 +65,6 @@ final class TestReport {
       failed.add(new Outcome(file.toString(), "the report is damaged: " + e.getMessage()));
       return;
     }
-    secondsByClass.put(
-        suite.getAttribute("name"), Double.valueOf(suite.getAttribute("time").replace(",", "")));
     NodeList tests = suite.getElementsByTagName("testcase");
     for (int i = 0, count = tests.getLength(); i < count; i++) {
       count((Element) tests.item(i));
@@ -76,7 +77,7 @@ final class TestReport {
     String name = type + "#" + test.getAttribute("name").replaceFirst("[(\\[].*", "");
     for (String tag : List.of("failure", "error")) {
       if (test.getElementsByTagName(tag).item(0) instanceof Element problem) {
-        failed.add(new Outcome(name, excerpt(problem.getTextContent())));
+        failed.add(new Outcome(name, explain(problem, test)));
         return;
       }
     }
@@ -89,15 +90,18 @@ final class TestReport {
     }
   }
 
-  /** The beginning of a failure's message, and its line in the test. */
-  private static String excerpt(String trace) {
-    Stream<String> message = trace.lines().takeWhile(line -> !line.startsWith("\tat "));
-    Stream<String> place = trace.lines().filter(line -> line.matches("\tat .*Test\\.java:.*"));
-    return String.join(
-        "\n",
-        Stream.concat(message.filter(line -> !line.isBlank()).limit(8), place.limit(1))
-            .map(line -> line.substring(0, Math.min(line.length(), 200)).strip())
-            .toList());
+  /** A failure's message, its stack, and what the test printed, such as the logs of a lab. */
+  private static String explain(Element problem, Element test) {
+    var text = new StringBuilder(problem.getTextContent());
+    for (String tag : List.of("system-out", "system-err")) {
+      if (test.getElementsByTagName(tag).item(0) instanceof Element output) {
+        text.append('\n').append(output.getTextContent());
+      }
+    }
+    return text.toString()
+        .lines()
+        .filter(line -> !line.isBlank() && !FRAMEWORK.matcher(line).matches())
+        .collect(Collectors.joining("\n"));
   }
 
   private void failUnexpectedSkips(Path list) throws IOException {
@@ -122,27 +126,18 @@ final class TestReport {
     }
   }
 
-  /** CI keeps only the end of the output, so the failures are short and come last. */
-  private void print() {
-    if (secondsByClass.size() > 1) {
-      System.out.println("the slowest classes, in seconds (some run at the same time):");
-      secondsByClass.entrySet().stream()
-          .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
-          .limit(LISTED)
-          .forEach(e -> System.out.printf(Locale.ROOT, "%8.1f  %s%n", e.getValue(), e.getKey()));
+  /** CI keeps only the end of the output, so the names of the failures come again, last. */
+  private void print(String cost) {
+    for (Outcome failure : failed) {
+      if (!failure.reason().isEmpty()) {
+        System.out.print("---- " + failure.test() + "\n" + failure.reason().indent(4));
+      }
     }
     var reasons = new TreeMap<String, Integer>();
     skipped.forEach(skip -> reasons.merge(skip.reason(), 1, Integer::sum));
     reasons.forEach((reason, count) -> System.out.println("skipped " + count + ": " + reason));
-    for (int i = 0; i < Math.min(failed.size(), LISTED); i++) {
-      System.out.println("FAILED " + failed.get(i).test());
-      if (i < EXPLAINED) {
-        System.out.print(failed.get(i).reason().indent(4));
-      }
-    }
-    if (failed.size() > LISTED) {
-      System.out.println("and " + (failed.size() - LISTED) + " more");
-    }
+    failed.forEach(failure -> System.out.println("FAILED " + failure.test()));
+    System.out.println(cost);
     if (passed == 0 && failed.isEmpty()) {
       System.out.println("no test ran: none has that name or tag, or all were skipped");
     }

@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # Builds the checkout. Sourced after common.sh. The poms describe the build; it has three kinds, which
-# the modules' own build.sh scripts read from SLUICE_BUILD:
-#   local     what runs on this machine (./sluice)
-#   whole     also the BPF programs for other processors and for benchmarks (./dev build)
-#   checked   also the static checks (./dev test, and Maven by itself)
+# the modules' own build.sh scripts read from SLUICE_BUILD. Without one, they make and check everything.
+#   local    what runs on this machine (./sluice)
+#   tested   also the dashboard's type check and test tools (./dev test)
+#   whole    those tools, and the BPF programs for other processors and for benchmarks (./dev build)
 : "${root:?}"
 . "$root/tools/packages.sh"
 
@@ -38,7 +38,7 @@ want_dashboard() {
 
 # has_build KIND: whether what ./sluice runs is up to date, and has all that this kind builds.
 has_build() {
-  find_build && build_is_fresh && { [ "$1" = local ] || [ ! -e "$app/local" ]; }
+  find_build && build_is_fresh && { [ "$1" != whole ] || [ -e "$app/whole" ]; }
 }
 
 # build_if_stale local|whole: builds what ./sluice runs, unless it is up to date.
@@ -48,17 +48,6 @@ build_if_stale() {
   provide build
   lock_build
   has_build "$1" || build "$1" package -Dunchecked -Dmaven.test.skip=true -pl app/cli -am
-  exec 8<&-
-}
-
-# Builds every module with its tests, under all static checks.
-build_checked() {
-  local stamp=$root/.build/checked unchecked=()
-  lock_build
-  # Maven does not know how a class was compiled, so those that came after the last checks have to go.
-  [ ! -e "$stamp" ] || unchecked=(-newer "$stamp")
-  find "$root"/*/*/target/{classes,test-classes} -name '*.class' "${unchecked[@]}" -delete 2>/dev/null || true
-  build checked verify -DskipTests
   exec 8<&-
 }
 
@@ -91,6 +80,12 @@ compile() {
   return $status
 }
 
+# show_errors LOG: those of a failed build.
+show_errors() {
+  grep -E '^\[ERROR\]|^\[WARNING\] .*\.java|error( TS[0-9]+)?:|dev setup|npm could not' "$1" | head -30 >&2
+  ! grep -q spotless:apply "$1" || say "'$root/dev fmt' formats the sources"
+}
+
 # build KIND MAVEN-WORD...
 build() {
   local kind=$1 log=$root/.build/build.log begun=$SECONDS status=0
@@ -100,11 +95,9 @@ build() {
   # Else a library's old version stays with the new one.
   rm -rf "$root/app/cli/target/modules" "$root"/*/*/target/plugin
   SLUICE_BUILD=$kind compile "$log" "${@:2}" || status=$?
-  [ "$kind" != checked ] || touch "$root/.build/checked"
   if [ $status != 0 ]; then
     restore_ownership
-    grep -E '^\[ERROR\]|^\[WARNING\] .*\.java|error( TS[0-9]+)?:|dev setup|npm could not' "$log" | head -30 >&2
-    ! grep -q spotless:apply "$log" || say "'$root/dev fmt' formats the sources"
+    show_errors "$log"
     die "the build failed; the whole log is in $log"
   fi
   grep 'the dashboard is left out' "$log" >&2 || true

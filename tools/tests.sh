@@ -1,10 +1,17 @@
 # shellcheck shell=bash
-# Runs tests for ./dev, in the checkout's top folder. Sourced after build.sh. Needs $words: those of ./dev.
+# Runs tests for ./dev, in the checkout's top folder. Sourced after checks.sh. Needs $words: those of ./dev.
 : "${root:?}"
 declare -a words
 
-# Each ./dev test runs one in so many of the long tests.
+# Each ./dev test rest runs one in so many of the long tests.
 long_shares=12
+
+# The first tier fails if it needs more than these. Unlike its time, they are the same on every machine.
+daemon_limit=1000
+program_limit=10000
+
+test_log=$root/.build/test.log
+tally=$root/.build/tally
 
 # Fetches the programs that Debian 12 lacks. Fails if one is missing afterwards.
 fetch_test_tools() {
@@ -37,6 +44,14 @@ lock_tests() {
   flock -n 7 || die "tests are already running in this checkout: wait for them, or use another clone"
 }
 
+# Forgets the last run. From here on, daemons and loaded programs are counted (Tally.java).
+begin_run() {
+  rm -rf ./*/*/target/surefire-reports
+  : >"$test_log"
+  : >"$tally"
+  export SLUICE_TALLY=$tally
+}
+
 # The tests tagged 'long', as Surefire names them: path/Class, or path/Class#method. One that this misses
 # is not excluded, so it runs every time.
 long_tests() {
@@ -64,73 +79,126 @@ choose_long_tests() {
   done < <(long_tests)
 }
 
-# Failed tests do not stop Maven, so that all modules are tested: the report decides.
-maven_tests() {
-  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true "$@" 7<&-
+# show_tests MODULE...: passes on a line for each of these that Maven begins to test, and for each failed class.
+show_tests() {
+  local IFS='|'
+  if [ -n "$verbose" ]; then
+    cat
+  else
+    sed -unE "s/^\[INFO\] --- .*:test \(default-test\) @ sluice-($*) .*/sluice:   \1/p
+      s/^\[ERROR\] Tests run: .* <<< .* in (.*)/sluice:   FAILED \1/p" >&2
+  fi
 }
 
-# run_stage NAME MODULES-AT-A-TIME OPTION...: tests the modules whose pom has skipTests=${skip.NAME}.
+# maven_tests MODULES OPTION...: failed tests do not stop Maven, so that all modules are tested. The report decides.
+maven_tests() {
+  local modules
+  read -ra modules <<<"$1"
+  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true "${@:2}" 2>&1 7<&- |
+    tee -a "$test_log" | show_tests "${modules[@]}"
+  return "${PIPESTATUS[0]}"
+}
+
+# stage_modules NAME: those whose pom has skipTests=${skip.NAME}. The default is 'shared'.
+stage_modules() {
+  if [ "$1" = shared ]; then grep -L '<skipTests>' ./*/*/pom.xml; else grep -lF "{skip.$1}" ./*/*/pom.xml; fi |
+    awk -F/ '{ printf "%s ", $3 }'
+}
+
+# run_stage NAME MODULES-AT-A-TIME OPTION...
 run_stage() {
-  local stage skips=() begun=$SECONDS status=0
+  local stage skips=()
   for stage in shared timed exclusive; do
     [ "$stage" = "$1" ] || skips+=("-Dskip.$stage=true")
   done
-  maven_tests -Pcompiled -T "$2" "${skips[@]}" "${@:3}" || status=$?
-  notes+=("stage $1: $((SECONDS - begun)) s")
-  [ $status = 0 ] || notes+=("FAILED Maven itself, in stage $1: see its errors above")
-  return $status
+  say "stage $1, after $SECONDS s"
+  maven_tests "$(stage_modules "$1")" -Pcompiled -T "$2" "${skips[@]}" "${@:3}" && return
+  tail -n 40 "$test_log" >&2
+  failures+=("Maven itself, in stage $1: see $test_log")
 }
 
 # VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
 # clock follows its instructions, so other tests may run beside it.
 run_guest() {
-  local begun=$SECONDS status=0
   if [ "$HOSTTYPE" != x86_64 ] || ! is_root || ! grep -qx ID=debian /etc/os-release; then
-    echo "stage guest: skipped, as it needs root on Debian for x86-64"
+    say "stage guest: skipped, as it needs root on Debian for x86-64"
     [ "${CI:-}" != true ]
     return
   fi
-  packaging/trial/kernel --only quick 13 7<&- || status=$?
-  echo "stage guest: $((SECONDS - begun)) s"
-  [ $status = 0 ] || echo "FAILED stage guest: './dev dist kernel --only quick 13' repeats it"
-  return $status
+  say "stage guest, beside the next two"
+  packaging/trial/kernel --only quick 13 >.build/guest.log 2>&1 && return
+  cat .build/guest.log >&2
+  return 1
 }
 
+count() { grep -cx "$1" "$tally" || true; }
+
+# The CPU time of the processes that this shell has waited for, with their children: proc_pid_stat(5).
+cpu_seconds() { sed 's/.*) //' /proc/$$/stat | awk '{ print int(($14 + $15) / 100) }'; }
+
 report_tests() {
-  # Debian's Maven ends with escape codes on an unfinished line.
-  echo
-  run_tool TestReport "$root"
+  run_tool TestReport "$root" \
+    "$SECONDS s, $(cpu_seconds) CPU seconds, $(count daemon) daemon starts, $(count program) program loads" \
+    "${failures[@]}"
+}
+
+# run_first OPTION...: the first tier, or the tests that the options choose of it.
+run_first() {
+  local changed
+  mapfile -t changed < <(changed_sources)
+  fetch_test_tools &
+  say "Java files with changes, for the static checks: ${#changed[@]}"
+  build_tests "${changed[@]}"
+  await_caches
+  wait
+  begin_run
+  set -- '-DexcludedGroups=rest | long' "$@"
+  run_stage timed 2 "$@"
+  run_stage shared 3 "$@"
+  run_stage exclusive 1 "$@"
+  (($(count daemon) <= daemon_limit && $(count program) <= program_limit)) ||
+    failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
+}
+
+# run_rest OPTION...: the tests that the options choose, the guest, and the static checks of all files.
+run_rest() {
+  local guest checks
+  fetch_test_tools &
+  build_tests
+  # Scenarios start the packed archive, too. Else the first of them would pack it while others run.
+  tools/dist archive >/dev/null 2>&1 &
+  SLUICE_BUILD=whole as_owner forwarding/plane-xdp/src/main/bpf/build.sh
+  await_caches
+  wait
+  begin_run
+  run_guest 7<&- &
+  guest=$!
+  run_stage timed 2 "$@"
+  # Not earlier: two Mavens can spoil each other's downloads.
+  check_all 7<&- &
+  checks=$!
+  run_stage shared 3 "$@"
+  wait $guest || failures+=("stage guest: './dev dist kernel --only quick 13' repeats it")
+  run_stage exclusive 1 "$@"
+  say "the end of the static checks, after $SECONDS s"
+  wait $checks || failures+=("the static checks: see $root/.build/checks.log")
 }
 
 # run_suite VERB OPTION...
 run_suite() {
-  local verb=$1 status=0 notes=() guest
+  local verb=$1
   shift
   prepare_machine
   lock_tests
-  if [ "$verb" = test ]; then
-    notes+=("$(choose_long_tests .build/excluded-tests)")
-    say "${notes[0]}"
-    set -- -DexcludedGroups=none "-Dsurefire.excludesFile=$root/.build/excluded-tests" "$@"
-  fi
-  [ "$verb" = golden ] || fetch_test_tools &
-  build_checked
-  # Scenarios start the packed archive, too. Else the first of them would pack it while others run.
-  [ "$verb" = golden ] || tools/dist archive >/dev/null 2>&1 &
-  await_caches
-  wait
-  notes+=("set-up, build and static checks: $SECONDS s")
-  rm -rf ./*/*/target/surefire-reports
-  { [ "$verb" = golden ] || run_guest; } >.build/guest.log 2>&1 &
-  guest=$!
-  run_stage timed 2 "$@" || status=1
-  run_stage shared 3 "$@" || status=1
-  wait $guest || status=1
-  run_stage exclusive 1 "$@" || status=1
-  cat .build/guest.log
-  printf '%s\n' "${notes[@]}"
-  report_tests || status=1
-  return $status
+  case $verb in
+    test | golden) run_first "$@" ;;
+    it) run_rest "$@" ;;
+    rest)
+      say "$(choose_long_tests .build/excluded-tests)"
+      run_rest '-Dgroups=rest | long' -DexcludedGroups=none "-Dsurefire.excludesFile=$root/.build/excluded-tests" "$@"
+      ;;
+  esac
+  report_tests
 }
 
 # select_tests NAME: sets module to the folder with these tests, selected to one of its test files, and
@@ -177,21 +245,25 @@ run_selected() {
     await_caches
   fi
   say "building and testing ${pattern:-$module}, without static checks ..."
-  rm -rf ./*/*/target/surefire-reports
-  maven_tests -q -T 2 -pl "$module" -am "-Dselected=$selected" "$@" || die "Maven failed: see its errors above"
+  begin_run
+  if ! maven_tests "${module#*/}" -T 2 -pl "$module" -am "-Dselected=$selected" "$@"; then
+    show_errors "$test_log"
+    die "Maven failed; the whole log is in $test_log"
+  fi
   report_tests
 }
 
 # run_tests VERB [NAME] [MAVEN-OPTION...]
 run_tests() {
-  local verb=$1 word names=() options=()
+  local verb=$1 word names=() options=() failures=() verbose=
   for word in "${@:2}"; do
-    case $word in -*) options+=("$word") ;; *) names+=("$word") ;; esac
+    case $word in --verbose) verbose=1 ;; -*) options+=("$word") ;; *) names+=("$word") ;; esac
   done
   trap restore_ownership EXIT
-  case ${#names[@]} in
-    0) run_suite "$verb" "${options[@]}" ;;
-    1) run_selected "${names[0]}" "${options[@]}" ;;
+  case ${#names[@]}:$verb:${names[*]} in
+    0:*) run_suite "$verb" "${options[@]}" ;;
+    1:test:rest) run_suite rest "${options[@]}" ;;
+    1:*) run_selected "${names[0]}" "${options[@]}" ;;
     *) die "'dev $verb' takes one module or test class, not '${names[*]}'" ;;
   esac
 }

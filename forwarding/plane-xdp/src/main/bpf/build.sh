@@ -5,7 +5,7 @@ cd "$(dirname "$0")"
 out=../../../target/classes/dev/sluice/plane/xdp/bpf
 mkdir -p "$out"
 # tools/build.sh starts this before Maven does, and explains the kinds.
-kind=${SLUICE_BUILD:-checked}
+kind=${SLUICE_BUILD:-whole}
 exec 9<"$out"
 flock 9
 
@@ -53,8 +53,8 @@ x86_64() { compile_for ""; }
 arm64() { compile_for _arm64 -DWEAK_ORDER; } # include/order.h
 
 case $kind:$arch in
-  local:aarch64) arm64 ;;
-  local:*) x86_64 ;;
+  local:aarch64 | tested:aarch64) arm64 ;;
+  local:* | tested:*) x86_64 ;;
   *)
     x86_64
     arm64

@@ -6,7 +6,7 @@ cd "$(dirname "$0")"
 out=../../../target/classes/dev/sluice/http/page
 mkdir -p "$out"
 # tools/build.sh starts this before Maven does, and explains the kinds.
-kind=${SLUICE_BUILD:-checked}
+kind=${SLUICE_BUILD:-tested}
 exec 9<"$out"
 flock 9
 tools=../../../target/web
@@ -28,14 +28,14 @@ if ! cmp -s package-lock.json "$tools/installed" || { [ -z "$omit" ] && [ ! -e "
   cp package.json package-lock.json .npmrc "$tools/"
   if ! (cd "$tools" && npm ci --ignore-scripts --loglevel=error $omit) >"$tools/npm.log" 2>&1; then
     echo "http: the dashboard is left out, because npm could not install what builds it: see management/http/target/web/npm.log" >&2
-    [ "$kind" != checked ] || exit 1
+    [ "$kind" != tested ] || exit 1
     exit 0
   fi
   cp package-lock.json "$tools/installed"
 fi
 [ -L node_modules ] || ln -sfn "$tools/node_modules" node_modules
 
-if [ "$kind" = checked ] && ! is_fresh "$tools/checked"; then
+if [ "$kind" = tested ] && ! is_fresh "$tools/checked"; then
   node_modules/.bin/tsc -p . >&2
   touch "$tools/checked"
 fi

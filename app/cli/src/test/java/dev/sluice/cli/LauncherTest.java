@@ -57,6 +57,7 @@ class LauncherTest {
             "dev",
             "tools/common.sh",
             "tools/build.sh",
+            "tools/checks.sh",
             "tools/packages.sh",
             "tools/tests.sh",
             "tools/start.sh",
@@ -115,6 +116,8 @@ class LauncherTest {
             "stat",
             "touch",
             "true",
+            "tail",
+            "chrt",
             "chown",
             "cp",
             "runuser",
@@ -229,18 +232,72 @@ class LauncherTest {
   }
 
   @Test
-  void theSuiteReusesOnlyClassesThatWereChecked() throws Exception {
+  void theFirstTierChecksWhatDiffersFromMainOrElseTheLastCommit() throws Exception {
     installEverything();
-    Path classes = checkout.resolve("app/daemon/target/classes");
-    write("checkout/app/daemon/target/classes/Checked.class", "");
-    write("checkout/.build/checked", "");
-    write("checkout/app/daemon/target/classes/Unchecked.class", "");
-    Files.setLastModifiedTime(
-        classes.resolve("Unchecked.class"), FileTime.from(Instant.now().plusSeconds(5)));
+    write("checkout/app/lab/pom.xml", "");
+    write("checkout/app/lab/src/main/java/Old.java", "");
+    git("init -q -b main; git add app; git commit -qm one");
+    write("checkout/app/daemon/src/main/java/Last.java", "");
+    git("add app; git commit -qm two");
+    write("checkout/app/daemon/target/classes/Last.class", "");
+    write("checkout/app/lab/target/classes/Old.class", "");
+
     assertThat(dev("test").status()).isZero();
-    assertThat(classes.resolve("Checked.class")).exists();
-    assertThat(classes.resolve("Unchecked.class")).doesNotExist();
-    assertThat(mavenCalls().getFirst()).startsWith("checked ").doesNotContain("-Dunchecked");
+    assertThat(mavenCalls().getFirst())
+        .contains("-DspotlessFiles=.*/(Last.java) ", "excluded=(?!.*/(Last.java)$).* ")
+        .endsWith(" app/lab/target/unchanged")
+        .doesNotContain("-Dunchecked", "app/daemon/target/unchanged");
+    assertThat(checkout.resolve("app/daemon/target/classes/Last.class")).doesNotExist();
+    assertThat(checkout.resolve("app/lab/target/classes/Old.class")).exists();
+    assertThat(checkout.resolve("app/lab/target/unchanged")).doesNotExist();
+
+    write("checkout/app/lab/src/main/java/Old.java", "edited");
+    git("checkout -qb topic; git commit -qam three");
+    write("checkout/app/lab/src/test/java/New.java", "");
+    Files.delete(folder.resolve("maven-calls"));
+    assertThat(dev("test").status()).isZero();
+    assertThat(mavenCalls().getFirst()).contains("-DspotlessFiles=.*/(Old.java|New.java) ");
+  }
+
+  @Test
+  void eachTierRunsWhatTheOtherLeavesOutAndOnlyTheSecondChecksAllFiles() throws Exception {
+    installEverything();
+    Said first = dev("test");
+    assertThat(first.status()).isZero();
+    assertThat(first.out() + first.err()).doesNotContain("[INFO]");
+    assertThat(checkout.resolve(".build/test.log")).content().contains("[INFO]");
+    assertThat(mavenCalls()).allMatch(call -> call.contains("-Dunchecked"));
+    assertThat(stages()).hasSize(3).allMatch(s -> s.endsWith("-DexcludedGroups=rest | long"));
+
+    Files.delete(folder.resolve("maven-calls"));
+    assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
+    assertThat(stages()).hasSize(3).allMatch(s -> s.contains("-Dgroups=rest | long "));
+    assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
+  }
+
+  /** The report, which is Java, fails for each word that it gets after the cost. */
+  @Test
+  void theReportHearsOfFailuresOutsideTheTests() throws Exception {
+    installEverything();
+    assertThat(dev("test", "rest").out()).endsWith(" 0 daemon starts, 0 program loads\n");
+
+    program("checkout/packaging/trial/kernel", "#!/bin/sh\nexit 1\n");
+    program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
+    assertThat(dev("test", "rest").out()).contains("in stage shared", "the static checks");
+
+    program(
+        "bin/mvn",
+        "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) print \"daemon\" }' >>${SLUICE_TALLY:-/dev/null}\n");
+    assertThat(dev("test").out()).contains(" 3000 daemon starts, 0 program loads the limit of ");
+  }
+
+  private List<String> stages() throws IOException {
+    return mavenCalls().stream().filter(call -> call.contains("-Pcompiled")).toList();
+  }
+
+  private void git(String commands) throws Exception {
+    String git = "git() { command git -c user.name=test -c user.email=test@localhost \"$@\"; }";
+    assertThat(run("bash", "-ec", git + "; git " + commands).status()).isZero();
   }
 
   @Test
@@ -285,13 +342,14 @@ class LauncherTest {
   /** A machine with all packages, whose Maven records how it was called. */
   private void installEverything() throws IOException {
     program("checkout/packaging/trial/kernel", "#!/bin/sh\n");
+    program("checkout/forwarding/plane-xdp/src/main/bpf/build.sh", "#!/bin/sh\n");
     program("bin/apt-get", "#!/bin/sh\nexit 1\n");
     program("bin/dpkg-query", "#!/bin/sh\necho ii\n");
     program(
         "bin/mvn",
         """
         #!/bin/sh
-        echo "$SLUICE_BUILD $*" >>../maven-calls
+        echo $SLUICE_BUILD "$*" $(find . -name unchanged | cut -c3-) >>${0%/bin/mvn}/maven-calls
         echo '[INFO] Building sluice-linux 0.1.0-SNAPSHOT     [1/25]'
         mkdir -p app/cli/target/modules && touch app/cli/target/sluice-cli.jar
         """);

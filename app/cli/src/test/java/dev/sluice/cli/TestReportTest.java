@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,12 +38,21 @@ class TestReportTest {
   void failuresAndErrorsFailTheRun() throws Exception {
     String broken =
         """
-        <testcase name="fails" classname="a.KernelTest"><failure>expected 2</failure></testcase>
+        <testcase name="fails" classname="a.KernelTest"><failure>expected 2
+        \tat org.junit.Runner.run
+        \tat a.Helper.count</failure><system-err>the daemon's log</system-err></testcase>
         <testcase name="throws" classname="a.KernelTest"><error>no such file</error></testcase>
         """;
     assertThat(report(PASSED_AND_SKIPPED + broken, false))
-        .contains("FAILED KernelTest#fails\n    expected 2")
+        .contains("KernelTest#fails\n    expected 2\n    \tat a.Helper.count\n    the daemon's log")
+        .contains("FAILED KernelTest#fails\nFAILED KernelTest#throws\nthe cost\n")
         .endsWith("1 passed, 2 failed, 3 skipped\nstatus 1");
+  }
+
+  @Test
+  void aFailureOutsideTheTestsFailsTheRun() throws Exception {
+    assertThat(report(PASSED_AND_SKIPPED, false, "the guest"))
+        .endsWith("FAILED the guest\nthe cost\n1 passed, 1 failed, 3 skipped\nstatus 1");
   }
 
   @Test
@@ -50,7 +60,7 @@ class TestReportTest {
     assertThat(report("", false)).endsWith("0 passed, 0 failed, 0 skipped\nstatus 1");
   }
 
-  private String report(String tests, boolean ci) throws Exception {
+  private String report(String tests, boolean ci, String... failures) throws Exception {
     Path reports = Files.createDirectories(checkout.resolve("testing/a/target/surefire-reports"));
     Files.writeString(
         reports.resolve("TEST-a.KernelTest.xml"),
@@ -62,7 +72,9 @@ class TestReportTest {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             "../../tools/TestReport.java",
-            checkout.toString());
+            checkout.toString(),
+            "the cost");
+    builder.command().addAll(List.of(failures));
     builder.environment().put("CI", Boolean.toString(ci));
     int status =
         builder.redirectErrorStream(true).redirectOutput(output.toFile()).start().waitFor();

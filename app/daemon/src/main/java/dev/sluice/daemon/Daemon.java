@@ -15,6 +15,7 @@ import dev.sluice.daemon.reload.ReloadResult;
 import dev.sluice.daemon.systemd.Supervision;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.linux.Capabilities;
+import dev.sluice.linux.Tally;
 import dev.sluice.linux.process.RealTime;
 import dev.sluice.linux.socket.SystemdNotify;
 import dev.sluice.linux.thread.Supervisor;
@@ -73,6 +74,7 @@ public final class Daemon {
     Logs.configure(options.logLevel(), options.logTarget());
     Thread.setDefaultUncaughtExceptionHandler(Supervisor::died);
     Supervisor.onVitalLoss(Daemon::crash);
+    Tally.DAEMON.add(1);
     var daemon = new Daemon(options, texts);
     try (Orders _ = daemon.orders) {
       return daemon.live();

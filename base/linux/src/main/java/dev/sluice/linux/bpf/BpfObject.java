@@ -8,6 +8,7 @@ import static java.lang.foreign.ValueLayout.JAVA_SHORT_UNALIGNED;
 
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Tally;
 import dev.sluice.linux.bpf.ElfVariables.Variable;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -53,7 +54,9 @@ public final class BpfObject implements AutoCloseable {
       if (result < 0) {
         throw refused(spec, "load", -result, words);
       }
-      return new BpfObject(spec.name(), maps(object), programs(spec, object));
+      var loaded = new BpfObject(spec.name(), maps(object), programs(spec, object));
+      Tally.PROGRAM.add(loaded.programs.size());
+      return loaded;
     } finally {
       String _ = LibBpf.words();
       if (object != null) {

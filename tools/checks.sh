@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# The static checks of Java: Error Prone, NullAway and the format. Sourced after build.sh.
+: "${root:?}"
+
+# The Java files that differ from main, committed or not; without any, those of the last commit.
+changed_sources() {
+  local base git=(git -c safe.directory='*' -C "$root")
+  base=$({ "${git[@]}" merge-base HEAD origin/main || "${git[@]}" merge-base HEAD main; } 2>/dev/null) || base=HEAD
+  {
+    ! "${git[@]}" diff --quiet "$base" -- || base=HEAD~
+    "${git[@]}" diff --name-only --diff-filter=d "$base" -- || true
+    "${git[@]}" ls-files --others --exclude-standard
+  } 2>/dev/null | grep -E '^[^/]+/[^/]+/src/[^/]+/java/.*[.]java$' || true
+}
+
+# build_tests [FILE...]: builds every module with its tests, and checks these files.
+build_tests() {
+  local pom module names
+  lock_build
+  if [ $# = 0 ]; then
+    build tested package -DskipTests -Dunchecked
+  else
+    for pom in */*/pom.xml; do
+      module=${pom%/pom.xml}
+      if [[ " $*" == *" $module/"* ]]; then
+        # Maven does not know whether a class was compiled with the checks.
+        rm -f "$module/target/unchanged"
+        find "$module"/target/{classes,test-classes} -name '*.class' -delete 2>/dev/null || true
+      else
+        as_owner mkdir -p "$module/target"
+        as_owner touch "$module/target/unchanged"
+      fi
+    done
+    names=$(IFS='|' && echo "${*##*/}")
+    # In a shell of its own, which a failed build ends.
+    (
+      trap 'rm -f ./*/*/target/unchanged' EXIT
+      build tested verify -DskipTests "-Derrorprone.excluded=(?!.*/($names)\$).*" "-DspotlessFiles=.*/($names)"
+    )
+    find_build
+  fi
+  exec 8<&-
+}
+
+# Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
+check_all() {
+  local copy log=$root/.build/checks.log status=0
+  copy=$(as_owner mktemp -d)
+  as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy"
+  # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
+  (cd "$copy" && as_owner setsid -w nice -n 19 chrt --idle 0 \
+    sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh \
+    mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
+  rm -rf "$copy"
+  sed -i "s|$copy|$root|g" "$log"
+  [ $status = 0 ] || show_errors "$log"
+  return $status
+}
