@@ -500,7 +500,11 @@ int sluice_bare_out(struct __sk_buff *skb)
 	if (!is_own_reply(skb, 0, family))
 		return TC_ACT_UNSPEC;
 	skb->cb[0] = LEAVES_BARE;
-	return add_frame(skb) ? tc_stages(skb, family) : TC_ACT_SHOT;
+	if (!add_frame(skb))
+		return TC_ACT_SHOT;
+	tc_stages(skb, family);
+	/* IPv6's stages are not loaded. */
+	return go_on(skb);
 }
 
 char LICENSE[] SEC("license") = "Dual BSD/GPL";

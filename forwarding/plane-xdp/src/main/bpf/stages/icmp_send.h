@@ -29,7 +29,7 @@
 #define ERROR4_HEADERS (20 + 8)
 #define ERROR6_HEADERS (40 + 8)
 
-/* Each hook counts its own. Two processors may both send the last one. */
+/* Programs that are loaded together share one. Two processors may both send the last one. */
 struct budget {
 	__u64 second;
 	__u64 made;

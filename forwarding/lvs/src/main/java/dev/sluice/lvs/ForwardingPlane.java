@@ -83,9 +83,9 @@ public interface ForwardingPlane {
   default void inherit(Supplier<ServiceTable> expected) {}
 
   /**
-   * Begins to grow, or to load programs, for a configuration that is about to come.
+   * Begins to grow for a configuration that is about to come.
    *
-   * @return false: ask again later; true: the plane is ready for it, or cannot become so
+   * @return false: ask again later; true: it fits, or the plane cannot grow
    */
   default boolean reserve(PlaneSpec spec) {
     return true;

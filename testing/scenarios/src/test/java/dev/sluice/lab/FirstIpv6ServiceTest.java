@@ -2,6 +2,7 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.KernelVersion;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -64,6 +65,12 @@ class FirstIpv6ServiceTest {
     director.awaitHook("eth0", "tcx");
     for (String vip : List.of(TRACKED, UNTRACKED)) {
       assertThat(DatagramFlow.open(client, vip).ask()).isEqualTo("web");
+    }
+
+    if (KernelVersion.current().atLeast(6, 9)) {
+      assertThat(PinnedPlanes.of(host).getFirst().toFile().list())
+          .anyMatch(pin -> pin.endsWith("-sluice_tc4"))
+          .noneMatch(pin -> pin.endsWith("-sluice_tc6"));
     }
 
     var flows = List.of(DatagramFlow.open(client, TRACKED), DatagramFlow.open(client, UNTRACKED));

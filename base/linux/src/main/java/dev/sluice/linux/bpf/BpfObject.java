@@ -213,15 +213,6 @@ public final class BpfObject implements AutoCloseable {
     return found;
   }
 
-  /** Another object for the same maps and programs. */
-  public BpfObject duplicate() {
-    Map<String, BpfMap> sameMaps = new LinkedHashMap<>();
-    maps.forEach((map, m) -> sameMaps.put(map, m.duplicate()));
-    Map<String, BpfProgram> samePrograms = new LinkedHashMap<>();
-    programs.forEach((program, p) -> samePrograms.put(program, p.duplicate()));
-    return new BpfObject(name, sameMaps, samePrograms);
-  }
-
   /** Closes every map and program; what is pinned or attached stays in the kernel. */
   @Override
   public void close() {

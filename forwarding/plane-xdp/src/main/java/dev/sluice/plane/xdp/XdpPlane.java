@@ -386,7 +386,8 @@ public final class XdpPlane implements Plane {
 
   @Override
   public boolean reserve(PlaneSpec spec) {
-    return tables.ipv6().reserve(spec.ipv6());
+    tables.ipv6().retry();
+    return true;
   }
 
   /** Stops sweeping, as another plane is about to take over. */

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.lab.Await;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.KernelVersion;
@@ -32,7 +31,6 @@ import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -51,7 +49,6 @@ class Ipv6StagesTest {
           INSTANCE, XdpMode.TC, List.of(), 4096, 1024, 64, 100, 1 << 16, 16384, Compatibility.IPVS);
   private static final PlaneSpec WITH_IPV6 =
       new PlaneSpec(List.of(), 2, 2, 32, false, true, List.of(), List.of());
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final String CLIENT = "2001:db8:c::1";
   private static final String VIP = "2001:db8:9::9";
@@ -187,13 +184,8 @@ class Ipv6StagesTest {
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
       BpfProgram tc = plane.tc();
       var filter = new Trace.Filter(new Prefix(Rig.ip(CLIENT), 128), 0);
-      Await.until(
-          "a traced packet",
-          PATIENCE,
-          () -> {
-            var _ = Rig.run(tc, Ip6.frame(QUERY));
-            return !plane.plane().trace(filter, 0).packets().isEmpty();
-          });
+      var _ = plane.plane().trace(filter, 0);
+      var _ = Rig.run(tc, Ip6.frame(QUERY));
       assertThat(plane.plane().trace(filter, 0).packets())
           .extracting(Trace.Packet::verdict)
           .containsOnly(Verdict.NO_SERVICE.label());
@@ -230,7 +222,7 @@ class Ipv6StagesTest {
       CompletableFuture.runAsync(
               () -> {
                 dropCapabilitiesOfThread();
-                reserve(plane);
+                plane.apply(table(mixed, DNS6));
               },
               Thread.ofPlatform()::start)
           .join();
@@ -246,19 +238,14 @@ class Ipv6StagesTest {
       assertForwardsIpv4(plane, Hook.TC, Frame.SYN);
       assertThat(send(plane, Hook.TC, Ip6.frame(QUERY)).passed(Hook.TC)).isTrue();
 
-      reserve(plane);
-      assertThat(ipv6Programs(plane.plane())).as("before the table").hasSize(2);
+      assertThat(plane.plane().reserve(WITH_IPV6)).isTrue();
       assertThat(plane.plane().apply(table(mixed, DNS6)).leftOut()).isEmpty();
       plane.apply(table(mixed, DNS6));
       assertForwardsIpv6(plane, Hook.TC);
     }
   }
 
-  private static void reserve(DetachedPlane plane) {
-    Await.until("the load to end", PATIENCE, () -> plane.plane().reserve(WITH_IPV6));
-  }
-
-  /** The threads that it starts have none, either: capset(2). */
+  /** Capabilities belong to a thread: capset(2). */
   private static void dropCapabilitiesOfThread() {
     try (Arena arena = Arena.ofConfined()) {
       long header = Sys.address(arena.allocateFrom(JAVA_INT, 0x20080522, 0));
@@ -267,41 +254,39 @@ class Ipv6StagesTest {
     }
   }
 
-  /** Else later IPv6 fragments would leave the device with the frame header that it adds. */
+  /** A redirect to the device removes the frame header that the program has added. */
+  @Test
+  void aLaterFragmentLeavesAVpnWithoutThem() {
+    // A test run takes the protocol from the place where a frame has it: here, in the source.
+    byte[] later = Ip6.fragment(Ip6.UDP, 800, false, 7, new byte[64]);
+    byte[] packet = Ip6.packet("2001:db8:86dd::1", CLIENT, Ip6.FRAGMENT, 64, later);
+    try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
+      Real nat = server("10.0.0.11", ForwardingMethod.NAT);
+      plane.apply(table(new Service(Rig.WEB, "rr", List.of(nat))));
+      Outcome out = Rig.run(plane.plane().maps().program("sluice_bare_out"), packet);
+      assertThat(ipv6Programs(plane.plane())).isEmpty();
+      assertThat(out.forwarded(Hook.TC)).isTrue();
+      assertThat(Arrays.copyOfRange(out.bytes(), 14, out.bytes().length)).isEqualTo(packet);
+    }
+  }
+
   @Test
   @Tag("netns")
-  void theProgramAtTheExitOfAVpnNeedsThem() throws Exception {
+  void aFileWithIpv6HasThemLoadedWithThePlane() throws Exception {
     try (Lab lab = Lab.open()) {
       Host host = lab.segment("lan").join(lab.host("director"), "172.29.97.1/24");
       Object _ =
           NetworkNamespace.in(
               host.namespaceFile(),
               () -> {
-                XdpPlane plane = XdpPlane.open(OPTIONS);
+                XdpPlane plane = XdpPlane.open(OPTIONS, WITH_IPV6);
                 try {
-                  serveHereThroughVpn(plane, host);
+                  assertThat(ipv6Programs(plane)).hasSize(2);
                 } finally {
                   plane.remove();
                 }
                 return "";
               });
     }
-  }
-
-  private static void serveHereThroughVpn(XdpPlane plane, Host host) {
-    Real here = server("172.29.97.1", ForwardingMethod.NAT);
-    var _ = plane.apply(table(new Service(Rig.WEB, "rr", List.of(here))));
-    assertThat(ipv6Programs(plane)).isEmpty();
-    host.ip("tuntap", "add", "dev", "tun0", "mode", "tun");
-    host.ip("link", "set", "tun0", "up");
-    Await.until(
-        "the VPN to have a program",
-        PATIENCE,
-        () -> {
-          plane.tick();
-          return plane.status().interfaces().stream()
-              .anyMatch(a -> a.name().equals("tun0") && a.hook() != null);
-        });
-    assertThat(ipv6Programs(plane)).hasSize(2);
   }
 }

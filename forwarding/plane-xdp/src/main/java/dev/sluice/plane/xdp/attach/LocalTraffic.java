@@ -125,10 +125,6 @@ final class LocalTraffic implements AutoCloseable {
     String program = HeaderlessDevices.is(link) ? "sluice_bare_out" : "sluice_out";
     try {
       BpfProgram _ = maps.program("sluice_tc"); // with the stages that it leads to
-      if (HeaderlessDevices.is(link)) {
-        // It adds a frame header to later IPv6 fragments, too, and only the stages remove it.
-        maps.programs().needIpv6();
-      }
       exits.put(
           link.index(), attach(link.index(), Hook.TCX_OUT, Hook.CLSACT_OUT, maps.program(program)));
       LOG.log(

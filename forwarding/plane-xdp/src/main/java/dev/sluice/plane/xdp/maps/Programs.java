@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -24,8 +23,6 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -236,9 +233,6 @@ public final class Programs implements AutoCloseable {
   /** By the object's name. */
   private final Map<String, String> digests = new HashMap<>();
 
-  /** Parts that other threads load, until {@link #needIpv6} takes them in. */
-  private final Map<Part, CompletableFuture<BpfObject>> ahead = new EnumMap<>(Part.class);
-
   private volatile boolean ipv6;
   private volatile boolean fullNat;
   private volatile boolean synProxy;
@@ -280,39 +274,11 @@ public final class Programs implements AutoCloseable {
    * @throws BpfException when the kernel refuses them
    */
   public void needIpv6() {
-    try {
-      for (var load : Map.copyOf(ahead).entrySet()) {
-        var _ = ahead.remove(load.getKey());
-        add(load.getValue().join(), List.of(load.getKey()));
-      }
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    } finally {
-      discardAhead();
-    }
-    need(Part.withIpv6(stages()));
+    Set<Part> only = Part.withIpv6(stages());
+    // With the hooks, what the kernel has refused behind them would be tried again.
+    only.removeAll(stages());
+    need(only);
     ipv6 = true;
-  }
-
-  /** Has other threads load IPv6's stages. True: {@link #needIpv6} will not wait for the kernel. */
-  public boolean loadIpv6Ahead() {
-    for (Part part : Part.withIpv6(stages())) {
-      if (!isThere(part) && !ahead.containsKey(part) && !borrow(part)) {
-        ahead.put(
-            part,
-            CompletableFuture.supplyAsync(
-                () -> source.load(part.object, maps, List.of(part)),
-                Thread.ofPlatform().name("sluice-plane").daemon()::start));
-      }
-    }
-    return ahead.values().stream().allMatch(CompletableFuture::isDone);
-  }
-
-  private void discardAhead() {
-    for (CompletableFuture<BpfObject> load : ahead.values()) {
-      var _ = load.thenAccept(BpfObject::close);
-    }
-    ahead.clear();
   }
 
   /**
@@ -607,7 +573,6 @@ public final class Programs implements AutoCloseable {
   /** Closes descriptors; what is pinned or attached stays in the kernel. */
   @Override
   public void close() {
-    discardAhead();
     programs.values().forEach(BpfProgram::close);
     objects.forEach(object -> object.maps().values().forEach(BpfMap::close));
   }

@@ -29,28 +29,16 @@ public final class Ipv6Stages {
     this.programs = programs;
   }
 
-  /**
-   * Loads the stages for a reload, without blocking.
-   *
-   * @param wanted whether the new configuration has IPv6
-   * @return false: ask again later
-   */
-  public boolean reserve(boolean wanted) {
-    if (!wanted && refusal == null) {
-      return true;
-    }
-    boolean done = programs.loadIpv6Ahead();
-    if (done) {
-      load();
-    }
-    return done;
+  /** Forgets a refusal, so that the next table tries again. */
+  public void retry() {
+    refusal = null;
   }
 
-  /** Only the stages record packets, also those for no service. Does not block. */
+  /** Only the stages record packets, also those for no service. */
   public void prepareTrace(Trace.Filter filter) {
     ServiceTable.Prefix host = filter.host();
-    if (refusal == null) {
-      boolean _ = reserve(host == null || host.address() instanceof Inet6Address);
+    if (refusal == null && (host == null || host.address() instanceof Inet6Address)) {
+      load();
     }
   }
 
@@ -93,7 +81,6 @@ public final class Ipv6Stages {
   private void load() {
     try {
       programs.needIpv6();
-      refusal = null;
     } catch (BpfException | SyscallException e) {
       LOG.log(System.Logger.Level.WARNING, "cannot load the IPv6 programs: {0}", e.getMessage());
       refusal =
