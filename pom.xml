@@ -53,6 +53,8 @@
     <argLine/>
     <!-- Most tests end before the optimising JIT compiler (level 4) has paid for its own CPU time. -->
     <jit.level>1</jit.level>
+    <!-- The level for property tests. ./dev test sets 1, as it plays a tenth of their rounds. -->
+    <jit.rounds>4</jit.rounds>
     <!-- Tests of one module can be narrowed by tag: -Dgroups=netns, -DexcludedGroups=long -->
     <excludedGroups>long</excludedGroups>
     <!-- ./dev test has three stages (tools/tests.sh). A module chooses its stage by its skipTests. -->

@@ -2,8 +2,8 @@
 # Builds the checkout. Sourced after common.sh. The poms describe the build; it has three kinds, which
 # the modules' own build.sh scripts read from SLUICE_BUILD. Without one, they make and check everything.
 #   local    what runs on this machine (./sluice)
-#   tested   also the dashboard's type check and test tools (./dev test)
-#   whole    those tools, and the BPF programs for other processors and for benchmarks (./dev build)
+#   tested   also the tools of tests and benchmarks, and the dashboard's type check (./dev test)
+#   whole    those tools, and the BPF programs for the other processor (./dev build)
 : "${root:?}"
 . "$root/tools/packages.sh"
 

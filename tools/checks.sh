@@ -42,17 +42,23 @@ build_tests() {
   exec 8<&-
 }
 
+checks_pid=$root/.build/checks.pid
+
 # Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
 check_all() {
   local copy log=$root/.build/checks.log status=0
   copy=$(as_owner mktemp -d)
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy"
   # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
+  # shellcheck disable=SC2016 # The inner shell expands them.
   (cd "$copy" && as_owner setsid -w nice -n 19 chrt --idle 0 \
-    sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh \
+    sh -c 'echo 19 >/proc/self/autogroup; echo $$ >"$0"; exec "$@"' "$checks_pid" \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
-  rm -rf "$copy"
+  rm -rf "$copy" "$checks_pid"
   sed -i "s|$copy|$root|g" "$log"
   [ $status = 0 ] || show_errors "$log"
   return $status
 }
+
+# Ctrl-C does not reach the session of check_all.
+stop_checks() { [ ! -e "$checks_pid" ] || kill "$(<"$checks_pid")" 2>/dev/null || true; }

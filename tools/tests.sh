@@ -47,6 +47,7 @@ lock_tests() {
 # Forgets the last run. From here on, daemons and loaded programs are counted (Tally.java).
 begin_run() {
   rm -rf ./*/*/target/surefire-reports
+  rm -f .build/checks.pid
   : >"$test_log"
   : >"$tally"
   export SLUICE_TALLY=$tally
@@ -146,13 +147,13 @@ report_tests() {
 run_first() {
   local changed
   mapfile -t changed < <(changed_sources)
-  fetch_test_tools &
+  [ "$verb" = golden ] || fetch_test_tools &
   say "Java files with changes, for the static checks: ${#changed[@]}"
   build_tests "${changed[@]}"
   await_caches
   wait
   begin_run
-  set -- '-DexcludedGroups=rest | long' "$@"
+  set -- '-DexcludedGroups=rest | long' -Djit.rounds=1 "$@"
   run_stage timed 2 "$@"
   run_stage shared 3 "$@"
   run_stage exclusive 1 "$@"
@@ -175,6 +176,7 @@ run_rest() {
   guest=$!
   run_stage timed 2 "$@"
   # Not earlier: two Mavens can spoil each other's downloads.
+  trap 'stop_checks; restore_ownership' EXIT
   check_all 7<&- &
   checks=$!
   run_stage shared 3 "$@"
@@ -241,7 +243,7 @@ run_selected() {
   case $module in */scenarios | */plane-xdp) fetch_test_tools || true ;; esac
   # The scenarios start ./sluice.
   if [ "$module" = testing/scenarios ]; then
-    build_if_stale whole
+    build_if_stale tested
     await_caches
   fi
   say "building and testing ${pattern:-$module}, without static checks ..."

@@ -11,7 +11,7 @@
 
   <properties>
     <!-- Its tests read millions of lines. -->
-    <jit.level>4</jit.level>
+    <jit.level>${jit.rounds}</jit.level>
   </properties>
 
   <dependencies>
@@ -22,19 +22,6 @@
   </dependencies>
 
   <profiles>
-    <!-- The first tier plays too few rounds to pay for the optimising compiler. -->
-    <profile>
-      <id>first-tier</id>
-      <activation>
-        <property>
-          <name>excludedGroups</name>
-          <value>rest | long</value>
-        </property>
-      </activation>
-      <properties>
-        <jit.level>1</jit.level>
-      </properties>
-    </profile>
     <!-- JAZZER_FUZZ=1 mvn -Pfuzz -pl base/config test -Dtest=ConfigFuzz -->
     <profile>
       <id>fuzz</id>

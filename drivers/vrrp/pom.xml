@@ -13,7 +13,7 @@
     <!-- Its routers keep times: no busy module is tested meanwhile. -->
     <skipTests>${skip.timed}</skipTests>
     <!-- Its tests simulate many clusters. -->
-    <jit.level>4</jit.level>
+    <jit.level>${jit.rounds}</jit.level>
   </properties>
 
   <dependencies>
@@ -26,20 +26,4 @@
       <artifactId>sluice-linux</artifactId>
     </dependency>
   </dependencies>
-
-  <profiles>
-    <!-- The first tier plays too few rounds to pay for the optimising compiler. -->
-    <profile>
-      <id>first-tier</id>
-      <activation>
-        <property>
-          <name>excludedGroups</name>
-          <value>rest | long</value>
-        </property>
-      </activation>
-      <properties>
-        <jit.level>1</jit.level>
-      </properties>
-    </profile>
-  </profiles>
 </project>

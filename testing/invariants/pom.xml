@@ -42,20 +42,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- The first tier plays too few rounds to pay for the optimising compiler. -->
-    <profile>
-      <id>first-tier</id>
-      <activation>
-        <property>
-          <name>excludedGroups</name>
-          <value>rest | long</value>
-        </property>
-      </activation>
-      <properties>
-        <jit.level>1</jit.level>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -58,8 +58,9 @@ case $kind:$arch in
   *)
     x86_64
     arm64
-    for file in bench/*.bpf.c; do
-      compile "$file" "$(basename "$file" .bpf.c)"
-    done
     ;;
 esac
+[ "$kind" != local ] || exit 0
+for file in bench/*.bpf.c; do
+  compile "$file" "$(basename "$file" .bpf.c)"
+done

@@ -267,7 +267,7 @@ class LauncherTest {
     assertThat(first.out() + first.err()).doesNotContain("[INFO]");
     assertThat(checkout.resolve(".build/test.log")).content().contains("[INFO]");
     assertThat(mavenCalls()).allMatch(call -> call.contains("-Dunchecked"));
-    assertThat(stages()).hasSize(3).allMatch(s -> s.endsWith("-DexcludedGroups=rest | long"));
+    assertThat(stages()).hasSize(3).allMatch(s -> s.contains("-DexcludedGroups=rest | long "));
 
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
@@ -283,7 +283,9 @@ class LauncherTest {
 
     program("checkout/packaging/trial/kernel", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
-    assertThat(dev("test", "rest").out()).contains("in stage shared", "the static checks");
+    Said failed = dev("test", "rest");
+    assertThat(failed.out()).contains("in stage shared", "the static checks");
+    assertThat(failed.out().contains("stage guest")).isEqualTo(!failed.err().contains("skipped"));
 
     program(
         "bin/mvn",

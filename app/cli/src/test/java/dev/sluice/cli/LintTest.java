@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,7 +17,6 @@ class LintTest {
   private static final int LINTER_MISSING = 77;
 
   @Test
-  @Tag("rest")
   void newScriptsHaveNoFindings() {
     Command.Result result = lint();
     assertThat(result.status()).as(result.out() + result.err()).isZero();

@@ -15,12 +15,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,20 +39,6 @@ class HostileServersTest {
 
   private static final int GOOD = 1;
   private static final int HOSTILE = 2;
-
-  /** One play for each protocol, and for each way to end a try. Each takes half a second. */
-  private static final Set<String> FIRST =
-      Set.of(
-          "endless headers",
-          "a head in drips",
-          "a compressed bomb",
-          "silence",
-          "garbage",
-          "a reset in the body",
-          "TLS garbage",
-          "TLS silence",
-          "pings for ever",
-          "an endless greeting");
 
   @TempDir Path dir;
 
@@ -171,15 +155,7 @@ class HostileServersTest {
     return "the " + what + " has no end after .* bytes";
   }
 
-  static Stream<Arguments> firstPlays() {
-    return plays().filter(play -> FIRST.contains((String) play.get()[0]));
-  }
-
-  static Stream<Arguments> otherPlays() {
-    return plays().filter(play -> !FIRST.contains((String) play.get()[0]));
-  }
-
-  private static Stream<Arguments> plays() {
+  static Stream<Arguments> plays() {
     String ok = "HTTP/1.1 200 OK~";
     String slow = "the answer (was not complete within 0.8 s|stopped for 0.2 s)";
     String gone = ".*(connection reset by peer|broken pipe|closed without an answer).*";
@@ -391,7 +367,7 @@ class HostileServersTest {
   }
 
   @ParameterizedTest(name = "{0}")
-  @MethodSource("firstPlays")
+  @MethodSource("plays")
   void theCheckFailsWithItsReason(
       String name, Kind kind, String evidence, LoopbackServer.Handler handler) {
     SENT.set(0);
@@ -408,14 +384,6 @@ class HostileServersTest {
     if (kind != Kind.HTTP_DIGEST) {
       assertThat(SENT.get() / connections.get()).as(name).isLessThan(MOST_SENT);
     }
-  }
-
-  @ParameterizedTest(name = "{0}")
-  @Tag("rest")
-  @MethodSource("otherPlays")
-  void soItDoesInTheOtherPlays(
-      String name, Kind kind, String evidence, LoopbackServer.Handler handler) {
-    theCheckFailsWithItsReason(name, kind, evidence, handler);
   }
 
   /** Half-open: the kernel takes no more connections, nobody answers a SYN. */
@@ -462,7 +430,6 @@ class HostileServersTest {
           kill -SEGV $$                                | killed by signal 11
           """,
       quoteCharacter = '"')
-  @Tag("rest")
   void scriptsAreBounded(String body, String evidence) throws IOException {
     Path file = dir.resolve("check.sh");
     Files.writeString(file, "#!/bin/sh\n" + body.replace("%", "|") + "\n");

@@ -49,11 +49,11 @@ final class Admission {
     }
   }
 
-  /** The idle time of all processors together: proc_stat(5). */
+  /** The idle time of all processors, and that of the niced static checks: proc_stat(5). */
   private static long idleMillis() {
     try {
       String[] total = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
-      return Long.parseLong(total[4]) * MILLIS_PER_TICK;
+      return (Long.parseLong(total[2]) + Long.parseLong(total[4])) * MILLIS_PER_TICK;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

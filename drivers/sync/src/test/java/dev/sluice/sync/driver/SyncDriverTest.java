@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -346,7 +345,6 @@ class SyncDriverTest {
   }
 
   @Test
-  @Tag("rest")
   void aPeerThatStopsReadingIsGivenUp() throws IOException {
     Node one = node(ONE, 1);
     fill(one, 0, 1_000_000);

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The contract, with packets through a real kernel's IPVS. */
 @Tag("ipvs")
-@Tag("rest")
 @ExtendWith(InGuestKernel.class)
 class IpvsPlaneContractTest extends PlaneContract {
   @Override

@@ -46,7 +46,7 @@ class SharedChangeStoriesTest {
             Fault.of(Kind.WEIGHT_SET, 1, 0, 12, NEVER));
     assertThat(Stories.assertHolds(story).count(Landmark.CHANGE_LOST))
         .as("once a run")
-        .isEqualTo(Stories.runs());
+        .isEqualTo(25);
   }
 
   @Test

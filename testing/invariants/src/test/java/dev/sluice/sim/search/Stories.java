@@ -10,31 +10,13 @@ import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /** Plays scripted stories in tests. */
 public final class Stories {
   private static final Simulator SIMULATOR = new Simulator();
   private static final int SEEDS = 25;
 
-  private static boolean otherSeeds;
-
   private Stories() {}
-
-  /** A story gets a tenth of its seeds, and in {@link OtherSeedsTest} the others. */
-  static void playOtherSeeds(boolean others) {
-    otherSeeds = others;
-  }
-
-  private static int[] share(int seeds) {
-    int tenth = Math.ceilDiv(seeds, 10);
-    return (otherSeeds ? IntStream.range(tenth, seeds) : IntStream.range(0, tenth)).toArray();
-  }
-
-  /** How often {@link #assertHolds(Story)} plays its story. */
-  static int runs() {
-    return share(SEEDS).length;
-  }
 
   /** Plays a story with its own seed and the following ones; fails with the story in words. */
   public static Findings assertHolds(Story story) {
@@ -43,7 +25,7 @@ public final class Stories {
 
   static Findings assertHolds(Simulator simulator, Story story) {
     var findings = new Findings();
-    for (int i : share(SEEDS)) {
+    for (int i = 0; i < SEEDS; i++) {
       var next =
           new Story(
               story.seed() + i,
@@ -73,7 +55,7 @@ public final class Stories {
             delays.queueMillis * Time.MILLI,
             delays.planeMillis * Time.MILLI,
             0.001);
-    for (int i : share(5)) {
+    for (int i = 0; i < 5; i++) {
       var _ =
           told(
               new Story(
