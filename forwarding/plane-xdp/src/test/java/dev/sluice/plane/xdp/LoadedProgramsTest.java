@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.MapType;
@@ -84,6 +85,7 @@ class LoadedProgramsTest {
 
   @Test
   void aLentPlaneHasOnlyTheStagesThatItAsksFor() {
+    Assumptions.assumeTrue(KernelVersion.current().atLeast(6, 9), "older kernels load everything");
     int before;
     try (PlaneLender planes = new PlaneLender();
         DetachedPlane plane = planes.detached(Rig.options())) {

@@ -62,7 +62,7 @@ class VirtualMacTest {
   })
   void onlyTheSuccessorOfAnOverdueDaemonSilencesIt(
       Hook hook, Kind takeover, Kind question, boolean holdResets) {
-    try (Rig rig = Rig.open(Rig.options())) {
+    try (Rig rig = Rig.open()) {
       new XdpDevices(rig.plane.maps().devices).write(1, OURS, 0);
       byte[] asks = question.from(OTHER);
 
