@@ -285,7 +285,8 @@ class LauncherTest {
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
     assertThat(failed.out()).contains("in stage shared", "the static checks");
-    assertThat(failed.out().contains("stage guest")).isEqualTo(!failed.err().contains("stage guest: skipped"));
+    assertThat(failed.out().contains("stage guest"))
+        .isEqualTo(!failed.err().contains("stage guest: skipped"));
 
     program(
         "bin/mvn",

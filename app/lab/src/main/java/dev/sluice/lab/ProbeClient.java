@@ -93,8 +93,7 @@ final class ProbeClient {
             .findFirst()
             .orElse(body.length());
     if (body.length() < announced) {
-      throw new IOException(
-          "answer cut after %d of %d bytes".formatted(body.length(), announced));
+      throw new IOException("answer cut after %d of %d bytes".formatted(body.length(), announced));
     }
     return body.lines().findFirst().orElse("").strip();
   }

@@ -94,9 +94,7 @@ class ClusterPairTest {
       lab.await("requests after the drain", () -> results.size() >= enough);
     }
     assertThat(results).as("%s", lab.logs(60)).containsOnly("");
-    assertThat(held.kept())
-        .as("%s", lab.logs(60))
-        .isEqualTo(Map.of(80, CONNECTIONS));
+    assertThat(held.kept()).as("%s", lab.logs(60)).isEqualTo(Map.of(80, CONNECTIONS));
   }
 
   /** Runs sluice with a private /etc that has the key. */

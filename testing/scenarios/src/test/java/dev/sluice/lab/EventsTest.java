@@ -143,8 +143,9 @@ class EventsTest {
         .containsSubsequence("Before this daemon started", night[2], night[1], night[0]);
     assertThat(b.verb("events", "--since", "yesterday").err()).contains("expected an age such as");
     assertThat(b.verb("metrics").orThrow())
-        .has(phrases(
-            "sluice_vrrp_flapping{instance=\"web\"} 1",
-            "sluice_vrrp_last_failover_timestamp_seconds{instance=\"web\"} "));
+        .has(
+            phrases(
+                "sluice_vrrp_flapping{instance=\"web\"} 1",
+                "sluice_vrrp_last_failover_timestamp_seconds{instance=\"web\"} "));
   }
 }

@@ -74,7 +74,9 @@ final class InProcessVerbs {
     }
   }
 
-  /** The jars that the launcher runs. Maven cannot supply them: the planes' tests need this module. */
+  /**
+   * The jars that the launcher runs. Maven cannot supply them: the planes' tests need this module.
+   */
   private static synchronized ClassLoader build() throws IOException {
     if (build == null) {
       String app = Files.readAllLines(Requirements.repository().resolve(".build/app")).getFirst();

@@ -59,9 +59,7 @@ class IpvsPairTest {
     ours.process().terminate(Lab.PATIENCE);
     awaitService(lab, client);
     for (HeldConnections holder : List.of(first, second)) {
-      assertThat(holder.kept())
-          .as(holder.log())
-          .isEqualTo(Map.of(PORT, CONNECTIONS));
+      assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
     }
   }
 

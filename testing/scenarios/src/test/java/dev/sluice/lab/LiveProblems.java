@@ -46,9 +46,7 @@ record LiveProblems(Director director) {
         Lab.PATIENCE,
         () ->
             found.addAll(
-                all().stream()
-                    .filter(p -> p.is(code) && Phrase.isIn(p.summary(), words))
-                    .toList()),
+                all().stream().filter(p -> p.is(code) && Phrase.isIn(p.summary(), words)).toList()),
         () -> all().toString());
     return ProblemLifecycle.raised(code, () -> found).problem();
   }

@@ -127,22 +127,24 @@ class PairTest {
   }
 
   private static void turmoil(LongStream seeds) {
-    each(seeds, seed -> {
-      Pair pair = new Pair(seed, 1);
-      for (int i = pair.world.random.nextInt(12); i > 0; i--) {
-        trouble(pair);
-        pair.world.pass(pair.world.between(0, 2 * SECOND));
-      }
-      pair.there.heal();
-      pair.back.heal();
-      for (SimulatedPeer side : pair.sides()) {
-        side.resettle(side.settings().adminDown(false));
-      }
-      pair.comeUp();
-      int before = pair.a.changes.size() + pair.b.changes.size();
-      pair.world.pass(10 * SECOND);
-      pair.demand(before == pair.a.changes.size() + pair.b.changes.size(), "stays so", pair.a);
-    });
+    each(
+        seeds,
+        seed -> {
+          Pair pair = new Pair(seed, 1);
+          for (int i = pair.world.random.nextInt(12); i > 0; i--) {
+            trouble(pair);
+            pair.world.pass(pair.world.between(0, 2 * SECOND));
+          }
+          pair.there.heal();
+          pair.back.heal();
+          for (SimulatedPeer side : pair.sides()) {
+            side.resettle(side.settings().adminDown(false));
+          }
+          pair.comeUp();
+          int before = pair.a.changes.size() + pair.b.changes.size();
+          pair.world.pass(10 * SECOND);
+          pair.demand(before == pair.a.changes.size() + pair.b.changes.size(), "stays so", pair.a);
+        });
   }
 
   private static void trouble(Pair pair) {
@@ -176,29 +178,31 @@ class PairTest {
   }
 
   private static void tolerated(LongStream seeds) {
-    each(seeds, seed -> {
-      Pair pair = new Pair(seed, 3);
-      pair.comeUp();
-      int before = pair.a.changes.size() + pair.b.changes.size();
-      SimulatedClock world = pair.world;
-      pair.there.mostLostInRow = pair.a.settings().pace().multiplier() - 2;
-      pair.back.mostLostInRow = pair.b.settings().pace().multiplier() - 2;
-      if (world.chance(0.5)) {
-        pair.there.loss = world.random.nextDouble();
-        pair.back.loss = world.random.nextDouble();
-        pair.there.duplicates = world.random.nextDouble();
-        world.pass(20 * SECOND);
-      } else {
-        for (int i = 0; i < 10; i++) {
-          SimulatedPeer side = world.chance(0.5) ? pair.a : pair.b;
-          int multiplier = side.settings().pace().multiplier();
-          long nanos = (multiplier - 2) * side.session().txInterval();
-          side.freeze(nanos, world.chance(0.5) && harmless(side, nanos));
-          world.pass(3 * SECOND);
-        }
-      }
-      pair.demand(before == pair.a.changes.size() + pair.b.changes.size(), "no change", pair.a);
-    });
+    each(
+        seeds,
+        seed -> {
+          Pair pair = new Pair(seed, 3);
+          pair.comeUp();
+          int before = pair.a.changes.size() + pair.b.changes.size();
+          SimulatedClock world = pair.world;
+          pair.there.mostLostInRow = pair.a.settings().pace().multiplier() - 2;
+          pair.back.mostLostInRow = pair.b.settings().pace().multiplier() - 2;
+          if (world.chance(0.5)) {
+            pair.there.loss = world.random.nextDouble();
+            pair.back.loss = world.random.nextDouble();
+            pair.there.duplicates = world.random.nextDouble();
+            world.pass(20 * SECOND);
+          } else {
+            for (int i = 0; i < 10; i++) {
+              SimulatedPeer side = world.chance(0.5) ? pair.a : pair.b;
+              int multiplier = side.settings().pace().multiplier();
+              long nanos = (multiplier - 2) * side.session().txInterval();
+              side.freeze(nanos, world.chance(0.5) && harmless(side, nanos));
+              world.pass(3 * SECOND);
+            }
+          }
+          pair.demand(before == pair.a.changes.size() + pair.b.changes.size(), "no change", pair.a);
+        });
   }
 
   /**
@@ -223,24 +227,26 @@ class PairTest {
   }
 
   private static void deadPeer(LongStream seeds) {
-    each(seeds, seed -> {
-      Pair pair = new Pair(seed, 1);
-      pair.comeUp();
-      SimulatedClock world = pair.world;
-      world.pass(world.between(0, SECOND));
-      long cut = world.now();
-      long detection = pair.a.session().detectionNanos();
-      long interval = pair.a.session().rxInterval();
-      pair.back.cut = true;
-      world.pass(detection + pair.back.mostDelay);
-      pair.demand(!pair.a.up(), "noticed", pair.a);
-      SimulatedPeer.Change change = pair.a.changes.getLast();
-      pair.demand(change.cause() == StateChangeCause.TIMED_OUT, "by silence", pair.a);
-      pair.demand(change.at() - cut >= detection - interval, "not too early", pair.a);
-      world.pass(20 * MILLI);
-      // One direction works: the peer learns it at once, and not by silence.
-      SimulatedPeer.Change theirs = pair.b.changes.getLast();
-      pair.demand(theirs.to() != BfdState.UP, "reported", pair.b);
-    });
+    each(
+        seeds,
+        seed -> {
+          Pair pair = new Pair(seed, 1);
+          pair.comeUp();
+          SimulatedClock world = pair.world;
+          world.pass(world.between(0, SECOND));
+          long cut = world.now();
+          long detection = pair.a.session().detectionNanos();
+          long interval = pair.a.session().rxInterval();
+          pair.back.cut = true;
+          world.pass(detection + pair.back.mostDelay);
+          pair.demand(!pair.a.up(), "noticed", pair.a);
+          SimulatedPeer.Change change = pair.a.changes.getLast();
+          pair.demand(change.cause() == StateChangeCause.TIMED_OUT, "by silence", pair.a);
+          pair.demand(change.at() - cut >= detection - interval, "not too early", pair.a);
+          world.pass(20 * MILLI);
+          // One direction works: the peer learns it at once, and not by silence.
+          SimulatedPeer.Change theirs = pair.b.changes.getLast();
+          pair.demand(theirs.to() != BfdState.UP, "reported", pair.b);
+        });
   }
 }

@@ -219,8 +219,7 @@ class FloatingAddressTest {
     b.awaitMaster("web", ADDRESS);
     awaitTrouble(b, "HTTP 502");
     assertThat(b.vrrpState("web")).isEqualTo("MASTER");
-    b.awaitOutput(
-        "metrics", "sluice_floating_state{address=\"203.0.113.10\",state=\"moving\"} 1");
+    b.awaitOutput("metrics", "sluice_floating_state{address=\"203.0.113.10\",state=\"moving\"} 1");
     cloud.down = false;
     awaitAt(b, 2);
     assertKept(hold());
