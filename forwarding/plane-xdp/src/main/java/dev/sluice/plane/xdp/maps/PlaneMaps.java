@@ -182,7 +182,8 @@ public final class PlaneMaps implements AutoCloseable {
       Set<Part> parts,
       Maker maker) {
     boolean replaces = fs != null && !pins(fs, directory).isEmpty();
-    Set<Part> needed = EnumSet.of(Part.CLOCK);
+    // Every plane needs the mover, and a load of its own would read the whole object again.
+    Set<Part> needed = EnumSet.of(Part.CLOCK, Part.MOVER);
     needed.addAll(parts);
     if (replaces) {
       needed.add(Part.MIGRATION);
