@@ -64,8 +64,8 @@
     <skipTests>${skip.shared}</skipTests>
     <errorprone.version>2.52.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <errorprone.excluded>.*/target/generated-(test-)?sources/.*</errorprone.excluded>
-    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
+    <errorprone.unchanged>none</errorprone.unchanged>
+    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.*|${errorprone.unchanged} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
     <jspecify.version>1.0.0</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>

@@ -13,9 +13,12 @@ changed_sources() {
   } 2>/dev/null | grep -E '^[^/]+/[^/]+/src/[^/]+/java/.*[.]java$' || true
 }
 
+# A regular expression for the paths of the files whose names are on standard input.
+any_name() { echo ".*/($(sed 's/[.]java$//' | sort -u | paste -sd '|'))[.]java"; }
+
 # build_tests [FILE...]: builds every module with its tests, and checks these files.
 build_tests() {
-  local pom module names
+  local pom module modules=() others
   lock_build
   if [ $# = 0 ]; then
     build tested package -DskipTests -Dunchecked
@@ -23,6 +26,7 @@ build_tests() {
     for pom in */*/pom.xml; do
       module=${pom%/pom.xml}
       if [[ " $*" == *" $module/"* ]]; then
+        modules+=("$module")
         # Maven does not know whether a class was compiled with the checks.
         rm -f "$module/target/unchanged"
         find "$module"/target/{classes,test-classes} -name '*.class' -delete 2>/dev/null || true
@@ -31,11 +35,12 @@ build_tests() {
         as_owner touch "$module/target/unchanged"
       fi
     done
-    names=$(IFS='|' && echo "${*##*/}")
+    # Error Prone takes only the files to leave out.
+    others=$(find "${modules[@]}" -name '*.java' -printf '%f\n' | grep -vxF "$(printf '%s\n' "${@##*/}")" | any_name)
     # In a shell of its own, which a failed build ends.
     (
       trap 'rm -f ./*/*/target/unchanged' EXIT
-      build tested verify -DskipTests "-Derrorprone.excluded=(?!.*/($names)\$).*" "-DspotlessFiles=.*/($names)"
+      build tested verify -DskipTests "-Derrorprone.unchanged=$others" "-DspotlessFiles=$(printf '%s\n' "${@##*/}" | any_name)"
     )
     find_build
   fi

@@ -117,6 +117,7 @@ class LauncherTest {
             "touch",
             "true",
             "tail",
+            "paste",
             "chrt",
             "chown",
             "cp",
@@ -244,7 +245,7 @@ class LauncherTest {
 
     assertThat(dev("test").status()).isZero();
     assertThat(mavenCalls().getFirst())
-        .contains("-DspotlessFiles=.*/(Last.java) ", "excluded=(?!.*/(Last.java)$).* ")
+        .contains("-DspotlessFiles=.*/(Last)[.]java ", "-Derrorprone.unchanged=.*/(A)[.]java ")
         .endsWith(" app/lab/target/unchanged")
         .doesNotContain("-Dunchecked", "app/daemon/target/unchanged");
     assertThat(checkout.resolve("app/daemon/target/classes/Last.class")).doesNotExist();
@@ -256,7 +257,7 @@ class LauncherTest {
     write("checkout/app/lab/src/test/java/New.java", "");
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test").status()).isZero();
-    assertThat(mavenCalls().getFirst()).contains("-DspotlessFiles=.*/(Old.java|New.java) ");
+    assertThat(mavenCalls().getFirst()).contains("-DspotlessFiles=.*/(New|Old)[.]java ");
   }
 
   @Test

@@ -15,6 +15,9 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 public final class PlaneLender implements AutoCloseable {
   private final Deque<LoadedPrograms> lent = new ConcurrentLinkedDeque<>();
 
+  /** One that has lent nothing yet. */
+  public PlaneLender() {}
+
   /** As {@link XdpPlane#open(Options)}. */
   XdpPlane open(Options options) {
     return open(options, XdpPlane.Setting.REAL);
