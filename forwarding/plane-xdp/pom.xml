@@ -10,12 +10,8 @@
   <artifactId>sluice-plane-xdp</artifactId>
 
   <properties>
-    <!-- Its tests mostly wait, or use one processor: two classes run at a time. -->
-    <forkCount>2</forkCount>
     <!-- Its tests keep both processors busy: no other module is tested meanwhile. -->
     <skipTests>${skip.exclusive}</skipTests>
-    <!-- Its tests walk large tables. -->
-    <jit.level>4</jit.level>
   </properties>
 
   <dependencies>

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** How servers with full NAT learn who their client is, segment by segment. */
 @Tag("xdp")
 @Tag("netns")
+@Lane.OnDevices
 class ClientAddressTest {
   private static final int DATA = Frame.ACK | Frame.PSH;
 

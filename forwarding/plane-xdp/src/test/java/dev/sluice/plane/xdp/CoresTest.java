@@ -42,12 +42,14 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What schedulers, limits and counters promise when two processors open connections. */
 @Tag("xdp")
+@Isolated("needs both processors at the same time")
 class CoresTest {
   /** SYNs of each processor; none evicts another. */
   private static final int SYNS = 120_000;

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The director's own firewall changes addresses of packets that a service has to do with. */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class FirewallTranslationTest {
   private static final int SYN = 0x02;
   private static final int SYN_ACK = 0x12;

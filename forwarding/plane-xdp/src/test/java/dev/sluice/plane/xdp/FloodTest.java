@@ -55,8 +55,8 @@ class FloodTest {
   @ParameterizedTest
   @EnumSource
   void whoIsHalfOpenInAFloodStillGetsTheSameServer(Hook hook) {
-    int room = 64;
-    try (Rig rig = Rig.open(Rig.options().withTables(1 << 16, room))) {
+    int room = Rig.options().embryonic();
+    try (Rig rig = Rig.open()) {
       List<Real> reals = new ArrayList<>();
       for (int i = 1; i <= 3; i++) {
         reals.add(new Real(new RealKey(Rig.ip("2001:db8:2::1" + i), 80), 1, ForwardingMethod.DR));

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * table.
  */
 @Tag("xdp")
+@Lane.Apart
 class FollowingBackupTest {
   private static final int SLOTS = 2048;
   private static final int OTHERS = 1 << 16;

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.TestFactory;
 @Tag("golden")
 @Tag("xdp")
 @Tag("netns")
+@Lane.OnDevices
 class ForwardGoldenTest {
   private static @Nullable ForwardNet net;
 

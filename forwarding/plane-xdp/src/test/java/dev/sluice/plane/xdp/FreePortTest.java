@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The search for a free local port, where servers and addresses share the table of ports. */
 @Tag("xdp")
+@Lane.Apart
 class FreePortTest {
   private static List<Real> servers(int count, int addresses) {
     String[] locals =

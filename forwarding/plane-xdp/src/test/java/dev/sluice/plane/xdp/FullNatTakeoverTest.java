@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whoever takes over goes on with the same local ports, or the servers would refuse. */
 @Tag("xdp")
+@Lane.Apart
 class FullNatTakeoverTest {
   private static final String INSTANCE = "fnat" + ProcessHandle.current().pid();
   private static final String VIP = "192.0.2.10";
@@ -262,23 +263,23 @@ class FullNatTakeoverTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aConnectionThatIsCopiedInItsHandshakeGetsItsHeader(boolean copiedAgain) {
-    Options options = Rig.options().withFullNat(true);
-    try (Rig one = Rig.open(options);
-        Rig other = Rig.open(options)) {
+    Options options = plain.withFullNat(true);
+    try (DetachedPlane one = planes.detached(options);
+        DetachedPlane other = planes.detached(options)) {
       one.apply(withHeader());
       other.apply(withHeader());
-      ConnectionStore store = other.plane.connectionStore();
-      String ends = seen(one.xdp, 1, Frame.SYN);
-      var _ = store.enter(shared(one.plane.connectionStore()));
-      answer(one.xdp, 1, ends);
+      ConnectionStore store = other.plane().connectionStore();
+      String ends = seen(one.xdp(), 1, Frame.SYN);
+      var _ = store.enter(shared(one.plane().connectionStore()));
+      answer(one.xdp(), 1, ends);
       if (copiedAgain) {
-        var _ = store.enter(shared(one.plane.connectionStore()));
+        var _ = store.enter(shared(one.plane().connectionStore()));
       } else {
         // A server that got this ACK would never repeat its SYN-ACK.
-        assertThat(lastAck(other.xdp, 1).dropped(Hook.XDP)).isTrue();
-        answer(other.xdp, 1, ends);
+        assertThat(lastAck(other.xdp(), 1).dropped(Hook.XDP)).isTrue();
+        answer(other.xdp(), 1, ends);
       }
-      assertThat(withLastAck(other.xdp, 1)).contains(HEADER);
+      assertThat(withLastAck(other.xdp(), 1)).contains(HEADER);
     }
   }
 
@@ -312,38 +313,38 @@ class FullNatTakeoverTest {
 
   @Test
   void anotherDirectorKeepsThePorts() {
-    Options options = Rig.options().withFullNat(true);
-    try (Rig one = Rig.open(options);
-        Rig other = Rig.open(options)) {
+    Options options = plain.withFullNat(true);
+    try (DetachedPlane one = planes.detached(options);
+        DetachedPlane other = planes.detached(options)) {
       one.apply(table());
       other.apply(reversed(table()));
-      List<String> seen = connect(one.xdp);
-      ConnectionStore store = other.plane.connectionStore();
-      assertThat(store.enter(shared(one.plane.connectionStore())))
+      List<String> seen = connect(one.xdp());
+      ConnectionStore store = other.plane().connectionStore();
+      assertThat(store.enter(shared(one.plane().connectionStore())))
           .isEqualTo(new ConnectionStore.Entered(CLIENTS, 0, 0));
-      assertThat(continued(other.xdp)).isEqualTo(seen);
+      assertThat(continued(other.xdp())).isEqualTo(seen);
     }
   }
 
   /** A site borrows servers by full NAT, which their own site reaches without local ports. */
   @Test
   void aCopyThatComesBackWithoutItsPortChangesNothing() {
-    Options options = Rig.options().withFullNat(true);
-    try (Rig borrower = Rig.open(options);
-        Rig lender = Rig.open(options)) {
+    Options options = plain.withFullNat(true);
+    try (DetachedPlane borrower = planes.detached(options);
+        DetachedPlane lender = planes.detached(options)) {
       borrower.apply(table());
       lender.apply(
           new ServiceTable(
               List.of(
                   service(VIP, 81, ForwardingMethod.NAT, "10.3.0."),
                   service(VIP6, 81, ForwardingMethod.NAT, "2001:db8:2::"))));
-      List<String> seen = connect(borrower.xdp);
-      var _ = lender.plane.connectionStore().enter(shared(borrower.plane.connectionStore()));
-      List<SharedConnection> copies = shared(lender.plane.connectionStore());
+      List<String> seen = connect(borrower.xdp());
+      var _ = lender.plane().connectionStore().enter(shared(borrower.plane().connectionStore()));
+      List<SharedConnection> copies = shared(lender.plane().connectionStore());
       assertThat(copies).isNotEmpty().allMatch(copy -> copy.detail() == null);
-      assertThat(borrower.plane.connectionStore().enter(copies))
+      assertThat(borrower.plane().connectionStore().enter(copies))
           .isEqualTo(new ConnectionStore.Entered(copies.size(), 0, 0));
-      assertThat(continued(borrower.xdp)).isEqualTo(seen);
+      assertThat(continued(borrower.xdp())).isEqualTo(seen);
     }
   }
 }

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** ICMP errors and fragments with real senders, routers and receivers. */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class IcmpNetworkTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int NARROW = 1200;

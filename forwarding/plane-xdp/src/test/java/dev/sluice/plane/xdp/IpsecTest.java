@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class IpsecTest {
   private static final int SYN = 0x02;
   private static final int SYN_ACK = 0x12;

@@ -14,6 +14,7 @@ import dev.sluice.plane.xdp.maps.Machine;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.ProgramSource;
 import dev.sluice.plane.xdp.maps.Programs.Part;
+import dev.sluice.plane.xdp.options.Options;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -33,6 +34,9 @@ import org.junit.jupiter.api.Test;
 class LoadedProgramsTest {
   private static final XdpPlane.Setting SETTING = new XdpPlane.Setting(false, false, true);
 
+  /** Sizes of no other test, which could take their programs meanwhile. */
+  private static final Options OPTIONS = Rig.options().withTables(1 << 10, 1 << 8);
+
   @BeforeEach
   void needs() {
     Assumptions.assumeTrue(Rig.isRoot(), "needs root");
@@ -41,14 +45,14 @@ class LoadedProgramsTest {
   /** Every byte of every map, not just what today's programs would notice. */
   @Test
   void aTestFindsNothingOfTheOneBefore() {
-    Map<String, Integer> sizes = PlaneMaps.sizes(Rig.options().withTables(1 << 10, 1 << 8));
+    Map<String, Integer> sizes = PlaneMaps.sizes(OPTIONS);
     var source = new ProgramSource(Machine.here(), true, true);
     // Loaded after the first object, with all the maps of both hooks.
     List<String> late = List.of("sluice_idle", "sluice_send");
     int before;
     Map<String, byte[]> scribbled = new HashMap<>();
     try (LoadedPrograms programs = LoadedPrograms.take(sizes, source)) {
-      try (XdpPlane plane = programs.plane(Rig.options(), SETTING)) {
+      try (XdpPlane plane = programs.plane(OPTIONS, SETTING)) {
         late.forEach(plane.maps()::program);
         before = plane.maps().program(late.getLast()).info().id();
       }
@@ -60,8 +64,8 @@ class LoadedProgramsTest {
     }
     PlaneMaps loaded = PlaneMaps.load(sizes, source, Set.of(Part.CLOCK, Part.MOVER), false);
     try (LoadedPrograms programs = LoadedPrograms.take(sizes, source);
-        XdpPlane used = programs.plane(Rig.options(), SETTING);
-        XdpPlane fresh = XdpPlane.with(loaded, Rig.options(), SETTING)) {
+        XdpPlane used = programs.plane(OPTIONS, SETTING);
+        XdpPlane fresh = XdpPlane.with(loaded, OPTIONS, SETTING)) {
       late.forEach(loaded::program);
       assertThat(used.maps().program(late.getLast()).info().id()).isEqualTo(before);
       for (XdpPlane plane : List.of(used, fresh)) {
@@ -88,16 +92,16 @@ class LoadedProgramsTest {
     Assumptions.assumeTrue(KernelVersion.current().atLeast(6, 9), "older kernels load everything");
     int before;
     try (PlaneLender planes = new PlaneLender();
-        DetachedPlane plane = planes.detached(Rig.options())) {
-      before = plane.tc().info().id();
+        DetachedPlane plane = planes.detached(OPTIONS)) {
+      before = plane.xdp().info().id();
     }
     try (PlaneLender planes = new PlaneLender();
-        DetachedPlane plane = planes.detached(Rig.options());
+        DetachedPlane plane = planes.detached(OPTIONS);
         Arena arena = Arena.ofConfined()) {
-      BpfMap stages = plane.plane().maps().map(Layout.FAMILIES_TC);
+      BpfMap stages = plane.plane().maps().map(Layout.FAMILIES_XDP);
       MemorySegment ipv4 = arena.allocateFrom(JAVA_INT, Layout.PROGRAM_IPV4);
       assertThat(stages.lookup(ipv4, arena.allocate(JAVA_INT))).isFalse();
-      assertThat(plane.tc().info().id()).isEqualTo(before);
+      assertThat(plane.xdp().info().id()).isEqualTo(before);
       assertThat(stages.lookup(ipv4, arena.allocate(JAVA_INT))).isTrue();
     }
   }

@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("xdp")
 @Tag("netns")
+@Lane.OnDevices
 class ManyPortsNatTest {
   private static final String CLIENT = "198.51.100.1";
   private static final String CLIENT6 = "2001:db8:c::1";

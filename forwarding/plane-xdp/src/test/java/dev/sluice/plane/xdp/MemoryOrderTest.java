@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The means are written as arm64 executes them: {@code SWPAL} is PUBLISH of {@code
  * include/order.h}, {@code AND} with X10, which is 0, is BEHIND.
  */
+@Lane.Apart
 class MemoryOrderTest {
   private static final Path TESTS = Path.of("src/test/litmus");
   private static final List<Path> SOURCES =

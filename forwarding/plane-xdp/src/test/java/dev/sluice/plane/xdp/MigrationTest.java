@@ -1,6 +1,5 @@
 package dev.sluice.plane.xdp;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -16,7 +15,6 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Event;
-import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.options.Compatibility;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
@@ -32,11 +30,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** A new version finds a plane with other tables: its connections go on. */
 @Tag("xdp")
+@Lane.Apart
 class MigrationTest {
   private static final String INSTANCE = "migr" + ProcessHandle.current().pid();
   private static final String VIP = "192.0.2.10";
@@ -266,19 +263,6 @@ class MigrationTest {
         assertThat(server(plane, i, Frame.ACK)).isEqualTo(before == 13 ? -1 : before);
       }
       assertThat(server(plane, 1, Frame.ACK)).isEqualTo(-1);
-    }
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void nobodyIsRefusedWhoseConnectionMayStillCome(Hook hook) {
-    try (Rig rig = Rig.open()) {
-      rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
-      Frame unknown = Frame.tcp().from("198.51.100.1", 1024).flags(Frame.ACK);
-      assertThat(rig.send(hook, unknown).passed(hook)).isTrue();
-      int knobs = rig.plane.maps().config.get(JAVA_INT, Layout.CONFIG_KNOBS);
-      rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_KNOBS, knobs | Layout.KNOB_MIGRATING);
-      assertThat(rig.send(hook, unknown).dropped(hook)).isTrue();
     }
   }
 

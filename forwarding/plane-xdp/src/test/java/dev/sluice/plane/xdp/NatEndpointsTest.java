@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class NatEndpointsTest {
   private static final String VIP = "172.29.93.222";
   private static final String VIP6 = "fd93::222";

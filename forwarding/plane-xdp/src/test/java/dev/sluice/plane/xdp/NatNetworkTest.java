@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Real TCP through NAT: the director between the clients' segment and the servers'. */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class NatNetworkTest {
   private static final String VIP = "172.29.91.222";
 

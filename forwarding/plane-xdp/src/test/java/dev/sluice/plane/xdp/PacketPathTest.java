@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp;
 
+import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.MacAddress;
@@ -7,6 +8,7 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.layout.Event;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.service.RealServerRecords;
@@ -270,18 +272,31 @@ class PacketPathTest {
     return count[0];
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void nobodyIsRefusedWhoseConnectionMayStillMigrate(Hook hook) {
+    try (Rig rig = Rig.open()) {
+      rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1)));
+      Frame unknown = Frame.tcp().from("198.51.100.1", 1024).flags(Frame.ACK);
+      assertThat(rig.send(hook, unknown).passed(hook)).isTrue();
+      int knobs = rig.plane.maps().config.get(JAVA_INT, Layout.CONFIG_KNOBS);
+      rig.plane.maps().config.set(JAVA_INT, Layout.CONFIG_KNOBS, knobs | Layout.KNOB_MIGRATING);
+      assertThat(rig.send(hook, unknown).dropped(hook)).isTrue();
+    }
+  }
+
   /** Many more SYNs than the tables hold: established connections and exact counts survive. */
   @ParameterizedTest
   @EnumSource
   void aFloodOfSynsTakesNoPlaceFromTheEstablished(Hook hook) {
-    try (Rig rig = Rig.open(Rig.options().withTables(4096, 256))) {
+    try (Rig rig = Rig.open()) {
       rig.apply(Rig.table(Rig.WEB, "rr", Rig.reals(1, 1)));
       int established = 1000;
       for (int i = 0; i < established; i++) {
         var _ = rig.send(hook, Frame.tcp().from(0x0a010000 + i, 7));
         var _ = rig.send(hook, Frame.tcp().from(0x0a010000 + i, 7).flags(Frame.ACK));
       }
-      for (int i = 0; i < 5000; i++) {
+      for (int i = 0; i < 20_000; i++) {
         assertThat(rig.send(hook, Frame.tcp().from(0x0b000000 + i, 9)).forwarded(hook)).isTrue();
       }
       for (int i = 0; i < established; i++) {
@@ -289,7 +304,7 @@ class PacketPathTest {
         assertThat(out.forwarded(hook)).as("connection %d", i).isTrue();
       }
       long embryos = entries(rig, rig.plane.maps().embryos);
-      assertThat(embryos).isBetween(200L, 256L);
+      assertThat(embryos).isBetween(800L, 1024L);
       long active =
           rig.plane.counters().getFirst().reals().stream().mapToLong(r -> r.active()).sum();
       assertThat(active).isEqualTo(established + embryos);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Real TCP over a bridge: a client, a director with the plane and nothing else, two servers. */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class PlaneNetworkTest {
   private static final String VIP = "172.29.90.222";
   private static final Duration PATIENCE = Duration.ofSeconds(60);

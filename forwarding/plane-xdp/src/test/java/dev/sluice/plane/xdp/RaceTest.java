@@ -27,9 +27,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Two processors open the same connections in the same moment, while user space sweeps. */
 @Tag("xdp")
+@Isolated("needs both processors at the same time")
 class RaceTest {
   /** Flows of TCP and as many of UDP: enough for the table to grow meanwhile. */
   private static final int FLOWS = 6000;

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Replies follow the routing table, although routes are cached. */
 @Tag("netns")
 @Tag("xdp")
+@Lane.OnDevices
 class ReplyRouteTest {
   private static final int CLIENTS = 2000;
   private static final Duration PATIENCE = Duration.ofSeconds(30);

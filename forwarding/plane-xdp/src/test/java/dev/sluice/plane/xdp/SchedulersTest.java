@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Properties that the recordings do not show: chance, fleets, our own order, many servers. */
 @Tag("xdp")
+@Lane.Apart
 class SchedulersTest {
 
   private static Options like(Compatibility compatibility) {

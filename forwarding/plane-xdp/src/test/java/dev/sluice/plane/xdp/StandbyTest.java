@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A backup expires and counts the master's connections without scanning its table. */
 @Tag("xdp")
+@Lane.Apart
 class StandbyTest {
   private static final VirtualServer.Key STICKY = Rig.key(Protocol.TCP, "192.0.2.10", 443);
   private static final int FIN_SECONDS = 10;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** What sweeps cost, and that entries live as long as they should when sweeps are left out. */
 @Tag("xdp")
+@Lane.Apart
 class SweepTest {
   private static final int CLIENTS = 140_000;
 

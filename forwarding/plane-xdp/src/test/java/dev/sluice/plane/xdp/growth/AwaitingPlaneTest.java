@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.plane.xdp.DetachedPlane;
+import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.PlaneLender;
 import dev.sluice.plane.xdp.XdpPlane;
 import dev.sluice.plane.xdp.options.Compatibility;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
 
 /** Whether a plane awaits connections, while it is configured, replaced, adopted and closed. */
 @Tag("xdp")
+@Lane.Apart
 class AwaitingPlaneTest {
   private static final int XDP_DROP = 1;
 

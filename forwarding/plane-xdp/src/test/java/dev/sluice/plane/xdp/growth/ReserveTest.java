@@ -1,0 +1,40 @@
+package dev.sluice.plane.xdp.growth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
+import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.plane.xdp.DetachedPlane;
+import dev.sluice.plane.xdp.Lane;
+import dev.sluice.plane.xdp.XdpPlane;
+import dev.sluice.plane.xdp.options.Options;
+import dev.sluice.plane.xdp.options.XdpMode;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What a plane prepares before a reload is applied. */
+@Tag("xdp")
+@Lane.Apart
+class ReserveTest {
+  @Test
+  void ipv6NeedsProgramsButNoLargerPlane() {
+    Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
+    Options options =
+        Options.of(Path.of("/reserve"), XdpMode.TC, List.of()).withTables(1 << 12, 1 << 10);
+    DetachedPlane first = DetachedPlane.open(options);
+    GrowingPlane.Maker none =
+        (_, _) -> {
+          throw new AssertionError("a larger plane");
+        };
+    try (var plane = new GrowingPlane(first.plane(), Sizing.of(PlaneSpec.NONE), none, _ -> {})) {
+      var ipv6 = new PlaneSpec(List.of(), 1, 1, 16, false, true, List.of(), List.of());
+      assertThat(plane.reserve(ipv6)).as("without a hook there is nothing to wait for").isTrue();
+      BpfProgram _ = first.tc();
+      assertThat(first.plane().programs()).extracting(ProgramInfo::name).contains("sluice_tc6");
+    }
+  }
+}
