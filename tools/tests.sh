@@ -7,8 +7,8 @@ declare -a words
 long_shares=12
 
 # The first tier fails if it needs more than these. Unlike its time, they are the same on every machine.
-daemon_limit=1000
-program_limit=10000
+daemon_limit=95
+program_limit=1350
 
 test_log=$root/.build/test.log
 tally=$root/.build/tally
@@ -109,13 +109,27 @@ stage_modules() {
 # run_stage NAME MODULES-AT-A-TIME OPTION...
 run_stage() {
   local stage skips=()
-  for stage in shared timed exclusive; do
+  for stage in timed shared computing exclusive; do
     [ "$stage" = "$1" ] || skips+=("-Dskip.$stage=true")
   done
   say "stage $1, after $SECONDS s"
   maven_tests "$(stage_modules "$1")" -Pcompiled -T "$2" "${skips[@]}" "${@:3}" && return
   tail -n 40 "$test_log" >&2
   failures+=("Maven itself, in stage $1: see $test_log")
+}
+
+# Maven tests a module only after those that it needs, which mostly wait. A second one need not.
+run_shared() {
+  local computing
+  (
+    failures=()
+    renice -n 5 $BASHPID >/dev/null || true
+    run_stage computing 2 "$@"
+    [ ${#failures[@]} = 0 ]
+  ) &
+  computing=$!
+  run_stage shared 3 "$@"
+  wait $computing || failures+=("Maven itself, in stage computing: see $test_log")
 }
 
 # VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
@@ -126,7 +140,7 @@ run_guest() {
     [ "${CI:-}" != true ]
     return
   fi
-  say "stage guest, beside the next two"
+  say "stage guest, beside the others"
   packaging/trial/kernel --only quick 13 >.build/guest.log 2>&1 && return
   cat .build/guest.log >&2
   return 1
@@ -155,7 +169,7 @@ run_first() {
   begin_run
   set -- '-DexcludedGroups=rest | long' -Djit.rounds=1 "$@"
   run_stage timed 2 "$@"
-  run_stage shared 3 "$@"
+  run_shared "$@"
   run_stage exclusive 1 "$@"
   (($(count daemon) <= daemon_limit && $(count program) <= program_limit)) ||
     failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
@@ -179,7 +193,7 @@ run_rest() {
   trap 'stop_checks; restore_ownership' EXIT
   check_all 7<&- &
   checks=$!
-  run_stage shared 3 "$@"
+  run_shared "$@"
   wait $guest || failures+=("stage guest: './dev dist kernel --only quick 13' repeats it")
   run_stage exclusive 1 "$@"
   say "the end of the static checks, after $SECONDS s"

@@ -9,6 +9,10 @@
   </parent>
   <artifactId>sluice-cli</artifactId>
 
+  <properties>
+    <skipTests>${skip.computing}</skipTests>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

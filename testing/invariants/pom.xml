@@ -10,6 +10,7 @@
   <artifactId>sluice-invariants</artifactId>
 
   <properties>
+    <skipTests>${skip.computing}</skipTests>
     <!-- Its tests compute for minutes. -->
     <jit.level>4</jit.level>
   </properties>

@@ -118,6 +118,7 @@ class LauncherTest {
             "true",
             "tail",
             "paste",
+            "renice",
             "chrt",
             "chown",
             "cp",
@@ -268,11 +269,11 @@ class LauncherTest {
     assertThat(first.out() + first.err()).doesNotContain("[INFO]");
     assertThat(checkout.resolve(".build/test.log")).content().contains("[INFO]");
     assertThat(mavenCalls()).allMatch(call -> call.contains("-Dunchecked"));
-    assertThat(stages()).hasSize(3).allMatch(s -> s.contains("-DexcludedGroups=rest | long "));
+    assertThat(stages()).hasSize(4).allMatch(s -> s.contains("-DexcludedGroups=rest | long "));
 
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
-    assertThat(stages()).hasSize(3).allMatch(s -> s.contains("-Dgroups=rest | long "));
+    assertThat(stages()).hasSize(4).allMatch(s -> s.contains("-Dgroups=rest | long "));
     assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
   }
 
@@ -285,14 +286,14 @@ class LauncherTest {
     program("checkout/packaging/trial/kernel", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
-    assertThat(failed.out()).contains("in stage shared", "the static checks");
+    assertThat(failed.out()).contains("in stage shared", "in stage computing", "the static checks");
     assertThat(failed.out().contains("stage guest"))
         .isEqualTo(!failed.err().contains("stage guest: skipped"));
 
     program(
         "bin/mvn",
         "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) print \"daemon\" }' >>${SLUICE_TALLY:-/dev/null}\n");
-    assertThat(dev("test").out()).contains(" 3000 daemon starts, 0 program loads the limit of ");
+    assertThat(dev("test").out()).contains(" 4000 daemon starts, 0 program loads the limit of ");
   }
 
   private List<String> stages() throws IOException {

@@ -386,7 +386,7 @@ public final class XdpPlane implements Plane {
 
   @Override
   public boolean reserve(PlaneSpec spec) {
-    tables.ipv6().retry();
+    tables.ipv6().prepareReload(spec.ipv6());
     return true;
   }
 

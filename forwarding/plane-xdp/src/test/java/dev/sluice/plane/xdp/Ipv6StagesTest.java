@@ -240,6 +240,7 @@ class Ipv6StagesTest {
       assertThat(send(plane, Hook.TC, Ip6.frame(QUERY)).passed(Hook.TC)).isTrue();
 
       assertThat(plane.plane().reserve(WITH_IPV6)).isTrue();
+      assertThat(ipv6Programs(plane.plane())).as("before the table").hasSize(2);
       assertThat(plane.plane().apply(table(mixed, DNS6)).leftOut()).isEmpty();
       plane.apply(table(mixed, DNS6));
       assertForwardsIpv6(plane, Hook.TC);

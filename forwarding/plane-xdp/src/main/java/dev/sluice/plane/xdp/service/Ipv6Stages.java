@@ -29,9 +29,15 @@ public final class Ipv6Stages {
     this.programs = programs;
   }
 
-  /** Forgets a refusal, so that the next table tries again. */
-  public void retry() {
+  /**
+   * Forgets a refusal at a reload, and loads the stages if the file wants them. Not with the table:
+   * after a slow one the director rests, and would be late to remove a failed server.
+   */
+  public void prepareReload(boolean wanted) {
     refusal = null;
+    if (wanted) {
+      load();
+    }
   }
 
   /** Only the stages record packets, also those for no service. */

@@ -32,7 +32,7 @@ class ReserveTest {
         };
     try (var plane = new GrowingPlane(first.plane(), Sizing.of(PlaneSpec.NONE), none, _ -> {})) {
       var ipv6 = new PlaneSpec(List.of(), 1, 1, 16, false, true, List.of(), List.of());
-      assertThat(plane.reserve(ipv6)).as("without a hook there is nothing to wait for").isTrue();
+      assertThat(plane.reserve(ipv6)).isTrue();
       BpfProgram _ = first.tc();
       assertThat(first.plane().programs()).extracting(ProgramInfo::name).contains("sluice_tc6");
     }
