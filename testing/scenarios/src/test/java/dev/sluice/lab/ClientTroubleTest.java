@@ -128,6 +128,7 @@ class ClientTroubleTest {
   }
 
   @Test
+  @Tag("rest")
   void serversWithoutTheVip(Lab lab) {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
@@ -238,7 +239,6 @@ class ClientTroubleTest {
   }
 
   @Test
-  @Tag("rest")
   void aServerForDirectRoutingBehindARouter(Lab lab) {
     Requirements.nginx();
     String server = "192.0.2.11";

@@ -135,6 +135,7 @@ class LabTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"INT", "TERM"})
+  @Tag("rest")
   void nothingIsLeftBehindWhenInterrupted(String signal, Lab lab) {
     Host host = lab.host("runner");
     List<String> command = JavaProgram.command(InterruptedLab.class, GuestTest.FLAGS, List.of());
