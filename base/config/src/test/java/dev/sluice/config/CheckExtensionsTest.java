@@ -125,6 +125,19 @@ final class CheckExtensionsTest {
   }
 
   @Test
+  void aServerInheritsInhibitOnFailureUnlessItHasItsOwn() {
+    assertThat(inhibits("", "")).isFalse();
+    assertThat(inhibits("inhibit_on_failure", "")).isTrue();
+    assertThat(inhibits("", "inhibit_on_failure")).isTrue();
+    assertThat(inhibits("inhibit_on_failure", "inhibit_on_failure off")).isFalse();
+  }
+
+  private static boolean inhibits(String service, String real) {
+    RealServer server = service(service, real + "\nTCP_CHECK {\n}").realServers().getFirst();
+    return server.inhibitOnFailure();
+  }
+
+  @Test
   void policies() {
     assertThat(service("slow_start 30\nfail_open 2 50%", "").pool().policy())
         .isEqualTo(

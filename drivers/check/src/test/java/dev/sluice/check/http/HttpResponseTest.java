@@ -156,16 +156,29 @@ class HttpResponseTest {
         .endsWith("Host: a.test~~");
   }
 
+  /** A server answers two Host headers with 400 (RFC 9112 3.2). */
+  @Test
+  void aHeaderReplacesTheDefaultOfItsNameInAnyCase() {
+    var ask = new Checker.Ask("GET", List.of("host: a.test", "USER-AGENT: b"), null, null, null, 0);
+    var url = new Checker.Url("/x", null, new BitSet(), null, null, false, ask);
+    assertThat(requestFor(url, Checker.HttpVersion.HTTP_1_1, "10.0.0.1", null))
+        .isEqualTo("GET /x HTTP/1.1~Connection: close~host: a.test~USER-AGENT: b~~");
+  }
+
   private static String request(
       Checker.HttpVersion version,
       String address,
       @Nullable String host,
       @Nullable String urlHost) {
+    return requestFor(new Checker.Url("/x", null, new BitSet(), urlHost), version, address, host);
+  }
+
+  private static String requestFor(
+      Checker.Url url, Checker.HttpVersion version, String address, @Nullable String host) {
     var to =
         new Checker.Connection(
             InetAddress.ofLiteral(address), 8080, null, 0, null, 0, Duration.ofSeconds(1));
     var pace = new Checker.Pace(Duration.ofSeconds(1), 1, Duration.ZERO, Duration.ZERO, false);
-    var url = new Checker.Url("/x", null, new BitSet(), urlHost);
     var check = new Checker.Http(to, pace, null, host, version, false, List.of(url));
     String text = new String(HttpRequests.get(check, url), StandardCharsets.UTF_8);
     return text.replace("\r\n", "~");

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -80,6 +82,32 @@ class ReloadEquivalenceTest {
             : LongStream.concat(
                 LongStream.rangeClosed(1, SEEDS), LongStream.range(drawn, drawn + DRAWN));
     seeds.forEach(ReloadEquivalenceTest::compare);
+  }
+
+  @Test
+  void aReloadThatChangesOnlyThePersistenceTakesEffect() {
+    try (Rig rig = Rig.open(PLANE)) {
+      rig.apply(web(Persistence.NONE));
+      assertThat(serversOfOneClient(rig, 20_000)).containsExactlyInAnyOrder(11, 12);
+      rig.apply(web(new Persistence(300, 32)));
+      assertThat(serversOfOneClient(rig, 20_100)).hasSize(1).isSubsetOf(11, 12);
+      rig.apply(web(Persistence.NONE));
+      assertThat(serversOfOneClient(rig, 20_200)).containsExactlyInAnyOrder(11, 12);
+    }
+  }
+
+  private static ServiceTable web(Persistence persistence) {
+    List<Real> reals = List.of(Rig.real(11, 1), Rig.real(12, 1));
+    return new ServiceTable(
+        List.of(new ServiceTable.Service(Rig.WEB, Scheduling.of("rr"), persistence, reals)));
+  }
+
+  private static List<Integer> serversOfOneClient(Rig rig, int firstPort) {
+    return IntStream.range(firstPort, firstPort + 4)
+        .mapToObj(port -> Frame.tcp().from("198.51.100.1", port).flags(Frame.SYN))
+        .map(syn -> rig.send(Hook.XDP, syn).server())
+        .distinct()
+        .toList();
   }
 
   private static void compare(long seed) {
