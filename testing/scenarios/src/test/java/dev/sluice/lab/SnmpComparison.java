@@ -93,7 +93,7 @@ final class SnmpComparison {
     // Behind the daemon's last notification: the agent has answered, so it has passed all on.
     machine.awaitValue(MIB + ".1.1.0", "No Such Object");
     machine.notify(".1.3.6.1.4.1.8072.9999");
-    receiver.awaitLog("8072.9999", Lab.PATIENCE);
+    receiver.awaitLog(".1.3.6.1.4.1.8072.9999", Lab.PATIENCE);
     receiver.kill();
     var notifications = new TreeSet<String>();
     for (String line :
