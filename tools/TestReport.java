@@ -137,6 +137,9 @@ final class TestReport {
     skipped.forEach(skip -> reasons.merge(skip.reason(), 1, Integer::sum));
     reasons.forEach((reason, count) -> System.out.println("skipped " + count + ": " + reason));
     failed.forEach(failure -> System.out.println("FAILED " + failure.test()));
+    if (!failed.isEmpty()) {
+      System.out.println("./dev test 'Class#method' repeats a test; the log is .build/test.log");
+    }
     System.out.println(cost);
     if (passed == 0 && failed.isEmpty()) {
       System.out.println("no test ran: none has that name or tag, or all were skipped");

@@ -86,7 +86,7 @@ show_tests() {
   if [ -n "$verbose" ]; then
     cat
   else
-    sed -unE "s/^\[INFO\] --- .*:test \(default-test\) @ sluice-($*) .*/sluice:   \1/p
+    sed -unE "s/^\[INFO\] --- .*:test \(default-test\) @ sluice-($*) .*/sluice:   testing \1/p
       s/^\[ERROR\] Tests run: .* <<< .* in (.*)/sluice:   FAILED \1/p" >&2
   fi
 }
@@ -140,8 +140,7 @@ run_guest() {
     [ "${CI:-}" != true ]
     return
   fi
-  say "stage guest, beside the others"
-  packaging/trial/kernel --only quick 13 >.build/guest.log 2>&1 && return
+  packaging/trial/kernel --only quick 13 >.build/guest.log 2>&1 && say "stage guest has passed" && return
   cat .build/guest.log >&2
   return 1
 }
@@ -207,7 +206,11 @@ run_suite() {
   prepare_machine
   lock_tests
   case $verb in
-    test | golden) run_first "$@" ;;
+    golden) run_first "$@" ;;
+    test)
+      run_first "$@"
+      say "this was the first tier; './dev test rest' runs the second"
+      ;;
     it) run_rest "$@" ;;
     rest)
       say "$(choose_long_tests .build/excluded-tests)"

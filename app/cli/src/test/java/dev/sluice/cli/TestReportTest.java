@@ -45,14 +45,15 @@ class TestReportTest {
         """;
     assertThat(report(PASSED_AND_SKIPPED + broken, false))
         .contains("KernelTest#fails\n    expected 2\n    \tat a.Helper.count\n    the daemon's log")
-        .contains("FAILED KernelTest#fails\nFAILED KernelTest#throws\nthe cost\n")
+        .contains("FAILED KernelTest#fails\nFAILED KernelTest#throws\n")
         .endsWith("1 passed, 2 failed, 3 skipped\nstatus 1");
   }
 
   @Test
   void aFailureOutsideTheTestsFailsTheRun() throws Exception {
     assertThat(report(PASSED_AND_SKIPPED, false, "the guest"))
-        .endsWith("FAILED the guest\nthe cost\n1 passed, 1 failed, 3 skipped\nstatus 1");
+        .contains("FAILED the guest\n")
+        .endsWith("the cost\n1 passed, 1 failed, 3 skipped\nstatus 1");
   }
 
   @Test

@@ -31,7 +31,7 @@ class ReadmeStatusTest {
       {"version": "0.1.0", "started_at": "2026-11-01T10:00:00Z",
        "vrrp": [{"name": "web", "state": "MASTER", "since": "2026-11-01T10:00:00Z",
          "interface_name": "eth0", "priority": 150, "effective_priority": 150,
-         "vips": ["192.0.2.10/24"]}],
+         "vips": ["192.0.2.10"]}],
        "services": [{"vip": "192.0.2.10", "port": 80, "protocol": "tcp", "scheduler": "wlc",
          "mode": "DR", "state": "degraded", "quorum": 1, "serving": "master",
          "reals": [
