@@ -122,10 +122,10 @@ run_stage() {
 run_shared() {
   local computing
   (
-    failures=()
+    before=${#failures[@]}
     renice -n 5 $BASHPID >/dev/null || true
     run_stage computing 2 "$@"
-    [ ${#failures[@]} = 0 ]
+    [ ${#failures[@]} = "$before" ]
   ) &
   computing=$!
   run_stage shared 3 "$@"

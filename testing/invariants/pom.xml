@@ -13,6 +13,8 @@
     <skipTests>${skip.computing}</skipTests>
     <!-- Its tests compute for minutes. -->
     <jit.level>4</jit.level>
+    <!-- As for ./dev sim: less inlining shortens the warm-up. -->
+    <argLine>-XX:FreqInlineSize=100 -XX:InlineSmallCode=1000</argLine>
   </properties>
 
   <dependencies>
