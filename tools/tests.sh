@@ -6,7 +6,7 @@ declare -a words
 # Each ./dev test rest runs one in so many of the long tests.
 long_shares=12
 
-# The first tier fails if it needs more than these. Unlike its time, they are the same on every machine.
+# The first tier fails if it needs more than these. Unlike its time, they do not depend on the machine's speed.
 daemon_limit=95
 program_limit=1350
 
@@ -156,6 +156,13 @@ report_tests() {
     "${failures[@]}"
 }
 
+# Before Linux 6.9, a plane loads even the programs that it does not need.
+loads_all_programs() {
+  local major minor
+  IFS=.- read -r major minor _ </proc/sys/kernel/osrelease
+  ((major * 100 + minor < 609))
+}
+
 # run_first OPTION...: the first tier, or the tests that the options choose of it.
 run_first() {
   local changed
@@ -170,7 +177,7 @@ run_first() {
   run_stage timed 2 "$@"
   run_shared "$@"
   run_stage exclusive 1 "$@"
-  (($(count daemon) <= daemon_limit && $(count program) <= program_limit)) ||
+  (($(count daemon) <= daemon_limit)) && { loads_all_programs || (($(count program) <= program_limit)); } ||
     failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
 }
 
