@@ -66,6 +66,7 @@ static __always_inline __u32 hook_read(struct __sk_buff *skb, __u32 at, __u8 *to
 
 #include "hooks/tc_arrival.h"
 #include "hooks/tc_ends.h"
+#include "hooks/tc_record.h"
 #include "hooks/tc_virtual_mac.h"
 #include "hooks/tc_write.h"
 
@@ -120,6 +121,7 @@ static __always_inline __u32 tc_reply(struct __sk_buff *skb, struct packet *p, i
 	}
 	if (p->nat)
 		tc_translate(skb, p);
+	tc_record(skb, 1);
 	if (leaving)
 		*action = go_on(skb);
 	else if (p->fragment_bytes && found == BPF_FIB_LKUP_RET_SUCCESS)
@@ -175,6 +177,8 @@ static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *p)
 __noinline int tc_end(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 {
 	conclude(verdict);
+	if (verdict == VERDICT_LOCAL)
+		tc_record(skb, 0);
 	if (sends_icmp_error(verdict, detail) && tc_send_error(skb, verdict, detail))
 		return bpf_redirect(skb->ingress_ifindex, 0);
 	return VERDICT_PASSES(verdict) ? go_on(skb) : TC_ACT_SHOT;
@@ -251,11 +255,12 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 	conclude_unless_full(p.real_number, verdict, p.fragment_bytes);
 	if (is_ipv6(&p) && verdict != VERDICT_LOCAL)
 		tc_sum_hop_limit(skb);
-	if (p.nat == NAT_TUNNEL) {
-		if (!tc_wrap(skb, p.real_number, p.fragment_bytes))
-			return TC_ACT_SHOT;
-	} else if (p.nat) {
+	if (p.nat && p.nat != NAT_TUNNEL) {
 		tc_translate(skb, &p);
+	} else {
+		tc_record(skb, 0);
+		if (p.nat && !tc_wrap(skb, p.real_number, p.fragment_bytes))
+			return TC_ACT_SHOT;
 	}
 	if (verdict == VERDICT_LOCAL)
 		return TC_ACT_UNSPEC;
@@ -390,6 +395,7 @@ SEC("tc")
 int sluice_send(struct __sk_buff *skb)
 {
 	struct handover h;
+	int length = sizeof(h);
 
 	if (skb->pkt_type == PACKET_HOST) {
 		note_missed_xdp(skb);
@@ -403,8 +409,17 @@ int sluice_send(struct __sk_buff *skb)
 	/* A priority tag that the card has hidden from XDP. */
 	if (skb->vlan_present && bpf_skb_vlan_pop(skb))
 		return TC_ACT_SHOT;
-	if (bpf_skb_adjust_room(skb, -(int)sizeof(h), BPF_ADJ_ROOM_MAC, 0))
+	if (h.record) {
+		struct due_records *mine = due_space();
+
+		if (!mine || bpf_skb_load_bytes(skb, sizeof(struct ethhdr) + sizeof(h), &mine->due, sizeof(mine->due)))
+			return TC_ACT_SHOT;
+		length += sizeof(mine->due);
+	}
+	if (bpf_skb_adjust_room(skb, -length, BPF_ADJ_ROOM_MAC, 0))
 		return TC_ACT_SHOT;
+	if (h.record)
+		tc_send_records(skb, RECORD_CONNECTION);
 	if (h.next == NEXT_BY_ANSWER)
 		return tc_hand_answer(skb);
 	if (h.next == NEXT_BY_ROUTE)

@@ -99,7 +99,7 @@ static __always_inline __u32 xdp_reply(struct xdp_md *ctx, struct device *device
 	if (p->nat)
 		xdp_translate(p);
 	write_macs(p->eth, route->dmac);
-	*action = xdp_send(ctx, device, surplus_of(p), route->ifindex, next);
+	*action = xdp_send_recorded(ctx, device, surplus_of(p), route->ifindex, next, SIDE_SERVER);
 	return VERDICT_REPLY;
 }
 
@@ -240,8 +240,9 @@ static __always_inline int xdp_serve(struct xdp_md *ctx, __u32 family)
 	}
 	if (verdict == VERDICT_LOCAL || !p.hop) /* never null here; the verifier needs the check */
 		return XDP_PASS;
-	return xdp_send(ctx, device, surplus_of(&p), p.hop->ifindex,
-			verdict == VERDICT_NEIGHBOUR ? p.real_number : 0);
+	return xdp_send_recorded(ctx, device, surplus_of(&p), p.hop->ifindex,
+				 verdict == VERDICT_NEIGHBOUR ? p.real_number : 0,
+				 p.nat == NAT_DESTINATION ? SIDE_CLIENT : SIDE_ONLY);
 }
 
 SEC("xdp")

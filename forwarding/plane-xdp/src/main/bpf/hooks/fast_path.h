@@ -8,6 +8,7 @@
 
 #include "../stages/fast_reply.h"
 #include "../stages/fast_syn.h"
+#include "../stages/record.h"
 #include "fast_full_nat.h"
 
 /* Rewrites the packet for its server, by whatever method; 0: that failed. */
@@ -191,7 +192,9 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
 	if (real && has_full_nat(real))
 		return family == FAMILY_IPV6 ? hook_full_syn6(ctx, data, real) : hook_full_syn4(ctx, data, real);
-	return real ? hook_fast_request(ctx, data, family, 0, real) : TO_STAGES;
+	if (!real || (sends_records() && !(real & HASHED) && !answers_pass(real) && !skips_record(clock_now())))
+		return TO_STAGES;
+	return hook_fast_request(ctx, data, family, 0, real);
 }
 
 static __noinline int hook_fast_syn4(HOOK_CTX *ctx, void *data)

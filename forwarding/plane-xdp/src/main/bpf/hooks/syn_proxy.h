@@ -25,6 +25,14 @@ static __always_inline int swap_macs(HOOK_CTX *ctx)
 	return 1;
 }
 
+/* Does the client that has brought no cookie wait for a record? */
+static __always_inline int is_asked_client_early(__u32 event)
+{
+	struct proof *proof = proof_space();
+
+	return proof && is_request_early(proof->asked, proof->now, event);
+}
+
 /* A client's SYN gets a cookie; its first ACK goes through the stages again if it brings one. */
 static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 {
@@ -53,6 +61,8 @@ static __always_inline int hook_cookie(HOOK_CTX *ctx, __u32 family)
 	}
 	/* Its connection may be on its way here, and the stack would reset it. */
 	verdict = is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
+	if (verdict == VERDICT_NO_CONNECTION && is_synced() && is_asked_client_early(h->event))
+		verdict = VERDICT_AWAITED;
 	trace_end(verdict);
 	return hook_end(ctx, verdict);
 }

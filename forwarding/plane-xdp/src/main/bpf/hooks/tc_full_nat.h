@@ -171,6 +171,7 @@ static __always_inline __u32 tc_return_across(struct __sk_buff *skb, struct pack
 		tc_sum_hop_limit(skb);
 	write_macs(p->eth, c->macs);
 	tc_correct(skb, place_of_segment(), count_for_client(skb, at, 0));
+	tc_record(skb, 1);
 	if (tc_cross(skb))
 		*action = verdict == VERDICT_REPLY ? bpf_redirect(c->ifindex, 0)
 						   : bpf_redirect_neigh(c->ifindex, 0, 0, 0);

@@ -147,6 +147,25 @@ __noinline int tell_early(struct __sk_buff *skb, struct local_port *at, __u32 l3
 	return 1;
 }
 
+/* make_record_due() for a port whose server has accepted our SYN. The client gets no SYN-ACK of it. */
+__noinline int is_proxied_record_due(struct local_port *at)
+{
+	struct nat_lookup *a = nat_lookup_space();
+	struct flow f = {};
+
+	if (!at || !a)
+		return 0;
+	recall_flow(&f, at, READ(at->key));
+	f.now = clock_now();
+	a->key = (struct nat_client){
+		.client = at->client,
+		.client_port = f.key >> 32,
+		.server_port = at->server_port,
+		.protocol = IPPROTO_TCP,
+	};
+	return find_vip(at->real) && make_record_due(&f, 1);
+}
+
 /* A server's SYN-ACK: the server gets the end of the handshake, and its client may send. */
 static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 {
@@ -177,6 +196,8 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 		note_accepted(at);
 	}
 	confirm_first(at, s->acknowledges - at->sequence + at->header);
+	if (sends_records() && is_proxied_record_due(at))
+		tc_send_records(skb, RECORD_CONNECTION);
 	greet_server(d, s, family, at, proxied);
 	if (!hook_put(skb, d, family, h->l3, complete) || (told_by(at) && !tell_early(skb, at, h->l3)) ||
 	    !swap_macs(skb) || bpf_clone_redirect(skb, skb->ifindex, 0))

@@ -199,7 +199,8 @@ static __always_inline __u32 xdp_return_across(struct xdp_md *ctx, struct device
 	write_macs(p->eth, c->macs);
 	xdp_correct(ctx, place_of_segment(), count_for_client(ctx, at, 0));
 	if (xdp_cross(ctx))
-		*action = xdp_send(ctx, device, 0, c->ifindex, verdict == VERDICT_REPLY ? 0 : NEXT_BY_ROUTE);
+		*action = xdp_send_recorded(ctx, device, 0, c->ifindex, verdict == VERDICT_REPLY ? 0 : NEXT_BY_ROUTE,
+					    SIDE_SERVER);
 	return VERDICT_REPLY;
 }
 
@@ -232,7 +233,7 @@ static __always_inline int xdp_return(struct xdp_md *ctx, __u32 family)
 		return xdp_end(ctx, verdict, 0);
 	at = find_port_of_reply(&p);
 	if (answers_proxy(at, p.event))
-		return xdp_hand_up(ctx, 0, 0, NEXT_BY_ANSWER);
+		return xdp_hand_up(ctx, 0, 0, NEXT_BY_ANSWER, 0);
 	verdict = at ? find_return(&p, at) : without_port(&p);
 	if (verdict != STAGE_OK) {
 		trace(&p);

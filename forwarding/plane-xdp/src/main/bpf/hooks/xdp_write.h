@@ -7,6 +7,7 @@
 #define SLUICE_XDP_WRITE_H
 
 #include "../stages/icmp_send.h"
+#include "../stages/record.h"
 #include "../stages/tunnel_error.h"
 #include "../stages/tunnel.h"
 #include "../stages/udp.h"
@@ -103,10 +104,11 @@ __noinline int xdp_send_error(struct xdp_md *ctx, __u32 verdict, __u32 detail)
 
 /*
  * Hands a finished packet to sluice_send, which runs after this program on the same device. surplus: by
- * how much the frame exceeds the MTU. The packet has been counted.
+ * how much the frame exceeds the MTU. record: the one of due_space() goes with it. The packet has been counted.
  */
-__noinline int xdp_hand_up(struct xdp_md *ctx, __u32 surplus, __u32 ifindex, __u32 next)
+__noinline int xdp_hand_up(struct xdp_md *ctx, __u32 surplus, __u32 ifindex, __u32 next, __u32 record)
 {
+	struct due_records *mine = record ? due_space() : 0;
 	__u32 *from = (void *)(long)ctx->data, *to, head[4];
 	__s64 bytes = (void *)(long)ctx->data_end - (void *)from;
 	struct handover *h;
@@ -115,7 +117,7 @@ __noinline int xdp_hand_up(struct xdp_md *ctx, __u32 surplus, __u32 ifindex, __u
 	if ((void *)(from + 4) > (void *)(long)ctx->data_end)
 		return XDP_DROP;
 	__builtin_memcpy(head, from, sizeof(head));
-	if (bpf_xdp_adjust_head(ctx, -(int)sizeof(*h)))
+	if (bpf_xdp_adjust_head(ctx, -(int)(sizeof(*h) + (mine ? sizeof(mine->due) : 0))))
 		return XDP_DROP;
 	to = (void *)(long)ctx->data;
 	h = (void *)to + sizeof(struct ethhdr);
@@ -132,6 +134,14 @@ __noinline int xdp_hand_up(struct xdp_md *ctx, __u32 surplus, __u32 ifindex, __u
 	h->mtu = surplus ? bytes - surplus : 0;
 	h->ifindex = ifindex;
 	h->next = next;
+	h->record = !!mine;
+	if (mine) {
+		struct due_record *due = (void *)(h + 1);
+
+		if ((void *)(due + 1) > (void *)CONTEXT_FIELD(ctx, data_end))
+			return XDP_DROP;
+		*due = mine->due;
+	}
 	return XDP_PASS;
 }
 
@@ -152,8 +162,18 @@ static __always_inline int xdp_send(struct xdp_md *ctx, struct device *device, _
 				    __u32 ifindex, __u32 next)
 {
 	if (surplus || next || (!goes_back(device, ifindex) && !hook_sends(ifindex)))
-		return xdp_hand_up(ctx, surplus, ifindex, next);
+		return xdp_hand_up(ctx, surplus, ifindex, next, 0);
 	return xdp_forward(device, ifindex);
+}
+
+/* The same for a segment that may need a record, which only tc can send. */
+static __always_inline int xdp_send_recorded(struct xdp_md *ctx, struct device *device, __u32 surplus,
+					     __u32 ifindex, __u32 next, enum side side)
+{
+	if (sends_records() && side != SIDE_CLIENT && device->flags & DEVICE_SENDER &&
+	    is_record_due(side == SIDE_SERVER))
+		return xdp_hand_up(ctx, surplus, ifindex, next, 1);
+	return xdp_send(ctx, device, surplus, ifindex, next);
 }
 
 /*
@@ -185,11 +205,11 @@ __noinline int xdp_tunnel_error(struct xdp_md *ctx)
 		return XDP_DROP;
 	found = route_tunnel_error(ctx, fib, ctx->ingress_ifindex);
 	if (found == BPF_FIB_LKUP_RET_NO_NEIGH)
-		return xdp_hand_up(ctx, 0, fib->ifindex, NEXT_BY_ROUTE);
+		return xdp_hand_up(ctx, 0, fib->ifindex, NEXT_BY_ROUTE, 0);
 	if (found != BPF_FIB_LKUP_RET_SUCCESS || !write_fib(ctx, fib))
 		return XDP_DROP;
 	return hook_sends(fib->ifindex) ? bpf_redirect(fib->ifindex, 0)
-					: xdp_hand_up(ctx, 0, fib->ifindex, 0);
+					: xdp_hand_up(ctx, 0, fib->ifindex, 0, 0);
 }
 
 /* Addressed to the device itself? The device, or 0. */

@@ -2,7 +2,7 @@
 /*
  * handover: how the XDP program tells the tc program of the same device to send a packet that only tc
  * can send: in fragments, as XDP cannot clone packets; by a device that takes no frames from XDP; to a
- * neighbour that the kernel has yet to resolve; as two in its place. It is written between the frame header
+ * neighbour that the kernel has yet to resolve; as two in its place; together with a record. It is written between the frame header
  * and the packet.
  * XDP metadata would be made for this, but not every driver and kernel supports it.
  */
@@ -32,6 +32,7 @@ struct handover {
 	__u32 mtu;     /* send in fragments of this size; 0: whole */
 	__u32 ifindex; /* where it leaves */
 	__u32 next;    /* the server whose next hop is to be resolved; 0: the frame has its MAC */
+	__u32 record;  /* 1: a struct due_record follows */
 };
 
 #endif

@@ -235,6 +235,19 @@ struct {
 ARRAY_MAP(watches, struct trace_filter, 1, BPF_F_MMAPABLE);
 ARRAY_MAP(sights, struct trace_record, TRACE_RECORDS, BPF_F_MMAPABLE);
 
+/* 0 -> who gets records, and how many there have been; Java and programs. */
+ARRAY_MAP(recording, struct recording, 1, BPF_F_MMAPABLE);
+
+static __always_inline struct recording *recording_space(void)
+{
+	__u32 first = 0;
+
+	return bpf_map_lookup_elem(&recording, &first);
+}
+
+/* hash of a flow without an entry -> when it was first seen; programs. */
+ARRAY_MAP(sightings, struct sighting_set, SIGHTING_SETS, BPF_F_MMAPABLE);
+
 /* A client's prefix of a service -> 1: it may come, 0: it may not; Java. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);

@@ -29,7 +29,7 @@ static __always_inline __u64 word64(const void *at)
 }
 
 #define SLUICE_MAGIC 0x736c7563
-#define SLUICE_LAYOUT 29
+#define SLUICE_LAYOUT 30
 
 #define WAYS 4
 #define STATES 32
@@ -177,7 +177,8 @@ struct service {
 	__u8 protocol;
 	__u16 port;
 	__u8 client_prefix; /* IPv6 clients that agree in so many bits are one */
-	__u8 spare3[3];
+	__u8 unshared;	    /* its new connections get no record, as sync skips them */
+	__u8 spare3[2];
 	__u32 mark; /* a service by firewall mark; 0: by address */
 	__u32 half_open; /* programs, with SERVICE_PROXIED: SYNs less completed handshakes; begins again at 0 */
 	__u32 own_time[4]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */
@@ -667,6 +668,7 @@ enum signal {
 #define DEVICE_XMIT 2 /* it takes frames that XDP redirects */
 #define DEVICE_XDP 4  /* it has the XDP program, and sluice_send beneath it */
 #define DEVICE_VLAN0 8 /* a VLAN device with ID 0 gets its priority-tagged frames */
+#define DEVICE_SENDER 16 /* sluice_send is attached to it */
 #define DEVICES 4096
 
 struct device {
@@ -761,6 +763,9 @@ struct access_key {
 #define KNOB_MIGRATING 0x200
 /* Nor this: connections of another director are on their way here. */
 #define KNOB_AWAITING 0x400
+/* Nor these: connection sync runs (stages/unknown.h), and there are recipients of records (stages/record.h). */
+#define KNOB_SYNCED 0x800
+#define KNOB_RECORDS 0x1000
 
 /* Written by Java; timeouts in jiffies. */
 struct config {
@@ -798,5 +803,7 @@ struct config {
 	__u32 quiet; /* jiffies: stages/changes.h; 0: nobody reads changes */
 	__u32 evicted_at; /* programs: when a live entry of the main table was last evicted */
 };
+
+#include "record_types.h"
 
 #endif

@@ -39,7 +39,8 @@ enum verdict {
 	VERDICT_NO_PORT = 32,
 	VERDICT_PROXIED = 33,
 	VERDICT_WITHHELD = 34,
-	VERDICT_COUNT = 35,
+	VERDICT_AWAITED = 35,
+	VERDICT_COUNT = 36,
 };
 
 enum event {
@@ -53,7 +54,7 @@ enum event {
 
 #define VERDICTS_PASS 0xa00007ffULL
 #define VERDICT_PASSES(v) ((VERDICTS_PASS >> (v)) & 1)
-#define VERDICTS_DROP 0x55fff8000ULL
+#define VERDICTS_DROP 0xd5fff8000ULL
 #define VERDICT_DROPS(v) ((VERDICTS_DROP >> (v)) & 1)
 
 #endif

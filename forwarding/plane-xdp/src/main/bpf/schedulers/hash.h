@@ -8,43 +8,16 @@
 #ifndef SLUICE_HASH_H
 #define SLUICE_HASH_H
 
+#include "../include/siphash.h"
 #include "pick.h"
 
 #define MH_KEY 2654435761ULL
-
-static __always_inline __u64 rotate(__u64 v, int bits)
-{
-	return v << bits | v >> (64 - bits);
-}
-
-struct sip {
-	__u64 v0, v1, v2, v3;
-};
-
-static __always_inline void sip_round(struct sip *s)
-{
-	s->v0 += s->v1;
-	s->v1 = rotate(s->v1, 13) ^ s->v0;
-	s->v0 = rotate(s->v0, 32);
-	s->v2 += s->v3;
-	s->v3 = rotate(s->v3, 16) ^ s->v2;
-	s->v0 += s->v3;
-	s->v3 = rotate(s->v3, 21) ^ s->v0;
-	s->v2 += s->v1;
-	s->v1 = rotate(s->v1, 17) ^ s->v2;
-	s->v2 = rotate(s->v2, 32);
-}
 
 /* SipHash-1-3 of one 32-bit word, both halves of the key equal; the lower half of the result. */
 static __always_inline __u32 siphash_word(__u32 word, __u64 key)
 {
 	__u64 message = 4ULL << 56 | word;
-	struct sip s = {
-		.v0 = key ^ 0x736f6d6570736575ULL,
-		.v1 = key ^ 0x646f72616e646f6dULL,
-		.v2 = key ^ 0x6c7967656e657261ULL,
-		.v3 = key ^ 0x7465646279746573ULL,
-	};
+	struct sip s = sip_begin(key, key);
 
 	s.v3 ^= message;
 	sip_round(&s);

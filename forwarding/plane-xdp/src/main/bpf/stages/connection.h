@@ -5,7 +5,7 @@
  * in:       service, client address and port, event
  * out:      real, real_number; the entry's state and time
  * maps:     conns, embryos, locks, loads, reals (read), services, pool, traffic
- * verdicts: no_connection, removed, no_service, no_server, contended, broken
+ * verdicts: no_connection, awaited, removed, no_service, no_server, contended, broken
  *
  * Looks for the flow's entry in both tables; without one, open.h makes it.
  */
@@ -16,6 +16,7 @@
 #include "../include/maps.h"
 #include "open.h"
 #include "redispatch.h"
+#include "unknown.h"
 
 /*
  * The flow was in neither table, but another processor may have moved its entry from the embryonic to
@@ -116,6 +117,7 @@ __noinline int without_server(struct opening *o)
 	if (c)
 		delete_conn(c, o->flow.key);
 	unlock_key(lock);
+	note_ended(&o->flow);
 	return 0;
 }
 
@@ -132,6 +134,19 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 /* Results of find_flow() in addition to the real's number, -verdict and FLOW_OPENS. */
 #define FLOW_MOVED -101
 #define FLOW_WITHOUT_SERVER -102
+#define FLOW_UNKNOWN -104
+
+/*
+ * May a peer be about to send the connection of this segment? Not if a hash finds its server again. With many ports,
+ * the segment may also answer a call that somebody has made under the virtual address.
+ */
+static __always_inline int may_be_sent(struct opening *o, struct service *service)
+{
+	if (!is_synced() || o->protocol != IPPROTO_TCP || is_migrating() ||
+	    (config.knobs & KNOB_SLOPPY_TCP && is_repeating(service)))
+		return 0;
+	return !(config.features & FEATURE_TRACKED && (!service->port || config.features & FEATURE_FTP));
+}
 
 __noinline int find_flow(struct opening *o)
 {
@@ -165,11 +180,13 @@ __noinline int find_flow(struct opening *o)
 			watch_completion(number, o->flow.now);
 		return number;
 	}
-	if (!has_states(o->protocol) || opens(o->event))
-		return FLOW_OPENS;
 	number = o->flow.service;
 	service = AT(services, number);
-	return service && comes_of_flood(o, service) ? FLOW_OPENS : FLOW_MOVED;
+	if (!has_states(o->protocol) || (service && comes_of_flood(o, service)))
+		return FLOW_OPENS;
+	if (service && o->event != EV_SYN && may_be_sent(o, service))
+		return FLOW_UNKNOWN;
+	return opens(o->event) ? FLOW_OPENS : FLOW_MOVED;
 }
 
 /*
@@ -186,6 +203,14 @@ __noinline int follow_flow(HOOK_CTX *ctx, __u32 message)
 	real = find_flow(o);
 	if (real == FLOW_MOVED)
 		return find_moved(o);
+	if (real == FLOW_UNKNOWN) {
+		real = find_moved(o);
+		if (real != -VERDICT_NO_CONNECTION)
+			return real;
+		if (is_request_early(o->flow.key, o->flow.now, o->event))
+			return -VERDICT_AWAITED;
+		return opens(o->event) ? FLOW_OPENS : real;
+	}
 	if (real == FLOW_WITHOUT_SERVER) {
 		real = without_server(o);
 		if (real < 0)

@@ -5,7 +5,7 @@
  * in:       a request that NAT has made ready for its server; a packet that is for nobody else here
  * out:      the packet from a local address and port; or to the client, as a reply of NAT
  * maps:     outgoings; those of local_port and nat_reply
- * verdicts: no_port, no_service (no reply of ours), no_connection, unsolicited, contended
+ * verdicts: no_port, no_service (no reply of ours), no_connection, unsolicited, contended, awaited
  *
  * To the stages before, full NAT is NAT. What they send goes through PROGRAM_SOURCE at last, which changes its
  * source; what nobody wants comes to PROGRAM_RETURN, which looks whose port it is for. So packets of others pay
@@ -389,17 +389,30 @@ static __always_inline int is_local_port(__u32 port)
 	return port >= config.first_port && port - config.gap_from >= config.gap;
 }
 
+/* Does the segment of head_space(), a server's to a local port without a connection, wait for a record? */
+__noinline int is_return_awaited(void)
+{
+	struct headers *h = head_space();
+
+	if (!h || h->protocol != IPPROTO_TCP || h->event == EV_SYN || !is_synced())
+		return 0;
+	return is_reply_early(h->source_port | (__u32)h->destination_port << 16, clock_now(), h->event);
+}
+
 /*
  * The verdict for a packet to a port that nobody has. A server's reply may belong to a connection that is on its way
  * here, and the stack, or the client of NAT, would reset the server.
  */
 static __always_inline __u32 without_port(struct packet *p)
 {
-	if (!is_migrating() || (p->event == EV_SYN && !p->answers) || !source_endpoint(p) ||
+	__u32 ours = is_local_port(bpf_ntohs(p->destination_port));
+
+	if (!(is_migrating() || (ours && is_synced())) || (p->event == EV_SYN && !p->answers) || !source_endpoint(p) ||
 	    !is_translated_server(p->family))
 		return VERDICT_NO_SERVICE;
-	return is_local_port(bpf_ntohs(p->destination_port)) || is_in_transit(p) ? VERDICT_CONTENDED :
-										   VERDICT_NO_SERVICE;
+	if (!is_migrating())
+		return is_return_awaited() && !is_in_transit(p) ? VERDICT_AWAITED : VERDICT_NO_SERVICE;
+	return ours || is_in_transit(p) ? VERDICT_CONTENDED : VERDICT_NO_SERVICE;
 }
 
 __noinline int is_awaited_at(HOOK_CTX *ctx, struct opening *o, struct local_port *at)
@@ -450,7 +463,7 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	if (config.features & FEATURE_REDISPATCH && screen_return(p->ctx, o, at))
 		return withhold(p, o, number);
 	if (!is_reply_of(o, number, service))
-		return is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
+		return is_migrating() ? VERDICT_CONTENDED : is_return_awaited() ? VERDICT_AWAITED : VERDICT_NO_CONNECTION;
 	if (o->ripe)
 		promote(o);
 	real = AT(reals, number);

@@ -86,12 +86,24 @@ __noinline int forget_port(struct flow *f)
 	return 0;
 }
 
-/* A peer repeats a handshake for seconds, and each way through the network makes it look newer. */
-static __always_inline int is_past_handshake(struct flow *f)
+/*
+ * Does a peer's handshake, or the template that it implies, bring no news? It may come late, or be replayed, and must
+ * not change an established connection.
+ */
+static __always_inline int is_known(struct flow *f, const struct migrated_conn *h)
 {
 	__u32 meta;
+	struct conn *c = find_conn(MAIN, f, &meta);
 
-	return find_conn(MAIN, f, &meta) && is_active(state_of(meta));
+	if (!c || is_expired(meta, f->now - READ(c->seen)))
+		return 0;
+	if (!is_template(h->state))
+		return is_active(state_of(meta));
+	if ((meta & REAL_MASK) != h->real)
+		return 0;
+	if ((__s32)(f->since - READ(c->seen)) > 0)
+		WRITE(c->seen, f->since);
+	return 1;
 }
 
 /* A failover loses nothing if such a copy has found no room. */
@@ -105,6 +117,8 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
 {
 	int room;
 
+	if (h->kind == MIGRATED_HALF_OPEN && is_template(h->state))
+		return claim_conn(f, h->real, h->state | PLACED | COPIED) ? ROOM_MADE : ROOM_NONE;
 	if (h->kind == MIGRATED_HALF_OPEN)
 		return claim_embryo(f, h->real, h->state | PLACED) ? ROOM_MADE : ROOM_NONE;
 	if (claim_conn(f, h->real, h->state | PLACED | (h->kind == MIGRATED_FOREIGN ? COPIED : 0)))
@@ -119,7 +133,7 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 	__u32 slack = h->kind == MIGRATED_FOREIGN ? config.settle : 0;
 	int room;
 
-	if (h->kind == MIGRATED_HALF_OPEN && is_past_handshake(f))
+	if (h->kind == MIGRATED_HALF_OPEN && is_known(f, h))
 		return ROOM_MADE;
 	if (!gives_way(MAIN, f, slack) || !gives_way(EMBRYONIC, f, slack))
 		return ROOM_MADE;

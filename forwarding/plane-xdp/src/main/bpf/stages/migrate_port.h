@@ -103,6 +103,22 @@ static __always_inline void copy_confirmation(struct local_port *at, struct flow
 	import_delivery(at, m->told, m->header, m->first, m->last_stamp);
 }
 
+/*
+ * A peer has just given this port out. If we take over and it comes back, as after a freeze, both go on from their
+ * cursors before they hear of each other. So ours stays a quarter of the range ahead.
+ */
+static __always_inline void avoid_ports_of_peer(struct migrated_port *m)
+{
+	struct source *source = AT(sources, m->conn.real);
+	__u32 count = source ? READ(source->range) >> 16 : 0, port = bpf_ntohs(m->port);
+
+	if (!source || m->local - (READ(source->range) & 0xffff) >= count || sees_client(m->conn.real))
+		return;
+	if (port >= config.gap_from)
+		port -= config.gap;
+	WRITE(source->next, (port - config.first_port + config.ports / 4) * count);
+}
+
 /* Enters the port of a flow, which is locked, unless it has one here. An enum port_outcome. */
 __noinline int enter_port(struct flow *f, struct migrated_port *m)
 {
@@ -135,6 +151,8 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	set_slow(at, at->proxied || pace_of(at, m->conn.real));
 	write_given(h.given, m->port, at->local & ~TOLD_ALL, h.owner);
 	publish_port(at, f->key);
+	if (m->conn.kind == MIGRATED_HALF_OPEN)
+		avoid_ports_of_peer(m);
 	return OUTCOME_ENTERED;
 }
 

@@ -5,7 +5,7 @@
  * in:       source address and port, destination address and port
  * out:      real, service, the virtual address and port; the entry's state and time
  * maps:     nat_table, reals, loads, services, askers (read), conns, embryos, hints (read, write)
- * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error; withheld
+ * verdicts: no_service: not a reply; unsolicited: the same, and the server gets an ICMP error; withheld; awaited
  *
  * Connections are found by client and service only. The server's address and port lead to the services it
  * belongs to, and the reply is of the one in which this client has an entry with this server.
@@ -205,6 +205,14 @@ static __always_inline int is_in_transit(struct packet *p)
 	return routing != BPF_FIB_LKUP_RET_NOT_FWDED && routing != BPF_FIB_LKUP_RET_FWD_DISABLED;
 }
 
+/* Does this NAT server's segment of an unknown connection wait for a record? */
+__noinline int is_reply_awaited(struct opening *o, __u32 number)
+{
+	if (!o || o->protocol != IPPROTO_TCP || is_full_server(number))
+		return 0;
+	return is_reply_early((o->flow.key & CLIENT_MASK) | KEY_LOCK, o->flow.now, o->event);
+}
+
 /* Does the server get an ICMP error about a packet of no connection? */
 static __always_inline int is_unsolicited(__u32 event)
 {
@@ -278,6 +286,8 @@ static __always_inline __u32 find_reply(struct packet *p)
 		 */
 		if (is_migrating() && !is_full_server(first) && (config.knobs & KNOB_MIGRATING || is_in_transit(p)))
 			return VERDICT_CONTENDED;
+		if (is_synced() && is_reply_awaited(o, first) && is_in_transit(p))
+			return VERDICT_AWAITED;
 		p->nat_server = first;
 		return is_unsolicited(p->event) ? VERDICT_UNSOLICITED : VERDICT_NO_SERVICE;
 	}

@@ -14,6 +14,7 @@
 #include "parse.h"
 #include "nat_reply.h"
 #include "proxied_nat.h"
+#include "record.h"
 #include "rewrite.h"
 #include "service.h"
 #include "trace.h"
@@ -88,7 +89,7 @@ static __always_inline __u32 find_owner(struct packet *p)
 			return VERDICT_REPLY;
 		if (reply == VERDICT_UNSOLICITED && !is_refused(p, reply))
 			reply = VERDICT_NO_SERVICE;
-		if (verdict == VERDICT_NO_SERVICE || reply == VERDICT_WITHHELD)
+		if (verdict == VERDICT_NO_SERVICE || reply == VERDICT_WITHHELD || reply == VERDICT_AWAITED)
 			return reply;
 	}
 	if (verdict != STAGE_OK)

@@ -9,7 +9,7 @@
  *
  *   client             director            server
  *   SYN             ->
- *                   <- SYN, ACK                      seq: the kernel's cookie; window 0: nothing may come yet
+ *                   <- SYN, ACK                      seq: a cookie; window 0: nothing may come yet
  *   ACK             ->                               opens the connection as a SYN does elsewhere (proof.h)
  *                      SYN              ->
  *                                       <- SYN, ACK
@@ -26,6 +26,7 @@
 
 #include "full_nat.h"
 #include "proof.h"
+#include "shared_cookie.h"
 
 /* A packet without data: its IP header ends where the other family's does. */
 struct draft {
@@ -214,6 +215,42 @@ static __always_inline int is_cookie(struct draft *d, __u32 family, __u32 first,
 					 bpf_tcp_raw_check_syncookie_ipv4(&d->ip, &d->tcp));
 }
 
+static __always_inline void describe_syn(struct cookie_input *in, struct draft *d, __u32 family, __u32 first)
+{
+	*in = (struct cookie_input){ .ports = d->tcp.source | (__u32)d->tcp.dest << 16, .first = first };
+	if (family == FAMILY_IPV6) {
+		in->client = *address_of(&d->ip6.saddr);
+		in->vip = *address_of(&d->ip6.daddr);
+	} else {
+		in->client.word[0] = d->ip.saddr;
+		in->vip.word[0] = d->ip.daddr;
+	}
+}
+
+/* The cluster's cookie for a SYN with this segment size; -1: there is no key. */
+__noinline __s64 cluster_cookie(struct draft *d, __u32 family, __u32 first, __u32 bytes)
+{
+	struct cookie_input in;
+	__u32 size = SIZES - 1;
+
+	if (!d)
+		return -1;
+	while (size && bytes < segment_sizes[family == FAMILY_IPV6][size])
+		size--;
+	describe_syn(&in, d, family, first);
+	return make_shared_cookie(&in, size);
+}
+
+__noinline int is_cluster_cookie(struct draft *d, __u32 family, __u32 first, __u32 cookie)
+{
+	struct cookie_input in;
+
+	if (!d)
+		return 0;
+	describe_syn(&in, d, family, first);
+	return is_shared_cookie(&in, cookie);
+}
+
 /* The answer to a client's SYN; 0: there is none. */
 static __always_inline int answer_syn(struct draft *d, struct segment *s, __u32 family, __u32 now)
 {
@@ -221,7 +258,9 @@ static __always_inline int answer_syn(struct draft *d, struct segment *s, __u32 
 	__u32 offer = 0, stamp;
 	__s64 cookie;
 
-	cookie = make_cookie(d, family, s->first, s->mss);
+	cookie = cluster_cookie(d, family, s->first, s->mss);
+	if (cookie < 0)
+		cookie = make_cookie(d, family, s->first, s->mss);
 	if (cookie < 0 || !proof)
 		return 0;
 	if (s->stamped)
@@ -245,23 +284,34 @@ static __always_inline __u32 size_in_cookie(struct draft *d, __u32 family, __u32
 	return 0;
 }
 
+/* The number of the segment size in a cookie for a SYN with this sequence number; -1: it is none. */
+static __always_inline int read_cookie(struct draft *d, __u32 family, __u32 first, __u32 cookie)
+{
+	if (is_cluster_cookie(d, family, first, cookie))
+		return cookie & COOKIE_SIZE;
+	return is_cookie(d, family, first, cookie) ? size_in_cookie(d, family, first, cookie) : -1;
+}
+
 /* Does the ACK bring a cookie of ours? Then its client is proven. */
 static __always_inline int accept_cookie(struct draft *d, struct segment *s, __u32 family)
 {
 	struct proof *proof = proof_space();
 	__u32 cookie = s->acknowledges - 1, first = s->first - 1;
+	int size;
 
 	if (!proof)
 		return 0;
+	size = read_cookie(d, family, first, cookie);
 	/* Where the ACK got lost, a probe of the closed window is next; Linux gives it the SYN's own number. */
-	if (!is_cookie(d, family, first, cookie) && !is_cookie(d, family, ++first, cookie))
+	if (size < 0)
+		size = read_cookie(d, family, ++first, cookie);
+	if (size < 0)
 		return 0;
 	proof->cookie = cookie;
 	proof->stamp = s->echoed;
 	proof->first = first + 1;
 	proof->window = s->window;
-	proof->offer = size_in_cookie(d, family, first, cookie) << OFFER_SIZE_SHIFT |
-		       (s->stamped ? s->echoed & OFFER_IN_STAMP : OFFER_NO_SCALE);
+	proof->offer = size << OFFER_SIZE_SHIFT | (s->stamped ? s->echoed & OFFER_IN_STAMP : OFFER_NO_SCALE);
 	proof->key = proof->asked;
 	return 1;
 }

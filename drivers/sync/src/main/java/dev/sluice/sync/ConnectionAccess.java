@@ -1,8 +1,10 @@
 package dev.sluice.sync;
 
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.SharedConnection;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,12 @@ public interface ConnectionAccess {
       InetAddress peer, List<SharedConnection> connections) {
     return enter(connections);
   }
+
+  /** Hands it to the plane unless that has it already. Must not block. */
+  default void record(Recording recording) {}
+
+  /** See {@link ConnectionStore#presumeEstablished}. Must not block. */
+  default void presumeEstablished(Duration youngest, Duration oldest) {}
 
   /** When a peer last sent a connection to a server that is missing here; null: none is missing. */
   default @Nullable Long missingServerUsedAt(InetAddress peer) {

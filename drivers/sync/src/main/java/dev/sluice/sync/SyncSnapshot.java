@@ -6,6 +6,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,13 +14,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param port where peers reach us
  * @param fault what keeps them from reaching us, or will after the next start; null: nothing
+ * @param records of the peers whose records do not arrive
  */
-public record SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers) {
+public record SyncSnapshot(
+    int port, @Nullable Diagnosis fault, List<Peer> peers, Map<InetAddress, RecordState> records) {
   /** A receiver that is further behind is not in sync. An idle one confirms only once a second. */
   public static final Duration LAG_LIMIT = Duration.ofSeconds(3);
 
   public SyncSnapshot {
     peers = List.copyOf(peers);
+    records = Map.copyOf(records);
+  }
+
+  /** With all records arriving. */
+  public SyncSnapshot(int port, @Nullable Diagnosis fault, List<Peer> peers) {
+    this(port, fault, peers, Map.of());
   }
 
   /** The state of one direction. */

@@ -1,6 +1,7 @@
 package dev.sluice.lvs;
 
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import org.jspecify.annotations.Nullable;
 
 /** The part of a {@link Plane} that shares connections with other directors. */
@@ -12,6 +13,12 @@ public interface SharingPlane {
   default @Nullable ConnectionStore connectionStore() {
     return null;
   }
+
+  /**
+   * Sets what the plane does by itself for connection sync. On the thread that owns the plane. One
+   * that was adopted goes on as before for a few seconds, and then as with {@link Recording#OFF}.
+   */
+  default void record(Recording recording) {}
 
   /**
    * Says whether connections of another director are on their way here, as its addresses are.

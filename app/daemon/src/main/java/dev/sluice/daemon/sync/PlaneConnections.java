@@ -6,16 +6,21 @@ import dev.sluice.director.port.Sharing;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.machine.MissingServers;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +33,11 @@ final class PlaneConnections implements ConnectionAccess {
   private final Supplier<@Nullable Plane> plane;
   private final ConnectionStore none = new NoConnections();
   private volatile Sharing sharing = Sharing.ALL;
+
+  /** What was last handed to a plane. */
+  private record Handed(Plane plane, Recording recording) {}
+
+  private @Nullable Handed handed;
 
   /**
    * Creates it.
@@ -59,6 +69,35 @@ final class PlaneConnections implements ConnectionAccess {
   public @Nullable ConnectionStore store() {
     ConnectionStore all = all();
     return all == null ? null : sharing.of(all);
+  }
+
+  @Override
+  public synchronized void record(Recording recording) {
+    Plane of = plane.get();
+    Handed next = of == null ? null : new Handed(of, recording);
+    if (!Objects.equals(next, handed)) {
+      handed = next;
+      onCore(current -> current.record(recording));
+    }
+  }
+
+  @Override
+  public void presumeEstablished(Duration youngest, Duration oldest) {
+    onCore(
+        current -> {
+          ConnectionStore store = current.connectionStore();
+          if (store != null) {
+            store.presumeEstablished(youngest, oldest);
+          }
+        });
+  }
+
+  private void onCore(Consumer<Plane> task) {
+    try {
+      core.execute(() -> Optional.ofNullable(plane.get()).ifPresent(task));
+    } catch (RejectedExecutionException _) {
+      // The daemon ends.
+    }
   }
 
   @Override

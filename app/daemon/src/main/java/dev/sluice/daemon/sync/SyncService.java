@@ -58,6 +58,10 @@ public final class SyncService implements SyncSource, AutoCloseable {
    */
   public Input.Peers apply(@Nullable ConnectionSync wanted) {
     if (wanted == null) {
+      SyncDriver running = driver;
+      if (running != null) {
+        running.apply(null); // unlike at a stop, the plane is told
+      }
       close();
       return peers();
     }

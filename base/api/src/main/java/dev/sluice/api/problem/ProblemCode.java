@@ -301,6 +301,10 @@ public enum ProblemCode {
       NOTICE,
       "The kernel's IPVS table has entries that sluice did not create.",
       "add them to the configuration, or remove them and what creates them"),
+  SYNC_RECORDS_MISSING(
+      NOTICE,
+      "A peer's records of new connections do not arrive, so a takeover from it would reset the connections of its last 0.1 s, or of about a second if only its daemon dies.",
+      "allow the sync port for UDP, too, and run the same version on all directors"),
   IPVS_SYNC_OPEN(
       NOTICE,
       "lvs_sync_daemon accepts connections from any machine on its network.",

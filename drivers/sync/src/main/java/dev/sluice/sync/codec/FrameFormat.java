@@ -187,6 +187,9 @@ final class FrameFormat {
   /** The name of a site, and the version of its {@link #SITE_ORDER} before this frame. */
   static final int SITE_ORDER_VERSION = 27;
 
+  /** Asks for records: their channel and its clock (64 bits each). Earlier releases skip it. */
+  static final int WANT_RECORDS = 51;
+
   /** The most services of a health report, and the most unforwarded addresses. */
   static final int MAX_SERVICES = 1 << 17;
 

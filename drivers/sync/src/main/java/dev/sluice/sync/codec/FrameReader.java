@@ -107,6 +107,8 @@ public final class FrameReader {
               body.getLong(),
               optionalCount(body),
               optionalGap(body));
+      case FrameFormat.WANT_RECORDS ->
+          new Message.WantRecords(need(type, body, 16).getLong(), body.getLong());
       case FrameFormat.NOT_YET -> new Message.NotYet();
       case FrameFormat.ROUND ->
           new Message.Round(

@@ -46,6 +46,15 @@ public sealed interface Message {
     }
   }
 
+  /**
+   * The receiver asks the sender's plane for records of new connections, before a {@link Have}.
+   * Earlier releases skip it.
+   *
+   * @param channel the number that they carry; 0: it wants none any more
+   * @param nanos the channel's clock now
+   */
+  record WantRecords(long channel, long nanos) implements Message {}
+
   /** A sign of life of a director that does not forward yet. */
   record NotYet() implements Message {}
 

@@ -84,6 +84,11 @@ final class CurrentKey {
     return now == null ? latest() : now;
   }
 
+  /** The same without reading the file. */
+  @Nullable PeerTls known() {
+    return tls;
+  }
+
   /**
    * Ends a connection whose key has been dropped since its handshake began. Call it when {@code
    * ConnectedReceivers} or {@link ReceiverDriver} already knows the connection.

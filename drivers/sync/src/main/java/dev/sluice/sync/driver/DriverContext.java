@@ -1,6 +1,7 @@
 package dev.sluice.sync.driver;
 
 import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
@@ -8,6 +9,7 @@ import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.codec.Message.Hello;
 import dev.sluice.sync.machine.ConnectedReceivers;
 import dev.sluice.sync.machine.LinkHost;
+import dev.sluice.sync.machine.RecordRecipients;
 import dev.sluice.sync.machine.StoreReader;
 import dev.sluice.sync.machine.Timing;
 import java.net.InetAddress;
@@ -33,6 +35,9 @@ final class DriverContext implements LinkHost {
   final RefusalReporter refusals;
   final ChangeScanner scanner;
   final ConnectedReceivers<PeerLink> receivers;
+  final RecordRecipients recipients = new RecordRecipients();
+  volatile @Nullable RecordListener listener;
+  private boolean ended;
   private volatile long progressAt = System.nanoTime();
   volatile Set<InetAddress> peers = Set.of();
 
@@ -121,6 +126,22 @@ final class DriverContext implements LinkHost {
   @Override
   public @Nullable Long missingServerUsedAt(InetAddress peer) {
     return access.missingServerUsedAt(peer);
+  }
+
+  /** The recipients of records, or the keys, have changed. */
+  void onRecordingChanged() {
+    RecordListener now = listener;
+    if (now != null) {
+      now.wake();
+    }
+  }
+
+  /** Tells the plane; nothing follows {@link Recording#OFF}. */
+  synchronized void record(Recording recording) {
+    if (!ended) {
+      ended = !recording.synced();
+      access.record(recording);
+    }
   }
 
   /** Ends connections of directors that have stopped reading: their threads wait in a write. */

@@ -1,10 +1,14 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.lvs.connection.Recording.CookieKey;
+import dev.sluice.lvs.connection.Secret;
 import dev.sluice.sync.key.ClusterKeys;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.util.List;
 import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
 
 /** Makes TLS connections on which both directors have proved that they have the cluster's key. */
 interface PeerTls {
@@ -21,12 +25,19 @@ interface PeerTls {
   /** Whether a connection that was made with earlier keys may go on. */
   boolean accepts(Socket secured);
 
+  /** See {@link ClusterKeys#recordKey}. */
+  @Nullable Secret recordKey(Socket secured, long channel);
+
+  /** See {@link ClusterKeys#cookieKeys}. */
+  List<CookieKey> cookieKeys();
+
   /** A flaw of the key file that does not stop it from working; empty: none. */
   String warning();
 
   /** Reads a key file. */
   static PeerTls of(Path file) throws IOException {
     ClusterKeys keys = ClusterKeys.read(file);
+    List<CookieKey> cookieKeys = keys.cookieKeys();
     return new PeerTls() {
       @Override
       public Socket client(Socket connected) throws IOException {
@@ -41,6 +52,16 @@ interface PeerTls {
       @Override
       public boolean accepts(Socket secured) {
         return secured instanceof SSLSocket tls && keys.accepts(tls);
+      }
+
+      @Override
+      public @Nullable Secret recordKey(Socket secured, long channel) {
+        return secured instanceof SSLSocket tls ? keys.recordKey(tls, channel) : null;
+      }
+
+      @Override
+      public List<CookieKey> cookieKeys() {
+        return cookieKeys;
       }
 
       @Override

@@ -5,11 +5,13 @@ import dev.sluice.linux.netlink.SourceAddress;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.ReceivingLink.Step;
+import dev.sluice.sync.machine.RecordChannel;
 import dev.sluice.sync.machine.Timing;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.security.SecureRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLException;
@@ -24,12 +26,17 @@ final class ReceiverDriver implements Runnable {
   private static final long LOOK_FOR_PLANE = 50_000_000;
 
   final ReceivingLink receiving;
+  final RecordChannel records =
+      new RecordChannel(new SecureRandom().nextLong() | 1, System.nanoTime());
   private final InetAddress peer;
   private final int port;
   private final DriverContext shared;
 
   private volatile @Nullable Socket socket;
   private volatile @Nullable PeerLink link;
+
+  /** The last connection, whose key the records have. */
+  private volatile @Nullable Socket secured;
 
   private volatile @Nullable Thread thread;
 
@@ -51,6 +58,7 @@ final class ReceiverDriver implements Runnable {
         reason = attempt();
       } finally {
         link = null;
+        records.onLinkLost(System.nanoTime());
         pause = receiving.onClosed(reason, ThreadLocalRandom.current().nextDouble());
       }
       rest(System.nanoTime() + pause);
@@ -101,6 +109,7 @@ final class ReceiverDriver implements Runnable {
     try {
       made = new PeerLink(plain, tls.client(plain));
       link = made;
+      secured = made.secured();
       checkKey();
       made.say(shared.hello());
       hello = made.read(Timing.SILENCE);
@@ -141,11 +150,21 @@ final class ReceiverDriver implements Runnable {
   }
 
   private Step read(PeerLink from) throws IOException {
-    return receiving.onMessage(from.readUnlessSilent(Timing.SILENCE), from);
+    Message message = from.readUnlessSilent(Timing.SILENCE);
+    if (message instanceof Message.End) {
+      Message request = records.onRound(receiving.wantsRecords(), System.nanoTime());
+      if (request != null) {
+        from.write(request); // it leaves with the answer to the round
+      }
+    }
+    return receiving.onMessage(message, from);
   }
 
-  /** Ends the connection if its key has been dropped. */
-  void checkKey() {
+  /** Ends the connection, and accepts no more records, if its key has been dropped. */
+  synchronized void checkKey() {
+    PeerTls keys = shared.keys.known();
+    Socket last = secured;
+    records.key(keys == null || last == null ? null : keys.recordKey(last, records.id()));
     PeerLink now = link;
     if (now != null) {
       shared.keys.check(now);

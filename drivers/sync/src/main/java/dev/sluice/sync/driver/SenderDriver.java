@@ -1,5 +1,7 @@
 package dev.sluice.sync.driver;
 
+import dev.sluice.lvs.connection.Recording.Recipient;
+import dev.sluice.lvs.connection.Secret;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.machine.SendingLink;
 import dev.sluice.sync.machine.Timing;
@@ -56,23 +58,28 @@ final class SenderDriver implements Runnable {
   }
 
   private void greet(PeerLink link, InetAddress from) throws IOException, InterruptedException {
-    SendingLink sending = shared.receivers.accept(from, link.read(Timing.SILENCE), link);
-    if (sending == null) {
+    Message first = link.read(Timing.SILENCE);
+    SendingLink sending = shared.receivers.accept(from, first, link);
+    if (sending == null || !(first instanceof Message.Hello hello)) {
       return;
     }
     shared.keys.check(link);
     shared.refusals.forget(from);
     String reason = "";
     try {
-      serve(link, sending);
+      serve(link, sending, hello.director());
     } catch (IOException e) {
       reason = link.reason(e);
     } finally {
       sending.onClosed(reason);
+      if (shared.recipients.remove(link)) {
+        shared.onRecordingChanged();
+      }
     }
   }
 
-  private void serve(PeerLink link, SendingLink sending) throws IOException, InterruptedException {
+  private void serve(PeerLink link, SendingLink sending, long director)
+      throws IOException, InterruptedException {
     long lastScan = shared.scanner.join();
     try {
       sending.start(lastScan);
@@ -84,12 +91,43 @@ final class SenderDriver implements Runnable {
               shared.scanner.after(
                   sending.lastScan(), sending.untilDue(), sending::hasUrgentChanges));
         } else {
-          sending.onMessage(hear(link));
+          Message message = hear(link);
+          if (message instanceof Message.WantRecords request) {
+            onRequest(link, director, request);
+          }
+          sending.onMessage(message);
         }
       }
     } finally {
       shared.scanner.leave();
     }
+  }
+
+  private void onRequest(PeerLink link, long director, Message.WantRecords request) {
+    long now = System.nanoTime();
+    PeerTls keys = shared.keys.known();
+    Secret key =
+        keys == null || request.channel() == 0
+            ? null
+            : keys.recordKey(link.secured(), request.channel());
+    boolean changed =
+        key == null
+            ? shared.recipients.remove(link)
+            : shared.recipients.onRequest(link, director, recipient(request, key, now), now);
+    if (changed) {
+      shared.onRecordingChanged();
+    }
+  }
+
+  /** Records go where the link comes from, to the port that all directors have. */
+  private Recipient recipient(Message.WantRecords request, Secret key, long nowNanos) {
+    return new Recipient(
+        accepted.getInetAddress(),
+        accepted.getLocalAddress(),
+        accepted.getLocalPort(),
+        request.channel(),
+        request.nanos() - nowNanos,
+        key);
   }
 
   private static Message hear(PeerLink link) throws IOException {

@@ -2,6 +2,7 @@ package dev.sluice.sync.driver;
 
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.thread.Supervisor;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncDesired;
@@ -13,6 +14,7 @@ import dev.sluice.sync.machine.ReceivingLink;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +89,9 @@ public final class SyncDriver implements AutoCloseable {
 
   private synchronized void reconcile(@Nullable SyncDesired desired) {
     if (closed || desired == null) {
+      if (shared != null) {
+        shared.record(Recording.OFF);
+      }
       stop();
       return;
     }
@@ -95,6 +100,7 @@ public final class SyncDriver implements AutoCloseable {
     with.peers = Set.copyOf(desired.peers());
     PeerAcceptor open = open(with, desired.port());
     peers.apply(desired.peers(), peer -> connect(with, peer, desired.port()));
+    listen(with, desired.port()).peers(peers());
     running = new Running(with, open, peers().stream().map(driver -> driver.receiving).toList());
     DriverContext.start("key", () -> readKey(with));
   }
@@ -113,6 +119,25 @@ public final class SyncDriver implements AutoCloseable {
     PeerTls _ = with.keys.latest();
     with.receivers.links().forEach(with.keys::check);
     peers().forEach(ReceiverDriver::checkKey);
+    with.onRecordingChanged();
+  }
+
+  private RecordListener listen(DriverContext with, int port) {
+    RecordListener listener = with.listener;
+    if (listener == null || listener.port != port) {
+      stopListening(with);
+      listener = new RecordListener(with, own, port);
+      with.listener = listener;
+    }
+    return listener;
+  }
+
+  private static void stopListening(DriverContext with) {
+    RecordListener listener = with.listener;
+    with.listener = null;
+    if (listener != null) {
+      listener.close();
+    }
   }
 
   private synchronized List<ReceiverDriver> peers() {
@@ -171,6 +196,7 @@ public final class SyncDriver implements AutoCloseable {
       return new SyncSnapshot(0, null, List.of());
     }
     String fault = now.shared.keys.fault();
+    RecordListener listener = now.shared.listener;
     return new SyncSnapshot(
         now.acceptor.port,
         fault.isEmpty()
@@ -179,7 +205,8 @@ public final class SyncDriver implements AutoCloseable {
         now.peers.stream()
             .filter(peer -> !peer.isItself())
             .map(peer -> peer.snapshot(now.shared.receivers))
-            .toList());
+            .toList(),
+        listener == null ? Map.of() : listener.states());
   }
 
   private void stop() {
@@ -190,12 +217,14 @@ public final class SyncDriver implements AutoCloseable {
       acceptor = null;
     }
     if (shared != null) {
+      stopListening(shared); // first, or the plane would hear that its recipients are gone
       shared.receivers.links().forEach(PeerLink::close);
       shared.scanner.close();
       shared = null;
     }
   }
 
+  /** Ends every link. A plane that stays goes on sending records. */
   @Override
   public void close() {
     synchronized (this) {

@@ -1,11 +1,17 @@
 package dev.sluice.sync.key;
 
+import dev.sluice.lvs.connection.Secret;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidKeyException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateEncodingException;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * A key of the cluster.
@@ -22,6 +28,18 @@ record ClusterKey(int number, String id, PrivateKey secret, X509Certificate cert
     } catch (NoSuchAlgorithmException | CertificateEncodingException e) {
       throw new IllegalStateException(
           "every Java has SHA-256, and a read certificate its bytes", e);
+    }
+  }
+
+  /** A key for one purpose, which reveals nothing of this one: HMAC-SHA-256 of its name. */
+  Secret derive(String purpose) {
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(secret.getEncoded(), "HmacSHA256"));
+      ByteBuffer bytes = ByteBuffer.wrap(mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8)));
+      return new Secret(bytes.getLong(), bytes.getLong());
+    } catch (NoSuchAlgorithmException | InvalidKeyException e) {
+      throw new IllegalStateException("every Java has HMAC-SHA-256, for keys of any length", e);
     }
   }
 

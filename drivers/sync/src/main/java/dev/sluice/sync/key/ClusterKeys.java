@@ -1,5 +1,7 @@
 package dev.sluice.sync.key;
 
+import dev.sluice.lvs.connection.Recording.CookieKey;
+import dev.sluice.lvs.connection.Secret;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -10,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys that the directors of a cluster share, and TLS connections between those that have them:
@@ -75,6 +78,27 @@ public final class ClusterKeys {
     } catch (SSLPeerUnverifiedException e) {
       return false;
     }
+  }
+
+  /** The key for a channel's records, from the one that this connection uses; null: it is gone. */
+  public @Nullable Secret recordKey(SSLSocket connection, long channel) {
+    try {
+      Certificate shown = connection.getSession().getPeerCertificates()[0];
+      return keys.stream()
+          .filter(key -> key.certificate().equals(shown))
+          .findFirst()
+          .map(key -> key.derive("sluice records " + channel))
+          .orElse(null);
+    } catch (SSLPeerUnverifiedException e) {
+      return null;
+    }
+  }
+
+  /** The keys for SYN cookies. The oldest comes first: during a rotation, all directors have it. */
+  public List<CookieKey> cookieKeys() {
+    return keys.stream()
+        .map(key -> new CookieKey(key.number(), key.derive("sluice SYN cookies")))
+        .toList();
   }
 
   /** Whether these certificates belong to one of our keys. */

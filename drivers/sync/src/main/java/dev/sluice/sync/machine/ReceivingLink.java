@@ -17,6 +17,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -156,6 +157,16 @@ public final class ReceivingLink {
         clashed.sum(),
         now.summary(),
         now.absence());
+  }
+
+  /** Whether we could take the peer's addresses: we have a plane, and it is of our site. */
+  public boolean wantsRecords() {
+    DirectorSummary theirs = contact.summary();
+    DirectorSummary ours = host.summary();
+    return theirs != null
+        && ours != null
+        && Objects.equals(theirs.site(), ours.site())
+        && host.reader().slots() > 0;
   }
 
   /** An attempt to connect begins. */

@@ -106,7 +106,8 @@ public final class SyncReceiver {
       case Message.Removed(var server) -> new Next.Removed(server);
       case Message.End _ -> ends(own);
       case Message.Bye(String reason) -> new Next.Leave("it says: " + reason);
-      case Have _ -> new Next.Leave("it asked where it should have answered");
+      case Have _, Message.WantRecords _ ->
+          new Next.Leave("it asked where it should have answered");
     };
   }
 

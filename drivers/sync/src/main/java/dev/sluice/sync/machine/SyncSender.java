@@ -61,7 +61,7 @@ public final class SyncSender {
         }
         yield null;
       }
-      case Message.NotYet _, Message.Summary _ -> null;
+      case Message.NotYet _, Message.Summary _, Message.WantRecords _ -> null;
       case Message.Bye(String reason) -> "it says: " + reason;
       case Message.Hello _,
           Have _,

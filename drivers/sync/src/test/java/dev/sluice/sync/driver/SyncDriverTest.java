@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.Recording.CookieKey;
+import dev.sluice.lvs.connection.Secret;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ConnectionAccess;
 import dev.sluice.sync.DirectorSummary;
@@ -196,6 +198,16 @@ class SyncDriverTest {
         @Override
         public boolean accepts(Socket secured) {
           return tls.accepts(secured);
+        }
+
+        @Override
+        public @Nullable Secret recordKey(Socket secured, long channel) {
+          return tls.recordKey(secured, channel);
+        }
+
+        @Override
+        public List<CookieKey> cookieKeys() {
+          return tls.cookieKeys();
         }
 
         @Override

@@ -1,6 +1,7 @@
 package dev.sluice.lvs.connection;
 
 import dev.sluice.config.model.service.VirtualServer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
@@ -96,9 +97,16 @@ public interface ConnectionStore {
 
   /**
    * Takes connections of other directors. One that is here with a newer packet stays as it is. A
-   * server that is not here is remembered as if it had been removed.
+   * half-open one changes no established one, and implies its client's template. A server that is
+   * not here is remembered as if it had been removed.
    */
   Entered enter(List<SharedConnection> connections);
+
+  /**
+   * Lets the TCP handshakes whose last packet is between these ages count as established, as the
+   * director that could tell is gone. On the thread of {@link #enter}.
+   */
+  default void presumeEstablished(Duration youngest, Duration oldest) {}
 
   /**
    * Some connections, perhaps none.

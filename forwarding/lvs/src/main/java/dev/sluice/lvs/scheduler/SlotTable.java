@@ -116,7 +116,7 @@ public final class SlotTable {
    * @param client its address folded to 32 bits; where ports count, plus its port
    */
   public static int maglevSlot(int client) {
-    return Integer.remainderUnsigned(SipHash13.word(client, START_KEY), MAGLEV);
+    return Integer.remainderUnsigned(SipHash.word(client, START_KEY), MAGLEV);
   }
 
   /** A Maglev table while it is filled, and where each server stands in its permutation. */
@@ -132,8 +132,8 @@ public final class SlotTable {
       skip = new int[servers.size()];
       for (int i = 0; i < at.length; i++) {
         int value = seed.applyAsInt(servers.get(i).key());
-        at[i] = Integer.remainderUnsigned(SipHash13.word(value, START_KEY), MAGLEV);
-        skip[i] = Integer.remainderUnsigned(SipHash13.word(value, SKIP_KEY), MAGLEV - 1) + 1;
+        at[i] = Integer.remainderUnsigned(SipHash.word(value, START_KEY), MAGLEV);
+        skip[i] = Integer.remainderUnsigned(SipHash.word(value, SKIP_KEY), MAGLEV - 1) + 1;
       }
     }
 

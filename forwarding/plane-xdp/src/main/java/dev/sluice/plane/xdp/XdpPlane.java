@@ -22,6 +22,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.plane.xdp.attach.HookPolicy;
 import dev.sluice.plane.xdp.attach.PinDirectory;
 import dev.sluice.plane.xdp.attach.PlaneDevices;
@@ -55,6 +56,7 @@ import dev.sluice.plane.xdp.service.UnsupportedServices;
 import dev.sluice.plane.xdp.sweep.Sweep;
 import dev.sluice.plane.xdp.sweep.Sweeper;
 import dev.sluice.plane.xdp.transfer.Migration;
+import dev.sluice.plane.xdp.transfer.Recorder;
 import dev.sluice.plane.xdp.transfer.SharedConnections;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -106,6 +108,7 @@ public final class XdpPlane implements Plane {
   private final SynProxies synProxies;
   private final SynProxySwitch synProxySwitch;
   private final SharedConnections shared;
+  private final Recorder recorder;
   private final Tracer tracer;
   private final Redispatches redispatches;
   private final ServerQuestion question;
@@ -163,6 +166,7 @@ public final class XdpPlane implements Plane {
     tables.timesChanged();
     synProxies = new SynProxies(maps, tables, counting);
     synProxySwitch = new SynProxySwitch(new ServiceRecords(maps.services, maps.serviceLimit()));
+    recorder = new Recorder(maps, devices);
     tracer = new Tracer(maps, tables::trace);
     redispatches =
         new Redispatches(
@@ -307,6 +311,7 @@ public final class XdpPlane implements Plane {
     main.countLike(before.main);
     set(before.knobs());
     timeouts(before.timeouts());
+    recorder.setLike(before.recorder);
     if (devices != null && before.devices != null) {
       devices.placeLike(before.devices);
     }
@@ -423,6 +428,7 @@ public final class XdpPlane implements Plane {
       try {
         if (devices != null) {
           devices.attach(tables.servesHere());
+          recorder.onAttached();
         }
       } finally {
         migration.complete(tables, sweeper::execute);
@@ -511,6 +517,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public void record(Recording recording) {
+    recorder.set(recording);
+  }
+
+  @Override
   public void awaitConnections(boolean awaited) {
     settings.awaitConnections(awaited);
   }
@@ -583,6 +594,7 @@ public final class XdpPlane implements Plane {
     sweeper.tick(() -> sweep(next), this::swept);
     full.tick();
     tracer.tick();
+    recorder.tick();
     redispatches.tick();
     if (synProxies.isUsed()) {
       synProxySwitch.tick(tables.services(), clock.now(), clock.perSecond());
@@ -781,6 +793,7 @@ public final class XdpPlane implements Plane {
     sweeper.close();
     sweep.close();
     migration.close();
+    recorder.close();
     if (devices != null) {
       devices.close();
     }

@@ -10,6 +10,7 @@ import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.connection.SharedConnection.Server;
+import dev.sluice.sync.RecordState;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.time.Duration;
@@ -87,6 +88,7 @@ public final class PeerReports {
         all.add(apart(p, states, snapshot.port()));
       }
       all.addAll(shortfalls(p));
+      all.addAll(missingRecords(p, snapshot));
     }
     NameLookup names = view.names();
     missing.forEach(server -> all.add(unknown(server, names)));
@@ -119,6 +121,43 @@ public final class PeerReports {
               subject, PREFIX + text.formatted(p.label(), SyncSnapshot.LAG_LIMIT.toSeconds())));
     }
     return all;
+  }
+
+  private static List<Problem> missingRecords(SyncSnapshot.Peer p, SyncSnapshot snapshot) {
+    String port = "UDP port " + snapshot.port();
+    Diagnosis why =
+        switch (snapshot.records().getOrDefault(p.address(), RecordState.FINE)) {
+          case FINE -> null;
+          case BLOCKED ->
+              new Diagnosis(
+                  "the records of " + p.label() + " do not arrive",
+                  "allow "
+                      + port
+                      + " from "
+                      + Addresses.text(p.address())
+                      + " in the saved firewall rules here, and on the way");
+          case NO_SOCKET ->
+              new Diagnosis(
+                  "the records of " + p.label() + " cannot be received on " + port,
+                  "end the program that 'ss -ulpn' shows on that port, or set another 'port' in connection_sync on all directors");
+          case NOT_SENT ->
+              new Diagnosis(
+                  p.label() + " sends no records, as it runs an older version or has no service",
+                  "upgrade it, and give it the same services");
+          case PAUSED ->
+              new Diagnosis(
+                  p.label()
+                      + " sends no records while it has more than 50,000 new connections a second",
+                  "if this is a SYN flood, set 'syn_proxy' for the service");
+        };
+    if (why == null) {
+      return List.of();
+    }
+    String cost =
+        ": a takeover from it would reset the connections of its last 0.1 s, or of about a second if only its daemon dies";
+    return List.of(
+        ProblemCode.SYNC_RECORDS_MISSING.of(
+            Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
   }
 
   private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port) {

@@ -417,7 +417,7 @@ public final class Attachments implements AutoCloseable {
   void removeStale() {
     hookLinks.removeStale(
         attached.values().stream().flatMap(a -> a.hookLinks.stream()).toList(),
-        file -> file.startsWith(LocalTraffic.LINK));
+        file -> file.startsWith(LocalTraffic.LINK) || file.startsWith(RecordExit.LINK));
     for (Link link : stack.links()) {
       if (link.masterIndex() != 0
           && left.containsKey(link.index())
@@ -432,7 +432,9 @@ public final class Attachments implements AutoCloseable {
     int flags = stack.carriesVlanZero(link) ? Layout.DEVICE_VLAN0 : 0;
     if (hook.isXdp()) {
       boolean inDriver = hook == Hook.XDP_NATIVE;
+      Attached now = attached.get(link.index());
       flags |= Layout.DEVICE_XDP;
+      flags |= now != null && now.hookLinks.size() > 1 ? Layout.DEVICE_SENDER : 0;
       flags |= inDriver && link.kind() == null ? Layout.DEVICE_TX : 0;
       flags |= !inDriver || XdpFeatures.of(link).takesFrames() ? Layout.DEVICE_XMIT : 0;
     }

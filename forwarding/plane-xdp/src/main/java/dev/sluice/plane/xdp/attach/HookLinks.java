@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp.attach;
 
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfLink;
@@ -74,6 +75,15 @@ final class HookLinks {
       fs.pin(made.fd(), pin(ifindex, hook));
     }
     return new HookLink(ifindex, hook, made);
+  }
+
+  /** The same, at the older hook where the kernel lacks the newer one. */
+  HookLink attachEither(int ifindex, Hook newer, Hook older, BpfProgram program) {
+    try {
+      return attach(ifindex, newer, program);
+    } catch (UnsupportedKernelException e) {
+      return attach(ifindex, older, program);
+    }
   }
 
   /** Sets where new links go among other tcx programs. */
@@ -162,11 +172,12 @@ final class HookLinks {
     for (String file : pins.list(directory)) {
       if (file.matches(prefix + hook.label() + "-[0-9]+")) {
         pins.get(directory.resolve(file))
-            .ifPresent(fd -> {
-              try (BpfLink link = BpfLink.adopt(fd)) {
-                found.add(link.info().ifindex());
-              }
-            });
+            .ifPresent(
+                fd -> {
+                  try (BpfLink link = BpfLink.adopt(fd)) {
+                    found.add(link.info().ifindex());
+                  }
+                });
       }
     }
     found.remove(0); // its device is gone

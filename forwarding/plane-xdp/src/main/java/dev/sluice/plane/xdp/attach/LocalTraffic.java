@@ -4,7 +4,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.TemporarySysctls;
-import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfProgram;
@@ -111,7 +110,8 @@ final class LocalTraffic implements AutoCloseable {
 
   private void listen() {
     try {
-      loopback = attach(LOOPBACK, Hook.TCX, Hook.CLSACT, maps.program("sluice_own"));
+      loopback =
+          hookLinks.attachEither(LOOPBACK, Hook.TCX, Hook.CLSACT, maps.program("sluice_own"));
       // Answers come from a virtual address, which is this machine's own.
       TemporarySysctls.borrow(ACCEPT, "1");
       status = new Attachment("lo", LOOPBACK, loopback.hook().label(), REASON);
@@ -126,7 +126,9 @@ final class LocalTraffic implements AutoCloseable {
     try {
       BpfProgram _ = maps.program("sluice_tc"); // with the stages that it leads to
       exits.put(
-          link.index(), attach(link.index(), Hook.TCX_OUT, Hook.CLSACT_OUT, maps.program(program)));
+          link.index(),
+          hookLinks.attachEither(
+              link.index(), Hook.TCX_OUT, Hook.CLSACT_OUT, maps.program(program)));
       LOG.log(
           System.Logger.Level.INFO,
           "answers of servers on this machine leave {0} from the virtual address",
@@ -137,14 +139,6 @@ final class LocalTraffic implements AutoCloseable {
           "clients on {0} get no answer from servers on this machine: {1}",
           link.name(),
           e.getMessage());
-    }
-  }
-
-  private HookLink attach(int ifindex, Hook hook, Hook older, BpfProgram program) {
-    try {
-      return hookLinks.attach(ifindex, hook, program);
-    } catch (UnsupportedKernelException e) {
-      return hookLinks.attach(ifindex, older, program);
     }
   }
 

@@ -33,6 +33,7 @@ public final class PlaneDevices implements AutoCloseable {
   private final RouteNetlink netlink;
   private final Attachments attachments;
   private final LocalTraffic localEnds;
+  private final RecordExit recordExit;
   private final ProgramsInFront inFront = new ProgramsInFront();
 
   /** Among other tcx programs; null: not configured yet. */
@@ -53,6 +54,7 @@ public final class PlaneDevices implements AutoCloseable {
     netlink = RouteNetlink.open();
     attachments = new Attachments(policy, maps, pins.fs(), pins.path());
     localEnds = new LocalTraffic(maps, pins.fs(), pins.path());
+    recordExit = new RecordExit(maps, pins.fs(), pins.path());
     hops.onLinksChanged(() -> linksChanged = true);
     if (maps.adopted()) {
       attachNow();
@@ -176,6 +178,18 @@ public final class PlaneDevices implements AutoCloseable {
     }
   }
 
+  /** Lets records leave, and returns whether they can: not while another plane has the devices. */
+  public boolean attachRecordExit() {
+    return attached && recordExit.attach();
+  }
+
+  /** No more records are made. */
+  public void detachRecordExit() {
+    if (attached) {
+      recordExit.detach();
+    }
+  }
+
   /** Any thread. */
   public List<Attachment> status() {
     List<Attachment> all = new ArrayList<>(attachments.status());
@@ -188,6 +202,7 @@ public final class PlaneDevices implements AutoCloseable {
   public void detachAll() {
     attachments.detachAll();
     localEnds.detachAll();
+    recordExit.detach();
   }
 
   /** Closes descriptors; what is pinned stays attached. */
@@ -195,6 +210,7 @@ public final class PlaneDevices implements AutoCloseable {
   public void close() {
     attachments.close();
     localEnds.close();
+    recordExit.close();
     netlink.close();
   }
 }

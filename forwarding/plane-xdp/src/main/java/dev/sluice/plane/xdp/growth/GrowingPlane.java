@@ -10,6 +10,7 @@ import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.plane.xdp.XdpPlane;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import java.net.InetAddress;
@@ -187,15 +188,16 @@ final class GrowingPlane implements Plane {
     }
     loading = true;
     Sizing wanted = sizing;
-    inBackground(() -> {
-      XdpPlane made = null;
-      try {
-        made = make(wanted, next);
-      } finally {
-        XdpPlane larger = made;
-        owner.execute(() -> fill(larger));
-      }
-    });
+    inBackground(
+        () -> {
+          XdpPlane made = null;
+          try {
+            made = make(wanted, next);
+          } finally {
+            XdpPlane larger = made;
+            owner.execute(() -> fill(larger));
+          }
+        });
   }
 
   private static void inBackground(Runnable work) {
@@ -365,6 +367,11 @@ final class GrowingPlane implements Plane {
   @Override
   public ConnectionStore connectionStore() {
     return plane.connectionStore();
+  }
+
+  @Override
+  public void record(Recording recording) {
+    plane.record(recording);
   }
 
   @Override

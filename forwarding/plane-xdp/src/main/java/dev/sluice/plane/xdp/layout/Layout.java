@@ -10,7 +10,7 @@ import java.util.List;
  */
 public final class Layout {
   public static final int MAGIC = 0x736c7563;
-  public static final int VERSION = 29;
+  public static final int VERSION = 30;
 
   /** Numbers of address families: AF_INET and AF_INET6. */
   public static final int FAMILY_IPV4 = 2;
@@ -48,6 +48,7 @@ public final class Layout {
   public static final int SERVICE_PROTOCOL = 145;
   public static final int SERVICE_PORT = 146;
   public static final int SERVICE_CLIENT_PREFIX = 148;
+  public static final int SERVICE_UNSHARED = 149;
   public static final int SERVICE_MARK = 152;
   public static final int SERVICE_HALF_OPEN = 156;
   public static final int SERVICE_OWN_TIME = 160;
@@ -70,7 +71,7 @@ public final class Layout {
   public static final int TELLS_SOURCE = 4;
 
   /** A counter for each verdict. */
-  public static final int DROPS_BYTES = 280;
+  public static final int DROPS_BYTES = 288;
 
   public static final int RULE_BYTES = 96;
   public static final int RULE_SERVICE = 0;
@@ -254,6 +255,7 @@ public final class Layout {
   public static final int DEVICE_XMIT = 2;
   public static final int DEVICE_XDP = 4;
   public static final int DEVICE_VLAN0 = 8;
+  public static final int DEVICE_SENDER = 16;
 
   public static final int CALL_BYTES = 276;
   public static final int CALL_CLIENT = 0;
@@ -299,6 +301,27 @@ public final class Layout {
   public static final int NAT_CLIENT_BYTES = 28;
   public static final int NAT_CLIENT_REAL = 16;
   public static final int VIRTUAL_ENDPOINT_BYTES = 20;
+
+  public static final int RECIPIENTS = 16;
+  public static final int RECIPIENT_BYTES = 72;
+  public static final int RECIPIENT_KEY = 0;
+  public static final int RECIPIENT_CHANNEL = 16;
+  public static final int RECIPIENT_CLOCK = 24;
+  public static final int RECIPIENT_ADDRESS = 32;
+  public static final int RECIPIENT_SOURCE = 48;
+  public static final int RECIPIENT_IFINDEX = 64;
+  public static final int RECIPIENT_PORT = 68;
+  public static final int RECIPIENT_FAMILY = 70;
+  public static final int RECORDING_BYTES = 1272;
+  public static final int RECORDING_ENTERED_AT = 64;
+  public static final int RECORDING_ENDED_AT = 68;
+  public static final int RECORDING_RECIPIENTS = 72;
+  public static final int RECORDING_COOKIE_KEYS = 76;
+  public static final int RECORDING_COOKIE_CLOCK = 80;
+  public static final int RECORDING_COOKIE_KEY = 88;
+  public static final int RECORDING_RECIPIENT = 120;
+  public static final int DUE_RECORDS_BYTES = 56;
+  public static final int SIGHTING_SET_BYTES = 32;
 
   public static final int LOCK_BYTES = 8;
 
@@ -396,6 +419,8 @@ public final class Layout {
   public static final int KNOB_NO_PMTU_DISC = 0x100;
   public static final int KNOB_MIGRATING = 0x200;
   public static final int KNOB_AWAITING = 0x400;
+  public static final int KNOB_SYNCED = 0x800;
+  public static final int KNOB_RECORDS = 0x1000;
 
   /**
    * A map as the programs declare it.
@@ -485,6 +510,9 @@ public final class Layout {
           new MapShape("proofs", "proofs", MapType.PERCPU_ARRAY, 4, PROOF_BYTES, 0),
           new MapShape(
               "trace_records", "trace_records", MapType.PERCPU_ARRAY, 4, TRACE_DRAFT_BYTES, 0),
+          shared("recording", RECORDING_BYTES),
+          shared("sightings", SIGHTING_SET_BYTES),
+          new MapShape("due_records", "due_records", MapType.PERCPU_ARRAY, 4, DUE_RECORDS_BYTES, 0),
           shared("rules", RULE_BYTES),
           new MapShape("places", "places", MapType.LRU_HASH, PLACE_KEY_BYTES, PLACE_BYTES, 0),
           shared("watches", TRACE_FILTER_BYTES),

@@ -98,7 +98,11 @@ public enum Verdict {
    */
   PROXIED(33, Action.FORWARD),
   /** Redispatch drops a server's refusal or late answer, or a SYN that may be a duplicate. */
-  WITHHELD(34, Action.DROP);
+  WITHHELD(34, Action.DROP),
+  /**
+   * A segment of an unknown connection in its first second: a peer's record may still be under way.
+   */
+  AWAITED(35, Action.DROP);
 
   /** The hook's way to treat a packet. */
   public enum Action {

@@ -14,6 +14,7 @@ import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.plane.xdp.layout.KernelTables;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.TableDescription;
 import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Options;
@@ -68,6 +69,7 @@ public final class PlaneMaps implements AutoCloseable {
   public final MemorySegment sources;
   public final MemorySegment localAddresses;
   public final MemorySegment rules;
+  public final MemorySegment recording;
   public final MemorySegment config;
   public final ChangeFlags changes;
 
@@ -96,6 +98,7 @@ public final class PlaneMaps implements AutoCloseable {
     sources = map("sources").mmap();
     localAddresses = map("local_addresses").mmap();
     rules = map("rules").mmap();
+    recording = map("recording").mmap();
     config = map(Layout.CONFIG_MAP).mmap();
     changes = new ChangeFlags(map("way_flags").mmap(), map("block_flags").mmap(), config);
   }
@@ -521,6 +524,11 @@ public final class PlaneMaps implements AutoCloseable {
       throw new IllegalArgumentException("no map " + name);
     }
     return map;
+  }
+
+  /** Whether this bit of the programs' knobs is set. */
+  public boolean has(int knob) {
+    return (SharedMemory.getInt(config, Layout.CONFIG_KNOBS) & knob) != 0;
   }
 
   /** Whether there is room for the ports of full NAT. */

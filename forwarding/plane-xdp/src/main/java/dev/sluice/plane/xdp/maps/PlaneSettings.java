@@ -115,7 +115,8 @@ public final class PlaneSettings {
   private void writeDefence() {
     int secure = defence.secureTcp() ? Layout.KNOB_SECURE_TCP : 0;
     int flags = knobs.flags() | secure;
-    int others = Layout.KNOB_AWAITING | Layout.KNOB_MIGRATING;
+    int others =
+        Layout.KNOB_AWAITING | Layout.KNOB_MIGRATING | Layout.KNOB_SYNCED | Layout.KNOB_RECORDS;
     SharedMemory.changeBits(config, Layout.CONFIG_KNOBS, ~others, flags);
     config.set(JAVA_INT, Layout.CONFIG_DROP_RATE, defence.dropRate());
   }

@@ -148,6 +148,8 @@ public final class Programs implements AutoCloseable {
         Layout.FAMILIES_TC,
         Layout.PROGRAM_REPLAY,
         List.of("sluice_tc_replay4", "sluice_tc_replay6")),
+    /** Makes the records of new connections for other directors. */
+    RECORDS("sluice_tc", "sluice_record", "sluice_probe"),
     /** In place of {@link #XDP} on a device that has fallen back to tc. */
     IDLE("sluice_xdp", "sluice_idle"),
     CLOCK("sluice_xdp", "sluice_clock"),
@@ -199,6 +201,7 @@ public final class Programs implements AutoCloseable {
               PROXY_TC,
               REPLAY_XDP,
               REPLAY_TC,
+              RECORDS,
               MIGRATION_PORTS));
     }
 
@@ -331,7 +334,11 @@ public final class Programs implements AutoCloseable {
     synProxy = other.synProxy;
     fullNat = other.fullNat;
     replay = other.replay;
-    need(stages());
+    Set<Part> parts = stages();
+    if (other.isThere(Part.RECORDS)) {
+      parts.add(Part.RECORDS);
+    }
+    need(parts);
   }
 
   private Set<Part> stages() {
@@ -375,10 +382,11 @@ public final class Programs implements AutoCloseable {
         missing.computeIfAbsent(part.object, _ -> new ArrayList<>()).add(part);
       }
     }
-    missing.forEach((object, these) -> {
-      requireGoingOn();
-      add(source.load(object, maps, these), these);
-    });
+    missing.forEach(
+        (object, these) -> {
+          requireGoingOn();
+          add(source.load(object, maps, these), these);
+        });
   }
 
   /** Stops an interrupted thread here, as the next part may take a second. */

@@ -7,10 +7,13 @@ import dev.sluice.plane.xdp.connection.EndedServers;
 import dev.sluice.plane.xdp.connection.ExpiryIndex;
 import dev.sluice.plane.xdp.connection.KeyCollisions;
 import dev.sluice.plane.xdp.inspect.TableReader;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.PlaneClock;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.TableResizer;
 import dev.sluice.plane.xdp.service.TrafficCounters;
+import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -43,6 +46,7 @@ public final class Sweep implements AutoCloseable {
   private final TableReader readings;
   private final TrafficCounters counting;
   private final PlaneClock clock;
+  private final MemorySegment recording;
   private final ConnectionFilter filter;
   private final TableResizer resizer;
   private final KeyCollisions collisions;
@@ -71,6 +75,7 @@ public final class Sweep implements AutoCloseable {
     this.readings = readings;
     this.counting = counting;
     this.clock = clock;
+    recording = maps.recording;
     filter = new ConnectionFilter(maps);
     standby = new Standby(times -> new ExpiryIndex(maps, main, filter, times));
     resizer = new TableResizer(maps);
@@ -193,7 +198,10 @@ public final class Sweep implements AutoCloseable {
       return List.of();
     }
     standby.interrupt();
-    return ended.end(number -> readings.names().service(number));
+    List<TcpProbe> probes = ended.end(number -> readings.names().service(number));
+    // The answers to the probes have no entry, and must not wait for a record.
+    SharedMemory.putInt(recording, Layout.RECORDING_ENDED_AT, clock.now() | 1);
+    return probes;
   }
 
   /** To be called by the plane's owner between two runs. */

@@ -82,6 +82,9 @@ final class ConnectionChanges {
 
   private boolean moving;
 
+  /** Whether the programs send records, so that peers have a half-open entry of each connection. */
+  private boolean recorded;
+
   /** Of the last looks: {@link #opened} in the upper half, the jiffies in the lower one. */
   private final SparseLongs times = new SparseLongs(TIMES);
 
@@ -130,7 +133,7 @@ final class ConnectionChanges {
     };
   }
 
-  /** A connection that was never reported needs no report of its end. */
+  /** A connection that was never reported needs no report of its end, unless it was recorded. */
   private static boolean isOver(ConnectionState state) {
     return switch (state) {
       case TIME_WAIT, CLOSE, LAST_ACK, SCTP_CLOSED, SCTP_REJECTED -> true;
@@ -199,6 +202,7 @@ final class ConnectionChanges {
     complete = false;
     now = jiffies;
     look++;
+    recorded = (SharedMemory.getInt(config, Layout.CONFIG_KNOBS) & Layout.KNOB_RECORDS) != 0;
     times.set(look & TIMES - 1, pair(opened, now));
     begins[look & LOOKS - 1] = changes;
     crowded =
@@ -267,7 +271,7 @@ final class ConnectionChanges {
     boolean unreported = false;
     // A template that was prolonged may have a time before its last report.
     boolean prolonged = changed && ConnectionState.of(state).template();
-    if ((copied && !changed) || (over[state] && !known && !moving)) {
+    if ((copied && !changed) || (over[state] && !known && !moving && !recorded)) {
       mark(way, look | TAKEN, says);
     } else if (same && last != 0 && !prolonged) {
       unreported = !refresh(way, says, last, seen, timeout);

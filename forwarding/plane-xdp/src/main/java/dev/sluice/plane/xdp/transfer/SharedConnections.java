@@ -21,14 +21,10 @@ import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.SipCalls;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.service.RealServerRecords;
-import dev.sluice.plane.xdp.service.Service;
 import dev.sluice.plane.xdp.service.ServiceTables;
-import java.lang.foreign.Arena;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -47,11 +43,8 @@ public final class SharedConnections implements ConnectionStore {
 
   private static final int PAGE_WAYS = 1 << 16;
 
-  /** As many as a plane may have: a peer with more is wrong. */
-  private static final int MOST_MISSING = 1 << 16;
-
   /** A client repeats its SYN after a second, and then after two. */
-  private static final int HALF_OPEN_SECONDS = 4;
+  private static final Duration HALF_OPEN = Duration.ofSeconds(4);
 
   /**
    * In the place where a page begins: it is one of the list of changes. The lower half has that
@@ -62,14 +55,12 @@ public final class SharedConnections implements ConnectionStore {
   private final PlaneMaps maps;
   private final ConnectionTable table;
   private final ConnectionTable embryonic;
-  private final ServiceTables tables;
   private final TableReader readings;
   private final IntSupplier clock;
   private final Supplier<int[]> timeouts;
   private final int jiffiesPerSecond;
   private final ConnectionChanges marks;
-  private final CopyListener listener;
-  private final AddressBytes.Secrets secrets;
+  private final ConnectionIntake intake;
   private final SipCalls calls;
   private final ClientDestinations destinations;
   private final LocalPorts ports;
@@ -77,15 +68,11 @@ public final class SharedConnections implements ConnectionStore {
   private final long number = anyNumber();
   private volatile long holding = number;
 
-  /** Services that peers have and this plane has not. Owned by the plane's thread. */
-  private final Set<VirtualServer.Key> missing = new HashSet<>();
-
   /** By their numbers, as of these names. */
   private @Nullable Server[] servers = new Server[0];
 
   private TableReader.@Nullable Names serversOf;
 
-  private final PortClashes clashes = new PortClashes();
   private final RemovedServers removals = new RemovedServers();
   private final AtomicBoolean otherTables = new AtomicBoolean();
 
@@ -120,12 +107,10 @@ public final class SharedConnections implements ConnectionStore {
       Supplier<int[]> timeouts,
       int jiffiesPerSecond,
       CopyListener listener) {
-    this.listener = listener;
-    secrets = AddressBytes.Secrets.of(maps.config);
+    intake = new ConnectionIntake(maps, tables, clock, jiffiesPerSecond, listener);
     this.maps = maps;
     this.table = table;
     this.embryonic = embryonic;
-    this.tables = tables;
     this.readings = readings;
     this.clock = clock;
     this.timeouts = timeouts;
@@ -167,7 +152,7 @@ public final class SharedConnections implements ConnectionStore {
    */
   public void servicesChanged() {
     removals.mayBeMore();
-    if (missing.removeIf(key -> isHere(tables.service(key)))) {
+    if (intake.hasGainedService()) {
       holding = anyNumber();
     }
   }
@@ -175,10 +160,6 @@ public final class SharedConnections implements ConnectionStore {
   /** To be called when a service may choose other servers: withheld connections may differ now. */
   public void tablesChanged() {
     otherTables.set(true);
-  }
-
-  private static boolean isHere(@Nullable Service service) {
-    return service != null && !service.removed;
   }
 
   @Override
@@ -197,6 +178,9 @@ public final class SharedConnections implements ConnectionStore {
       ignore(ignored);
       Set<VirtualServer.Key> byTable = marks.mayHaveMoved() ? Set.of() : wanted;
       boolean anew = otherTables.getAndSet(false) || !byTable.equals(withheld);
+      if (lastLook == 0 || (anew && !(withheld.isEmpty() && byTable.isEmpty()))) {
+        markUnshared(byTable);
+      }
       withheld = byTable;
       lastLook = marks.look(clock.getAsInt(), anew);
       removals.look(
@@ -209,6 +193,17 @@ public final class SharedConnections implements ConnectionStore {
           });
     }
     return lastLook;
+  }
+
+  /** Keeps the programs from sending records of these services, and of no others. */
+  private void markUnshared(Set<VirtualServer.Key> services) {
+    TableReader.Names names = readings.names();
+    for (int i = 0; i < maps.serviceLimit(); i++) {
+      VirtualServer.Key service = names.service(i);
+      long at = (long) i * Layout.SERVICE_BYTES + Layout.SERVICE_UNSHARED;
+      maps.services.set(
+          JAVA_BYTE, at, (byte) (service != null && services.contains(service) ? 1 : 0));
+    }
   }
 
   private void ignore(Set<VirtualServer.Key> services) {
@@ -344,34 +339,40 @@ public final class SharedConnections implements ConnectionStore {
 
   /** Those of older clients lie there, too, whose handshake will hardly be completed any more. */
   @Override
-  public synchronized List<SharedConnection> halfOpen() {
+  public List<SharedConnection> halfOpen() {
+    return handshakes(Duration.ZERO, HALF_OPEN, PAGE);
+  }
+
+  private synchronized List<SharedConnection> handshakes(
+      Duration youngest, Duration oldest, int most) {
     if (closed) {
       return List.of();
     }
     List<SharedConnection> found = new ArrayList<>();
     TableReader.Names names = readings.names();
     int now = clock.getAsInt();
-    embryonic.walk(entry -> {
-      int idle = now - entry.seen();
-      Server server =
-          idle > HALF_OPEN_SECONDS * jiffiesPerSecond || entry.state().refused()
-              ? null
-              : server(names, entry.service(), entry.real());
-      // In a flood the programs write no IPv6 client down.
-      if (server != null && !entry.client().isAnyLocalAddress()) {
-        byte[] client = entry.client().getAddress();
-        found.add(
-            new SharedConnection(
-                server,
-                AddressBytes.high(client),
-                AddressBytes.low(client),
-                entry.clientPort(),
-                entry.state(),
-                (int) (Math.max(0, idle) * 100L / jiffiesPerSecond),
-                halfOpenPort(entry, server)));
-      }
-      return found.size() < PAGE;
-    });
+    embryonic.walk(
+        entry -> {
+          long millis = Math.max(0, now - entry.seen()) * 1000L / jiffiesPerSecond;
+          Server server =
+              millis < youngest.toMillis() || millis > oldest.toMillis() || entry.state().refused()
+                  ? null
+                  : server(names, entry.service(), entry.real());
+          // In a flood the programs write no IPv6 client down.
+          if (server != null && !entry.client().isAnyLocalAddress()) {
+            byte[] client = entry.client().getAddress();
+            found.add(
+                new SharedConnection(
+                    server,
+                    AddressBytes.high(client),
+                    AddressBytes.low(client),
+                    entry.clientPort(),
+                    entry.state(),
+                    (int) (millis / 10),
+                    halfOpenPort(entry, server)));
+          }
+          return found.size() < most;
+        });
     return found;
   }
 
@@ -431,17 +432,18 @@ public final class SharedConnections implements ConnectionStore {
       if (state.template() && table.isOfCalls(key)) {
         return calls
             .of(key, server.service().ipv6() ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4)
-            .map(call -> {
-              byte[] client = call.client().getAddress();
-              return new SharedConnection(
-                  server,
-                  AddressBytes.high(client),
-                  AddressBytes.low(client),
-                  0,
-                  state,
-                  idle,
-                  new SharedConnection.Call(call.id()));
-            })
+            .map(
+                call -> {
+                  byte[] client = call.client().getAddress();
+                  return new SharedConnection(
+                      server,
+                      AddressBytes.high(client),
+                      AddressBytes.low(client),
+                      0,
+                      state,
+                      idle,
+                      new SharedConnection.Call(call.id()));
+                })
             .orElse(null);
       }
       boolean ipv6 = server.service().ipv6();
@@ -462,129 +464,30 @@ public final class SharedConnections implements ConnectionStore {
     }
   }
 
-  // --- the way in --------------------------------------------------------------------------------
-
   @Override
   public Entered enter(List<SharedConnection> connections) {
-    if (closed) {
-      return new Entered(0, 0, connections.size());
-    }
-    int now = clock.getAsInt();
-    int unknown = 0;
-    int crowded = 0;
-    long[] keys = new long[connections.size()];
-    int written = 0;
-    boolean halfOpen = false;
-    // A link names a server by the same object again and again.
-    IdentityHashMap<Server, Place> places = new IdentityHashMap<>();
-    try (Arena arena = Arena.ofConfined()) {
-      ConnectionWriter writer = new ConnectionWriter(maps, tables, arena);
-      // A flood leaves no room for handshakes, which clients repeat: they do not count as lost.
-      ConnectionWriter handshakes = new ConnectionWriter(maps, tables, arena);
-      for (SharedConnection c : connections) {
-        Place place = places.computeIfAbsent(c.server(), server -> place(server, now));
-        if (place.equals(Place.NONE)) {
-          unknown++;
-        } else if (place.equals(Place.FULL)) {
-          crowded++;
-        } else {
-          halfOpen |= isHalfOpen(c);
-          keys[written++] = enter(c, place, isHalfOpen(c) ? handshakes : writer, now);
-        }
-      }
-      writer.flush();
-      handshakes.flush();
-      List<ConnectionWriter.Clash> clashed = new ArrayList<>(writer.clashes());
-      clashed.addAll(handshakes.clashes());
-      int homeless = crowded + writer.homeless();
-      int taken = connections.size() - unknown - homeless - clashed.size();
-      return new Entered(taken, unknown, homeless, clashes.countNew(clashed), writer.recycled());
-    } finally {
-      if (written > 0) {
-        listener.copied(Arrays.copyOf(keys, written), halfOpen);
-      }
-    }
+    return closed ? new Entered(0, 0, connections.size()) : intake.enter(connections);
   }
 
-  private static boolean isHalfOpen(SharedConnection c) {
-    return c.state().begins() && !c.state().refused();
-  }
-
-  /** A server's place in the tables. */
-  private record Place(int service, int real, boolean persistent) {
-    /** The service is not here. */
-    static final Place NONE = new Place(0, 0, false);
-
-    /** There is no room for it. */
-    static final Place FULL = new Place(0, -1, false);
-  }
-
-  private Place place(Server server, int now) {
-    Service service = tables.service(server.service());
-    if (service == null || service.removed) {
-      if (missing.size() < MOST_MISSING) {
-        missing.add(server.service());
-      }
-      return Place.NONE;
-    }
-    Service.Real real = find(service, server.real());
-    if (real == null && !tables.crowded()) {
-      tables.remember(server.service(), server.real(), server.method(), now);
-      real = find(service, server.real());
-    }
-    return real == null
-        ? Place.FULL
-        : new Place(service.number, real.number, service.persistence.timeoutSeconds() != 0);
-  }
-
-  private static Service.@Nullable Real find(Service service, RealKey key) {
-    Service.Real real = service.reals.get(key);
-    return real == null ? service.trash.get(key) : real;
-  }
-
-  /** Returns the key of the entry. */
-  private long enter(SharedConnection c, Place place, ConnectionWriter writer, int now) {
-    boolean ipv6 = c.server().service().ipv6();
-    long first =
-        ipv6
-            ? Long.reverseBytes(c.clientHigh())
-            : Integer.toUnsignedLong(Integer.reverseBytes((int) c.clientLow()));
-    long second = ipv6 ? Long.reverseBytes(c.clientLow()) : 0;
-    short port = Short.reverseBytes((short) c.clientPort());
-    if (c.detail() instanceof SharedConnection.Call(String id)) {
-      // As the programs make a template's key: stages/persist.h.
-      long call = SipCalls.hash(id, maps.config.get(JAVA_LONG, Layout.CONFIG_SEED));
-      long client = first;
-      first ^= Integer.toUnsignedLong((int) call);
-      port = (short) (call >>> Integer.SIZE);
-      calls.put(key(first, second, port, place.service, ipv6), client, second, id);
-    } else if (c.detail() instanceof Destination to) {
-      destinations.put(c, place.real, place.persistent, to);
-    }
-    LocalPort local = c.detail() instanceof LocalPort given ? given : null;
-    if (local != null && local.destination() != null) {
-      destinations.put(c, place.real, place.persistent, local.destination());
-    }
-
-    int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
-    writer.add(
-        first,
-        second,
-        port,
-        place.service,
-        place.real,
-        c.state(),
-        seen,
-        isHalfOpen(c) ? ConnectionWriter.Kind.HALF_OPEN : ConnectionWriter.Kind.FOREIGN,
-        local);
-    return key(first, second, port, place.service, ipv6);
-  }
-
-  /** The key of such an entry: {@code make_flow} in stages/flow.h. */
-  private long key(long first, long second, short port, int service, boolean ipv6) {
-    int client = ipv6 ? AddressBytes.clientHash(first, second, secrets) : (int) first;
-    return Integer.toUnsignedLong(client)
-        | Short.toUnsignedLong(port) << Integer.SIZE
-        | (long) service << Layout.SERVICE_SHIFT;
+  @Override
+  public void presumeEstablished(Duration youngest, Duration oldest) {
+    Entered _ =
+        enter(
+            handshakes(youngest, oldest, Integer.MAX_VALUE).stream()
+                .filter(
+                    c ->
+                        c.state() == ConnectionState.SYN_RECV
+                            || c.state() == ConnectionState.SYNACK)
+                .map(
+                    c ->
+                        new SharedConnection(
+                            c.server(),
+                            c.clientHigh(),
+                            c.clientLow(),
+                            c.clientPort(),
+                            ConnectionState.ESTABLISHED,
+                            c.idle(),
+                            c.detail()))
+                .toList());
   }
 }

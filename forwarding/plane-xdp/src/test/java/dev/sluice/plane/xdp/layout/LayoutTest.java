@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.layout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lvs.connection.ConnectionRecord;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.plane.xdp.service.Policy;
 import java.io.IOException;
@@ -72,6 +73,54 @@ class LayoutTest {
             Map.entry("port", Layout.SERVICE_PORT),
             Map.entry("client_prefix", Layout.SERVICE_CLIENT_PREFIX),
             Map.entry("mark", Layout.SERVICE_MARK)));
+    put(e, "offsetof(struct service, unshared)", Layout.SERVICE_UNSHARED);
+    put(e, "RECIPIENTS", Layout.RECIPIENTS);
+    put(e, "DEVICE_SENDER", Layout.DEVICE_SENDER);
+    put(e, "KNOB_SYNCED", Layout.KNOB_SYNCED);
+    put(e, "KNOB_RECORDS", Layout.KNOB_RECORDS);
+    struct(
+        e,
+        "recipient",
+        Layout.RECIPIENT_BYTES,
+        Map.of(
+            "key",
+            Layout.RECIPIENT_KEY,
+            "channel",
+            Layout.RECIPIENT_CHANNEL,
+            "clock",
+            Layout.RECIPIENT_CLOCK,
+            "address",
+            Layout.RECIPIENT_ADDRESS,
+            "source",
+            Layout.RECIPIENT_SOURCE,
+            "ifindex",
+            Layout.RECIPIENT_IFINDEX,
+            "port",
+            Layout.RECIPIENT_PORT,
+            "family",
+            Layout.RECIPIENT_FAMILY));
+    struct(
+        e,
+        "recording",
+        Layout.RECORDING_BYTES,
+        Map.of(
+            "entered_at",
+            Layout.RECORDING_ENTERED_AT,
+            "ended_at",
+            Layout.RECORDING_ENDED_AT,
+            "recipients",
+            Layout.RECORDING_RECIPIENTS,
+            "cookie_keys",
+            Layout.RECORDING_COOKIE_KEYS,
+            "cookie_clock",
+            Layout.RECORDING_COOKIE_CLOCK,
+            "cookie_key",
+            Layout.RECORDING_COOKIE_KEY,
+            "recipient",
+            Layout.RECORDING_RECIPIENT));
+    struct(e, "due_records", Layout.DUE_RECORDS_BYTES, Map.of());
+    struct(e, "sighting_set", Layout.SIGHTING_SET_BYTES, Map.of());
+    struct(e, "record", ConnectionRecord.BYTES, Map.of());
     put(e, "FAMILY_IPV4", Layout.FAMILY_IPV4);
     put(e, "FAMILY_IPV6", Layout.FAMILY_IPV6);
     put(e, "WAY_IPV6", Layout.WAY_IPV6);
@@ -488,8 +537,9 @@ class LayoutTest {
 
   private static Optional<Path> compiler() {
     return Stream.of("cc", "clang", "gcc")
-        .flatMap(name ->
-            Stream.of(System.getenv("PATH").split(":", -1)).map(d -> Path.of(d).resolve(name)))
+        .flatMap(
+            name ->
+                Stream.of(System.getenv("PATH").split(":", -1)).map(d -> Path.of(d).resolve(name)))
         .filter(Files::isExecutable)
         .findFirst();
   }
