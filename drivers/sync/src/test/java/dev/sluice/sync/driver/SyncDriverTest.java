@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.ConnectionStore.Entered;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.Recording.CookieKey;
 import dev.sluice.lvs.connection.Secret;
 import dev.sluice.lvs.connection.SharedConnection;
@@ -175,6 +176,33 @@ class SyncDriverTest {
       assertThat(two.heard(SyncEvent.InStep.class).getLast().snapshot()).isFalse();
     }
     assertThat(two.peer().taking().connections() - before).isLessThan(20);
+  }
+
+  private static DirectorSummary inSite(String site) {
+    return new DirectorSummary(
+        "lb", false, false, List.of(), Set.of(), null, site, SiteOrders.NONE);
+  }
+
+  @Test
+  void recordsGoOnlyToDirectorsOfTheSameSite() {
+    Node one = node(ONE, 1).with(key, port, TWO);
+    Node two = node(TWO, 1).with(key, port, ONE);
+    one.driver.tell(inSite("east"));
+    two.driver.tell(inSite("east"));
+    until("a recipient", () -> one.store.recording().recipients().size() == 1);
+    until("the other", () -> two.store.recording().recipients().size() == 1);
+    Recording first = one.store.recording();
+    Recording second = two.store.recording();
+    assertThat(first.recipients().getFirst().port()).isEqualTo(port);
+    assertThat(first.recipients().getFirst().key())
+        .isNotEqualTo(second.recipients().getFirst().key());
+    assertThat(first.cookieKeys()).hasSize(1).isEqualTo(second.cookieKeys());
+
+    two.driver.tell(inSite("west"));
+    until("no recipient", () -> one.store.recording().recipients().isEmpty());
+    assertThat(one.store.recording().synced()).isTrue();
+    one.driver.apply(null);
+    assertThat(one.store.recording()).isEqualTo(Recording.OFF);
   }
 
   /** Stands between a director and its peers, and can break their connections. */

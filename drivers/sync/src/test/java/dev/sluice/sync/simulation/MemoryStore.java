@@ -6,6 +6,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.Recording;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.ConnectionAccess;
 import java.net.InetAddress;
@@ -53,6 +54,8 @@ public final class MemoryStore implements ConnectionStore {
   private long table;
   private long look;
   private volatile boolean forwards = true;
+
+  private volatile Recording recording = Recording.OFF;
   private boolean failsOnce;
 
   /** An empty store. */
@@ -113,11 +116,12 @@ public final class MemoryStore implements ConnectionStore {
   /** The last change of each connection whose packets come here. */
   synchronized Map<Long, Integer> ours() {
     var all = new TreeMap<Long, Integer>();
-    byClient.forEach((client, row) -> {
-      if (row.ours) {
-        all.put(client, row.connection.idle());
-      }
-    });
+    byClient.forEach(
+        (client, row) -> {
+          if (row.ours) {
+            all.put(client, row.connection.idle());
+          }
+        });
     return all;
   }
 
@@ -174,6 +178,11 @@ public final class MemoryStore implements ConnectionStore {
     }
   }
 
+  /** What the plane was last told. */
+  public Recording recording() {
+    return recording;
+  }
+
   /** Access to the store, while something forwards. */
   public ConnectionAccess access() {
     return new ConnectionAccess() {
@@ -185,6 +194,11 @@ public final class MemoryStore implements ConnectionStore {
       @Override
       public ConnectionStore.@Nullable Entered enter(List<SharedConnection> connections) {
         return forwards ? MemoryStore.this.enter(connections) : null;
+      }
+
+      @Override
+      public void record(Recording next) {
+        recording = next;
       }
     };
   }

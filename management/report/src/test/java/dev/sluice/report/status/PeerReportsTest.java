@@ -26,15 +26,20 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.RecordState;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a director says of its peer, which is a real director unless it is away. */
 class PeerReportsTest {
@@ -42,9 +47,10 @@ class PeerReportsTest {
       new TestPair(instance(150) + Blocks.named(service()), instance(100) + service());
   private @Nullable Diagnosis fault;
   private List<Server> missing = List.of();
+  private Map<InetAddress, RecordState> records = Map.of();
 
   private SyncSnapshot snapshot() {
-    return new SyncSnapshot(4000, fault, pair.a.peers);
+    return new SyncSnapshot(4000, fault, pair.a.peers, records);
   }
 
   private List<Problem> problems() {
@@ -68,6 +74,17 @@ class PeerReportsTest {
         .doesNotContain("down");
     assertThat(state().sync()).isEqualTo("down");
     hear();
+    life.assertEnded();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "FINE", mode = EnumSource.Mode.EXCLUDE)
+  void missingRecordsAreANoticeThatNamesTheCost(RecordState why) {
+    hear();
+    records = Map.of(pair.a.peers.getFirst().address(), why);
+    var life = raised(ProblemCode.SYNC_RECORDS_MISSING, this::problems);
+    assertThat(life.problem().summary()).contains("a takeover");
+    records = Map.of();
     life.assertEnded();
   }
 

@@ -1,0 +1,162 @@
+package dev.sluice.sync.machine;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.lvs.connection.ConnectionRecord;
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.Recording.Recipient;
+import dev.sluice.lvs.connection.Secret;
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.lvs.scheduler.SipHash;
+import dev.sluice.sync.RecordState;
+import dev.sluice.sync.codec.Message.WantRecords;
+import java.net.InetAddress;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class RecordChannelTest {
+  private static final long SECOND = 1_000_000_000;
+  private static final long EPOCH = 1000 * SECOND;
+  private static final Secret KEY = new Secret(1, 2);
+  private static final int PROBE = 0;
+  private static final int CONNECTION = 1;
+  private static final int PAUSED = 2;
+
+  private final RecordChannel channel = new RecordChannel(7, EPOCH);
+
+  RecordChannelTest() {
+    channel.key(KEY);
+  }
+
+  private static long at(double seconds) {
+    return EPOCH + (long) (seconds * SECOND);
+  }
+
+  private static ByteBuffer record(int kind, double sent) {
+    ByteBuffer bytes = ByteBuffer.allocate(ConnectionRecord.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+    bytes.putLong(16, 7).putLong(24, at(sent) - EPOCH).put(32, (byte) kind);
+    return signed(bytes.put(33, (byte) ConnectionState.SYN_RECV.number()));
+  }
+
+  private static ByteBuffer signed(ByteBuffer bytes) {
+    return bytes.putLong(0, SipHash.of(bytes, 16, bytes.limit(), KEY.first(), KEY.second()));
+  }
+
+  private @Nullable SharedConnection accept(ByteBuffer bytes, double now) {
+    return channel.accept(requireNonNull(ConnectionRecord.of(bytes)), at(now));
+  }
+
+  /** The vector of eight bytes from the reference implementation. */
+  @Test
+  void theSignatureIsSipHash24() {
+    ByteBuffer message = ByteBuffer.wrap(new byte[] {0, 1, 2, 3, 4, 5, 6, 7});
+    message.order(ByteOrder.LITTLE_ENDIAN);
+    assertThat(SipHash.of(message, 0, 8, 0x0706050403020100L, 0x0f0e0d0c0b0a0908L))
+        .isEqualTo(0x93f5f5799a932462L);
+  }
+
+  @Test
+  void onlyASignedAndFreshRecordCounts() {
+    assertThat(requireNonNull(accept(record(CONNECTION, 10), 12)).idle()).isEqualTo(200);
+    assertThat(accept(record(CONNECTION, 10), 15.1)).as("replayed").isNull();
+    for (int at = 16; at < ConnectionRecord.BYTES; at++) {
+      ByteBuffer forged = record(CONNECTION, 10);
+      assertThat(accept(forged.put(at, (byte) (forged.get(at) ^ 1)), 10))
+          .as("byte %d", at)
+          .isNull();
+    }
+    channel.key(new Secret(1, 3));
+    assertThat(accept(record(CONNECTION, 10), 10)).isNull();
+    channel.key(null);
+    assertThat(accept(record(CONNECTION, 10), 10)).isNull();
+    assertThat(ConnectionRecord.of(ByteBuffer.allocate(ConnectionRecord.BYTES - 1))).isNull();
+  }
+
+  @Test
+  void whateverARecordSaysItsConnectionIsHalfOpen() {
+    var random = new Random(1);
+    int connections = 0;
+    for (int i = 0; i < 20_000; i++) {
+      byte[] any = new byte[ConnectionRecord.BYTES];
+      random.nextBytes(any);
+      ByteBuffer bytes = ByteBuffer.wrap(any).order(ByteOrder.LITTLE_ENDIAN);
+      bytes.putLong(24, 10 * SECOND).put(32, (byte) CONNECTION);
+      bytes.put(33, (byte) random.nextInt(40)).put(34, (byte) random.nextInt(6));
+      SharedConnection connection = accept(signed(bytes), 10);
+      if (connection != null) {
+        connections++;
+        assertThat(connection.state()).isIn(ConnectionState.SYN_RECV, ConnectionState.SYNACK);
+      }
+    }
+    assertThat(connections).isPositive();
+  }
+
+  @Test
+  void itAsksEachSecondAndWithdrawsOnce() {
+    assertThat(channel.onRound(false, at(0))).isNull();
+    assertThat(channel.onRound(true, at(1))).isEqualTo(new WantRecords(7, SECOND));
+    assertThat(channel.onRound(true, at(1.5))).isNull();
+    assertThat(channel.onRound(true, at(2))).isEqualTo(new WantRecords(7, 2 * SECOND));
+    channel.onLinkLost(at(2.1));
+    assertThat(channel.onRound(true, at(2.2))).as("on a new link").isNotNull();
+    assertThat(requireNonNull(channel.onRound(false, at(2.3))).channel()).isZero();
+    assertThat(channel.onRound(false, at(9))).isNull();
+  }
+
+  @Test
+  void silenceAndPausesShow() {
+    assertThat(channel.state(RecordState.BLOCKED, at(60)))
+        .as("not asked")
+        .isEqualTo(RecordState.FINE);
+    var _ = channel.onRound(true, at(60));
+    assertThat(channel.state(RecordState.BLOCKED, at(64))).isEqualTo(RecordState.FINE);
+    assertThat(channel.state(RecordState.BLOCKED, at(66))).isEqualTo(RecordState.BLOCKED);
+    var _ = accept(record(PAUSED, 67), 67);
+    assertThat(channel.state(RecordState.BLOCKED, at(67))).isEqualTo(RecordState.PAUSED);
+    var _ = accept(record(PROBE, 68), 68);
+    assertThat(channel.state(RecordState.BLOCKED, at(72))).isEqualTo(RecordState.FINE);
+    assertThat(channel.state(RecordState.BLOCKED, at(74))).isEqualTo(RecordState.BLOCKED);
+  }
+
+  @Test
+  void aLostPeersLastHandshakesAreOrphans() {
+    var _ = channel.onRound(true, at(20));
+    channel.onLinkLost(at(20.1));
+    var _ = accept(record(CONNECTION, 21), 21);
+    channel.onLinkLost(at(22));
+    assertThat(channel.pollOrphans(at(30))).isNull();
+    assertThat(channel.pollOrphans(at(31)))
+        .isEqualTo(new RecordChannel.Orphans(Duration.ofMillis(9_900), Duration.ofSeconds(12)));
+    assertThat(channel.pollOrphans(at(32))).isNull();
+  }
+
+  @Test
+  void aPeerWithoutNewClientsLeavesNoOrphans() {
+    var _ = accept(record(CONNECTION, 10), 10);
+    var _ = channel.onRound(true, at(20));
+    channel.onLinkLost(at(23));
+    assertThat(channel.pollOrphans(at(40))).isNull();
+  }
+
+  @Test
+  void aRequestThatIsReadLateDoesNotSetTheClockBack() {
+    var recipients = new RecordRecipients();
+    assertThat(recipients.onRequest("link", 1, recipient(0), at(0))).isTrue();
+    assertThat(recipients.onRequest("link", 1, recipient(-2 * SECOND), at(2))).isFalse();
+    assertThat(recipients.onRequest("link", 1, recipient(SECOND / 10), at(3))).isTrue();
+    assertThat(recipients.onRequest("link", 1, recipient(0), at(500))).as("drift").isTrue();
+    assertThat(recipients.onRequest("next link", 1, recipient(5), at(501))).isTrue();
+    assertThat(recipients.remove("link")).isFalse();
+    assertThat(recipients.all()).containsExactly(recipient(5));
+  }
+
+  private static Recipient recipient(long clockNanos) {
+    InetAddress address = InetAddress.getLoopbackAddress();
+    return new Recipient(address, address, 8849, 7, clockNanos, KEY);
+  }
+}

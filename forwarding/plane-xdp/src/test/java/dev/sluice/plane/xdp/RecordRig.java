@@ -1,0 +1,181 @@
+package dev.sluice.plane.xdp;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.linux.MacAddress;
+import dev.sluice.linux.bpf.Clsact;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.connection.ConnectionRecord;
+import dev.sluice.lvs.connection.ConnectionRecord.Kind;
+import dev.sluice.lvs.connection.Recording;
+import dev.sluice.lvs.connection.Recording.CookieKey;
+import dev.sluice.lvs.connection.Recording.Recipient;
+import dev.sluice.lvs.connection.Secret;
+import dev.sluice.lvs.connection.SharedConnection;
+import dev.sluice.plane.xdp.PortRig.Family;
+import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.XdpDevices;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** A master that sends records over a real network, and a backup that is given them. */
+final class RecordRig implements AutoCloseable {
+  static final Secret KEY = new Secret(1, 2);
+  static final List<CookieKey> COOKIE_KEYS = List.of(new CookieKey(1, new Secret(3, 4)));
+  static final byte[] NONE = {};
+
+  private static final int LOOPBACK = 1;
+  private static final int PORT = 8849;
+  private static final long CHANNEL = 77;
+  private static final int UDP = 17;
+
+  final Rig master = Rig.open(Rig.options().withFullNat(true));
+  final Rig backup = Rig.open(Rig.options().withFullNat(true));
+  final Hook hook;
+  final Family family;
+  private final ForwardNet net;
+
+  /** The kind of the probe that ended the last {@link #records}. */
+  Kind probe = Kind.CONNECTION;
+
+  private RecordRig(ForwardNet net, Hook hook, Family family) {
+    this.net = net;
+    this.hook = hook;
+    this.family = family;
+    for (Rig rig : List.of(master, backup)) {
+      rig.plane.maps().programs().needIpv6();
+      var devices = new XdpDevices(rig.plane.maps().devices);
+      devices.write(net.toClients, new MacAddress(2), Layout.DEVICE_XMIT);
+      devices.write(LOOPBACK, new MacAddress(0), Layout.DEVICE_XMIT | Layout.DEVICE_SENDER);
+    }
+    sendTo(family);
+    backup.plane.record(new Recording(true, List.of(), COOKIE_KEYS));
+    attach();
+  }
+
+  /** Runs a test in the director's namespace. */
+  static void run(ForwardNet net, Hook hook, Family family, Consumer<RecordRig> test) {
+    boolean _ =
+        net.inDirector(
+            () -> {
+              try (var rig = new RecordRig(net, hook, family)) {
+                var _ = rig.records(); // those that the test before has left
+                test.accept(rig);
+              }
+              return true;
+            });
+  }
+
+  /** Has the records sent to an address of this family. */
+  void sendTo(Family peers) {
+    String network = peers == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
+    var peer = new Recipient(Rig.ip(network + 29), Rig.ip(network + 254), PORT, CHANNEL, 0, KEY);
+    master.plane.record(new Recording(true, List.of(peer), COOKIE_KEYS));
+  }
+
+  void attach() {
+    Clsact.attachEgress(master.plane.maps().program("sluice_record"), LOOPBACK);
+  }
+
+  /** Until {@link #attach}, records do not leave. */
+  void detach() {
+    boolean _ = Clsact.detachEgress(LOOPBACK);
+  }
+
+  void apply(ServiceTable table) {
+    master.apply(table);
+    backup.apply(table);
+  }
+
+  /** A segment of a client, whose first byte is number 101. */
+  Segment request(int client, int flags, long acknowledges, byte... data) {
+    long first = flags == Frame.SYN ? 100 : 101;
+    return new Segment(
+        family.clients + client, 4000, family.vip, 80, first, acknowledges, flags, NONE, data);
+  }
+
+  byte[] frame(Segment segment) {
+    byte[] ip = segment.packet();
+    short type = (short) (family == Family.IPV6 ? 0x86dd : 0x0800);
+    return ByteBuffer.allocate(14 + ip.length).putShort(12, type).put(14, ip).array();
+  }
+
+  /** Sends a segment; one that XDP hands up goes on through tc. */
+  Outcome send(Rig rig, Segment segment) {
+    byte[] frame = frame(segment);
+    Outcome out = rig.send(hook, frame);
+    if (hook == Hook.TC || !out.passed(hook) || out.bytes().length == frame.length) {
+      return out;
+    }
+    Outcome behind = rig.sendBehind(out);
+    return new Outcome(behind.forwarded(Hook.TC) ? 4 : 1, behind.bytes());
+  }
+
+  /** The packet that a segment becomes. */
+  byte[] forward(Rig rig, Segment segment) {
+    Outcome out = send(rig, segment);
+    assertThat(out.forwarded(hook))
+        .as("%s is forwarded: %s", segment, rig.plane.status().verdicts())
+        .isTrue();
+    return Arrays.copyOfRange(out.bytes(), 14, out.bytes().length);
+  }
+
+  /** The connections of the records since the last call; a probe shows that all have come. */
+  List<SharedConnection> records() {
+    Outcome _ = Rig.run(master.plane.maps().program("sluice_probe"), Frame.tcp().bytes());
+    List<SharedConnection> found = new ArrayList<>();
+    var heard = new ForwardNet.Heard();
+    for (int read = 0; ; read++) {
+      net.await(heard, 0, read + 1);
+      byte[] ip = heard.server.get(read);
+      if (ip[ip[0] >> 4 == 6 ? 6 : 9] != UDP) {
+        continue; // the SYN proxy greets its server
+      }
+      ConnectionRecord record = read(ip);
+      probe = record.kind();
+      if (probe != Kind.CONNECTION) {
+        return found;
+      }
+      found.add(requireNonNull(record.connection(0)));
+    }
+  }
+
+  /** Gives the backup the new records, and returns them. */
+  List<SharedConnection> share() {
+    List<SharedConnection> records = records();
+    assertThat(backup.plane.connectionStore().enter(records).taken()).isEqualTo(records.size());
+    return records;
+  }
+
+  private static ConnectionRecord read(byte[] ip) {
+    boolean ipv6 = ip[0] >> 4 == 6;
+    int udp = ipv6 ? 40 : 20;
+    int addresses = ipv6 ? 32 : 8;
+    int pseudo = Ip4.sum(ip, udp - addresses, addresses, UDP + ip.length - udp);
+    assertThat(ipv6 || Ip4.sum(ip, 0, udp, 0) == 0xffff).as("IP's checksum").isTrue();
+    assertThat(Ip4.sum(ip, udp, ip.length - udp, pseudo)).as("UDP's checksum").isEqualTo(0xffff);
+    ByteBuffer bytes = ByteBuffer.wrap(ip);
+    assertThat(bytes.getShort(udp + 16) & 0xffff)
+        .as("what a device writes that still sums up the segment")
+        .isEqualTo(~Ip4.sum(ip, udp, ip.length - udp, 0) & 0xffff);
+    assertThat(bytes.getShort(udp + 2)).isEqualTo((short) PORT);
+    ConnectionRecord record = requireNonNull(ConnectionRecord.of(bytes.position(udp + 8)));
+    assertThat(record.channel()).isEqualTo(CHANNEL);
+    assertThat(record.isSignedBy(KEY)).isTrue();
+    assertThat(System.nanoTime() - record.nanos()).isBetween(0L, 60_000_000_000L);
+    return record;
+  }
+
+  @Override
+  public void close() {
+    detach();
+    master.close();
+    backup.close();
+  }
+}
