@@ -8,6 +8,7 @@ import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.socket.RawIpSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.Collection;
@@ -26,6 +27,7 @@ final class AddressClaims {
   private static final long PATIENCE_NANOS = 400_000_000L;
   private static final long PAUSE_NANOS = 5_000_000L;
   private static final int ICMPV6 = 58;
+  private static final int NDP_HOP_LIMIT = 255;
 
   private AddressClaims() {}
 
@@ -48,11 +50,17 @@ final class AddressClaims {
         var ndp = ipv6 ? RawIpSocket.open(RawIpSocket.Family.IPV6, ICMPV6) : null) {
       if (ndp != null) {
         ndp.bindDevice(link.name());
+        ndp.setMulticastTtl(NDP_HOP_LIMIT);
+        ndp.setMulticastLoop(false);
       }
       MemorySegment frame = arena.allocate(2048, 8);
       for (InetAddress address : addresses) {
-        int length = AddressProbe.write(from, address, frame);
-        int _ = arp.send(link.index(), frame, length);
+        if (address instanceof Inet4Address ipv4) {
+          int _ = arp.send(link.index(), frame, AddressProbe.writeArp(from, ipv4, frame));
+        } else if (ndp != null) {
+          int length = AddressProbe.writeSolicitation(from, address, frame);
+          int _ = ndp.send(frame, length, AddressProbe.solicitedNodes(address));
+        }
       }
       Set<InetAddress> asked = new HashSet<>(addresses);
       long end = System.nanoTime() + PATIENCE_NANOS;

@@ -9,15 +9,17 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes frames that ask for the owner of an address without a sender's address, so that no
- * neighbour table changes: an ARP probe (RFC 5227 section 1.1) and the neighbour solicitation of
- * duplicate address detection (RFC 4862 section 5.4.2). Also reads the answers.
+ * Writes questions for the owner of an address, whose answers come to us alone: an ARP probe (RFC
+ * 5227 section 1.1) and an ordinary neighbour solicitation. Also reads the answers.
+ *
+ * <p>The solicitation of duplicate address detection, which has no source, must not be used. Its
+ * answer goes to all nodes and overrides their entries (RFC 4861 section 7.2.4), so a killed master
+ * that still has the address would draw the clients back.
  */
 final class AddressProbe {
   static final int ARP = 0x0806;
   private static final int ARP_BYTES = 42;
-  private static final int NDP_BYTES = 78;
-  private static final int ICMP = 54;
+  private static final int NDP_BYTES = 32;
 
   /** Limit of a frame's length, in bytes. */
   static final int ROOM = 128;
@@ -27,48 +29,35 @@ final class AddressProbe {
   /** A machine's claim to an address. */
   record Claim(InetAddress address, MacAddress mac) {}
 
-  /** Writes a probe; returns its length in bytes. */
-  static int write(MacAddress from, InetAddress about, MemorySegment out) {
+  /** Writes the frame of an ARP probe; returns its length in bytes. */
+  static int writeArp(MacAddress from, Inet4Address about, MemorySegment out) {
     out.fill((byte) 0);
-    byte[] mac = from.bytes();
-    byte[] target = about.getAddress();
-    put(out, 6, mac);
-    if (about instanceof Inet4Address) {
-      put(out, 0, MacAddress.BROADCAST.bytes());
-      put(out, 12, new byte[] {8, 6, 0, 1, 8, 0, 6, 4, 0, 1});
-      put(out, 22, mac);
-      put(out, 38, target);
-      return ARP_BYTES;
-    }
-    byte[] group = new byte[16]; // solicited-node multicast, ff02::1:ffXX:XXXX
-    group[0] = (byte) 0xff;
-    group[1] = 2;
-    group[11] = 1;
-    group[12] = (byte) 0xff;
-    System.arraycopy(target, 13, group, 13, 3);
-    put(out, 0, new byte[] {0x33, 0x33, group[12], group[13], group[14], group[15]});
-    put(out, 12, new byte[] {(byte) 0x86, (byte) 0xdd, 0x60, 0, 0, 0, 0, 24, 58, (byte) 255});
-    put(out, 38, group);
-    out.set(JAVA_BYTE, ICMP, (byte) 135);
-    put(out, ICMP + 8, target);
-    int sum = checksum(out);
-    put(out, ICMP + 2, new byte[] {(byte) (sum >>> 8), (byte) sum});
-    return NDP_BYTES;
+    put(out, 0, MacAddress.BROADCAST.bytes());
+    put(out, 6, from.bytes());
+    put(out, 12, new byte[] {8, 6, 0, 1, 8, 0, 6, 4, 0, 1});
+    put(out, 22, from.bytes());
+    put(out, 38, about.getAddress());
+    return ARP_BYTES;
   }
 
   /**
-   * The checksum of RFC 4443 section 2.3: over the addresses, the length, the protocol and the
-   * message.
+   * Writes the ICMPv6 message of a solicitation; returns its length in bytes. The kernel adds one
+   * of the link's own addresses as the source, and the checksum.
    */
-  private static int checksum(MemorySegment frame) {
-    long sum = 24 + 58;
-    for (int at = 22; at < NDP_BYTES; at += 2) {
-      sum += (frame.get(JAVA_BYTE, at) & 0xff) << 8 | (frame.get(JAVA_BYTE, at + 1) & 0xff);
-    }
-    while (sum >>> 16 != 0) {
-      sum = (sum & 0xffff) + (sum >>> 16);
-    }
-    return (int) ~sum & 0xffff;
+  static int writeSolicitation(MacAddress from, InetAddress about, MemorySegment out) {
+    out.fill((byte) 0);
+    out.set(JAVA_BYTE, 0, (byte) 135);
+    put(out, 8, about.getAddress());
+    put(out, 24, new byte[] {1, 1});
+    put(out, 26, from.bytes());
+    return NDP_BYTES;
+  }
+
+  /** The solicited-node multicast group of an IPv6 address, ff02::1:ffXX:XXXX. */
+  static InetAddress solicitedNodes(InetAddress about) {
+    byte[] group = InetAddress.ofLiteral("ff02::1:ff00:0").getAddress();
+    System.arraycopy(about.getAddress(), 13, group, 13, 3);
+    return address(MemorySegment.ofArray(group), 0, group.length);
   }
 
   /** Reads the claim of an ARP frame; null: none. */

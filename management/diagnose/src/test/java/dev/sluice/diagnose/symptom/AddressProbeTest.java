@@ -6,16 +6,18 @@ import dev.sluice.diagnose.symptom.AddressProbe.Claim;
 import dev.sluice.linux.MacAddress;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.HexFormat;
+import java.util.function.ToIntFunction;
 import org.junit.jupiter.api.Test;
 
 class AddressProbeTest {
   private static final MacAddress MAC = MacAddress.parse("02:00:00:00:00:07");
 
-  private static String asked(String address) {
+  private static String written(ToIntFunction<MemorySegment> writer) {
     var frame = MemorySegment.ofArray(new byte[AddressProbe.ROOM]);
-    int length = AddressProbe.write(MAC, InetAddress.ofLiteral(address), frame);
+    int length = writer.applyAsInt(frame);
     return HexFormat.of().formatHex(frame.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE));
   }
 
@@ -24,8 +26,8 @@ class AddressProbeTest {
   }
 
   @Test
-  void theAskerNamesNoAddress() {
-    assertThat(asked("192.0.2.1"))
+  void anArpProbeNamesNoSender() {
+    assertThat(written(out -> AddressProbe.writeArp(MAC, Inet4Address.ofLiteral("192.0.2.1"), out)))
         .isEqualTo(
             "ffffffffffff"
                 + "020000000007"
@@ -35,18 +37,15 @@ class AddressProbeTest {
                 + "00000000"
                 + "000000000000"
                 + "c0000201");
-    assertThat(asked("2001:db8::12:3456"))
-        .isEqualTo(
-            "3333ff123456"
-                + "020000000007"
-                + "86dd"
-                + "6000000000183aff"
-                + "0".repeat(32)
-                + "ff0200000000000000000001ff123456"
-                + "8700"
-                + "e41e"
-                + "00000000"
-                + "20010db8000000000000000000123456");
+  }
+
+  @Test
+  void aSolicitationSaysWhereToAnswer() {
+    InetAddress target = InetAddress.ofLiteral("2001:db8::12:3456");
+    assertThat(written(out -> AddressProbe.writeSolicitation(MAC, target, out)))
+        .isEqualTo("8700000000000000" + "20010db8000000000000000000123456" + "0101020000000007");
+    assertThat(AddressProbe.solicitedNodes(target))
+        .isEqualTo(InetAddress.ofLiteral("ff02::1:ff12:3456"));
   }
 
   @Test
