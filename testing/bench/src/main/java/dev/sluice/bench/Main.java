@@ -25,11 +25,14 @@ import dev.sluice.bench.start.RestartBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.FabricBench;
 import dev.sluice.bench.sync.SyncBench;
+import dev.sluice.bench.takeover.PairConnectionsBench;
+import dev.sluice.bench.takeover.TakeoverBench;
 import dev.sluice.bench.traffic.SynCookieBench;
 import dev.sluice.bench.traffic.TrafficBench;
 import dev.sluice.bench.vrrp.ManyBench;
 import dev.sluice.bench.vrrp.OutageBench;
 import dev.sluice.bench.vrrp.PunctualityBench;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -40,10 +43,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ./dev bench [--quick] [--only ROW,…] [--against CHECKOUT] [NAME…]}: prints tables in
- * Markdown, as docs/reference/performance.md holds them. {@code scale} means all measurements whose
- * names begin with {@code scale-}; without a name a few short ones run. {@code --quick} runs fewer
- * rounds, {@code --against} measures another build in turn ({@link Comparison}).
+ * {@code ./dev bench [--quick] [--only ROW,…] [--against CHECKOUT | --launcher FILE] [NAME…]}:
+ * prints tables in Markdown, as docs/reference/performance.md holds them. {@code scale} means all
+ * measurements whose names begin with {@code scale-}; without a name a few short ones run. {@code
+ * --quick} runs fewer rounds, {@code --against} measures another build in turn ({@link
+ * Comparison}), and {@code --launcher} runs the daemons of another build.
  */
 public final class Main {
   static final int USAGE = 2;
@@ -78,6 +82,8 @@ public final class Main {
     ALL.put("load-services", ManyServicesBench::run);
     ALL.put("endurance", EnduranceBench::run);
     ALL.put("load-sync", SyncLoadBench::run);
+    ALL.put("load-connections", PairConnectionsBench::run);
+    ALL.put("takeover", TakeoverBench::run);
     ALL.put("control-changes", ControlBench::changes);
     ALL.put("control-shared", ControlBench::shared);
     ALL.put("control-moves", ControlBench::moves);
@@ -112,7 +118,16 @@ public final class Main {
     String against = option(words, "--against", "another checkout of sluice");
     Path other = against == null ? null : Path.of(against).toAbsolutePath().normalize();
     String only = option(words, "--only", "names of rows, with commas between them");
-    Run run = new Run(root, quick, System.out, only == null ? List.of() : List.of(only.split(",")));
+    String given = option(words, "--launcher", "the program that starts another build of sluice");
+    Path launcher = given == null ? root.resolve("sluice") : Path.of(given).toAbsolutePath();
+    if (given != null && other != null) {
+      fail("--against takes the launchers of both checkouts: leave out --launcher");
+    }
+    if (given != null && !Files.isExecutable(launcher)) {
+      fail("--launcher " + launcher + " is not a program: name one such as /usr/bin/sluice");
+    }
+    List<String> rows = only == null ? List.of() : List.of(only.split(","));
+    Run run = new Run(root, launcher, quick, System.out, rows);
     for (String name : (words.isEmpty() ? USUAL : words).stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
       if (other == null) {

@@ -49,6 +49,11 @@ public final class PacketSocket implements AutoCloseable {
     return fd;
   }
 
+  /** Bytes of frames that may wait, beyond net.core.rmem_max where CAP_NET_ADMIN allows it. */
+  public void forceReceiveBuffer(int bytes) {
+    Sockets.receiveBuffer(fd, bytes, true);
+  }
+
   /** Sends a frame with its Ethernet header: its length, or {@code -errno}. */
   public int send(int ifindex, MemorySegment frame, int length) {
     int addressLength = Sockaddr.packet(ThreadBuffers.mine().address, ifindex, 0);

@@ -13,24 +13,20 @@ import java.util.concurrent.locks.LockSupport;
  * A run of {@code ./dev bench}.
  *
  * @param root the checkout whose build is measured
+ * @param launcher the program that starts the measured daemon
  * @param quick fewer and shorter rounds: shows that everything works, and large differences
  * @param out for the tables
  * @param only the rows to measure, where a measurement has names for them; empty: all
  */
-public record Run(Path root, boolean quick, PrintStream out, List<String> only) {
+public record Run(Path root, Path launcher, boolean quick, PrintStream out, List<String> only) {
   /** A run of all rows. */
   public Run(Path root, boolean quick, PrintStream out) {
-    this(root, quick, out, List.of());
+    this(root, root.resolve("sluice"), quick, out, List.of());
   }
 
   /** Whether the row with this name is to be measured. */
   public boolean includes(String row) {
     return only.isEmpty() || only.contains(row);
-  }
-
-  /** The program that starts the measured daemon. */
-  public Path launcher() {
-    return root.resolve("sluice");
   }
 
   /** One of two numbers, by whether the run is quick. */

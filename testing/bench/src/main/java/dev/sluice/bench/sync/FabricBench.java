@@ -5,6 +5,7 @@ import static dev.sluice.lab.Fabric.VIP;
 import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Table;
+import dev.sluice.bench.rig.TunnelEnd;
 import dev.sluice.lab.Bird;
 import dev.sluice.lab.Command;
 import dev.sluice.lab.ConfigBlocks;
@@ -230,8 +231,9 @@ public final class FabricBench {
   private static double sent(List<Director> directors) {
     return directors.stream()
             .flatMap(one -> one.verb("metrics").orThrow().lines())
-            .filter(line ->
-                line.startsWith("sluice_sync_connections_total") && line.contains("\"out\""))
+            .filter(
+                line ->
+                    line.startsWith("sluice_sync_connections_total") && line.contains("\"out\""))
             .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
             .sum()
         / 2;

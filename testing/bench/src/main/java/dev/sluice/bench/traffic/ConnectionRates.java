@@ -4,11 +4,11 @@ import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.rig.Spread;
 import dev.sluice.bench.rig.Table;
+import dev.sluice.bench.rig.Wrk;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.lab.Await;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.LabException;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.io.IOException;
@@ -21,8 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.DoubleSupplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -33,8 +31,6 @@ import java.util.stream.Stream;
 final class ConnectionRates {
   private static final int HTTP = TrafficBench.HTTP;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final Pattern REQUESTS = Pattern.compile("Requests/sec: +([0-9.]+)");
-  private static final Pattern ERRORS = Pattern.compile("Socket errors:.*|Non-2xx.*");
 
   /** The work of an answer for the server. */
   private enum Servers {
@@ -139,16 +135,7 @@ final class ConnectionRates {
             "-H",
             "Accept-Encoding: gzip",
             "http://" + address + "/");
-    String text = net.client.exec(wrk.toArray(String[]::new));
-    Matcher errors = ERRORS.matcher(text);
-    if (errors.find()) {
-      System.err.println("bench: " + net.client + ": " + errors.group());
-    }
-    Matcher requests = REQUESTS.matcher(text);
-    if (!requests.find()) {
-      throw new LabException("wrk did not say how many requests it made: " + text);
-    }
-    return Double.parseDouble(requests.group(1));
+    return Wrk.requestsPerSecond(net.client, wrk);
   }
 
   private Triangle served(Lab lab, String name) {

@@ -1,4 +1,4 @@
-package dev.sluice.bench.sync;
+package dev.sluice.bench.rig;
 
 import dev.sluice.lab.Command;
 import dev.sluice.lab.Host;
@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** Ends tunnels at a server by the scenarios' program, as not every kernel has devices for it. */
-final class TunnelEnd {
+public final class TunnelEnd {
   private static final String SOURCE =
       "testing/scenarios/src/test/resources/dev/sluice/lab/unwrap.bpf.c";
 
   private TunnelEnd() {}
 
   /** Attaches it to the server's eth0. */
-  static void at(Host server, Path checkout) {
+  public static void at(Host server, Path checkout) {
     String object = server.lab().folder("bpf").resolve("unwrap.o").toString();
     // The headers of asm/ lie in a folder named by the architecture.
     String compile =

@@ -1,0 +1,109 @@
+package dev.sluice.bench.takeover;
+
+import java.nio.file.Path;
+import java.util.List;
+
+/** The files of the directors in a {@link Network}. */
+final class Configurations {
+  private Configurations() {}
+
+  /**
+   * The README's file, with an instance for each family and a service for each column. The
+   * directors know each other by the first family.
+   */
+  static String sluice(List<Family> families, List<Column> columns, Path key, int weight) {
+    var text = new StringBuilder();
+    text.append(
+        """
+        cluster {
+          key %s
+          director lb1 %2$s11
+          director lb2 %2$s12
+        }
+        """
+            .formatted(key, families.getFirst().front));
+    for (Family family : families) {
+      text.append(instance(family, ""));
+      for (Column column : columns) {
+        text.append(
+            """
+            virtual_server %1$s %2$d {
+              lb_kind %3$s
+              %4$s
+              real_server %5$s %2$d {
+                weight %7$d
+              }
+              real_server %6$s %2$d { }
+            }
+            """
+                .formatted(
+                    family.vip(),
+                    column.port(),
+                    column.kind,
+                    column.line,
+                    column.server(family, 1),
+                    column.server(family, 2),
+                    weight));
+      }
+    }
+    return text.toString();
+  }
+
+  /** With the timers that the {@code cluster} block gives sluice. */
+  static String keepalived(List<Family> families, int priority) {
+    var text = new StringBuilder();
+    String lines = "interface eth0\n  version 3\n  advert_int 0.25\n  priority " + priority;
+    families.forEach(family -> text.append(instance(family, lines)));
+    return text.toString();
+  }
+
+  private static String instance(Family family, String lines) {
+    return """
+    vrrp_instance %s {
+      virtual_router_id 51
+      %s
+      virtual_ipaddress {
+        %s
+        %s dev eth1
+      }
+    }
+    """
+        .formatted(
+            family.word(),
+            lines,
+            family.withLength(family.vip()),
+            family.withLength(family.gateway()));
+  }
+
+  static String haproxy(List<Family> families) {
+    var text =
+        new StringBuilder(
+            """
+            global
+              maxconn 8000
+            defaults
+              mode tcp
+              balance leastconn
+              option redispatch
+              timeout connect 2s
+              timeout client 30s
+              timeout server 30s
+            """);
+    for (Family family : families) {
+      text.append(
+          """
+          listen %1$s
+            bind %2$s:%3$d transparent
+            server web1 %4$s:%3$d check
+            server web2 %5$s:%3$d check
+          """
+              .formatted(
+                  family.word(),
+                  family.vip(),
+                  Column.HAPROXY.port(),
+                  Column.HAPROXY.server(family, 1),
+                  Column.HAPROXY.server(family, 2)));
+    }
+    return text.toString();
+  }
+}

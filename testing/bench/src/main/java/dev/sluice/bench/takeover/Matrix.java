@@ -1,0 +1,172 @@
+package dev.sluice.bench.takeover;
+
+import dev.sluice.bench.rig.Run;
+import dev.sluice.bench.rig.Table;
+import dev.sluice.bench.rig.TunnelEnd;
+import dev.sluice.lab.Host;
+import dev.sluice.lab.Lab;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.process.RealTime;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** One table: a pair with some services, which goes through events under {@link Load}. */
+final class Matrix {
+  private static final Duration PATIENCE = Duration.ofSeconds(8);
+  private static final Duration BEFORE = Duration.ofMillis(1500);
+
+  /** Longer than the plane holds resets back, and than a new master waits with its probes. */
+  private static final Duration AFTER = Duration.ofSeconds(3);
+
+  /** Clients that stand still for longer could miss the moment that matters. */
+  private static final long LONGEST_PAUSE_MILLIS = 100;
+
+  private static final int FAILURES_SHOWN = 10;
+  private static final int LOG_LINES = 60;
+
+  private final Lab lab;
+  private final List<Column> columns;
+  private final List<Load.Service> services = new ArrayList<>();
+  private final Loop loop;
+  private final Load load;
+  private final Pair pair;
+  private final List<String> findings = new ArrayList<>();
+
+  /** An event or its return, with its start by {@link System#nanoTime} and by the logs' clock. */
+  private record Row(String title, Tally tally, long nanos, LocalTime time) {}
+
+  /** Builds everything in a lab, which also removes it. */
+  Matrix(Run run, Lab lab, List<Family> families, List<Column> columns) {
+    this.lab = lab;
+    this.columns = columns;
+    var network = new Network(lab, families);
+    Host clients = network.host("clients");
+    loop = new Loop(() -> enter(clients));
+    DelayLine line = new DelayLine(network, clients, loop);
+    lab.onClose("the delay line", line::close);
+    lab.onClose("the clients and servers", loop::close);
+    load = new Load(loop, PATIENCE);
+    for (Host server : network.servers) {
+      for (Column column : columns) {
+        int number = 1 + network.servers.indexOf(server);
+        Server.listen(loop, listener(server, column.port()), number, column == Column.PROXY);
+      }
+      if (columns.contains(Column.TUNNEL)) {
+        TunnelEnd.at(server, run.root());
+      }
+    }
+    for (Family family : families) {
+      for (Column column : columns) {
+        var address = new InetSocketAddress(InetAddress.ofLiteral(family.vip()), column.port());
+        services.add(new Load.Service(column, address, family::client));
+      }
+    }
+    pair = new Pair(network, run.launcher(), columns);
+  }
+
+  /** Clients are other machines, so a daemon that starts must not hold them up. */
+  private static void enter(Host clients) {
+    NetworkNamespace.enter(clients.namespaceFile());
+    boolean _ =
+        RealTime.isSafe()
+            ? RealTime.roundRobin(1) && RealTime.hastenPauses(1)
+            : RealTime.lowestNice();
+  }
+
+  private static ServerSocketChannel listener(Host server, int port) {
+    try {
+      return NetworkNamespace.in(
+          server.namespaceFile(),
+          () -> ServerSocketChannel.open().bind(new InetSocketAddress(port), 4096));
+    } catch (Exception e) {
+      throw new IllegalStateException(server + " cannot listen on port " + port, e);
+    }
+  }
+
+  /** Prints the table, and returns what keeps it from being all zeros. */
+  List<String> measure(Run run, List<Event> events) {
+    List<String> head = new ArrayList<>(List.of("event"));
+    columns.forEach(column -> head.add(column.title));
+    head.addAll(List.of("requests", "slowest, s", "clients' longest pause, ms"));
+    try (Table table = run.table(head.toArray(String[]::new))) {
+      events.forEach(event -> play(event, table));
+    }
+    return findings;
+  }
+
+  /** The load goes on between an event and its return, so that connections see both. */
+  private void play(Event event, Table table) {
+    Tally first = loop.call(() -> load.start(services));
+    Run.pass(BEFORE);
+    Row row = happen(event.title, first, () -> pair.cause(event));
+    if (!event.returnTitle.isEmpty()) {
+      Tally second = loop.call(load::nextTally);
+      // The return must not rescue a request that hangs.
+      lab.await("the requests to end", () -> loop.call(first::isComplete));
+      print(row, table);
+      row = happen(event.returnTitle, second, () -> pair.undo(event));
+    }
+    loop.execute(load::stop);
+    lab.await("the connections to end", () -> loop.call(load::isIdle));
+    print(row, table);
+  }
+
+  private static Row happen(String title, Tally tally, Runnable action) {
+    LocalTime time = LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.MILLIS);
+    var row = new Row(title, tally, System.nanoTime(), time);
+    action.run();
+    Run.pass(AFTER);
+    return row;
+  }
+
+  private void print(Row row, Table table) {
+    Tally tally = row.tally();
+    long pause = tally.longestPauseNanos / Loop.MILLISECOND;
+    table.row(
+        Stream.of(
+                Stream.of(row.title()),
+                columns.stream().map(tally::cell),
+                Stream.of(tally.requests(), tally.longestNanos() / 1e9, pause))
+            .flatMap(cells -> cells)
+            .toArray());
+    if (!tally.isComplete() || columns.stream().anyMatch(c -> tally.cell(c).answered == 0)) {
+      findings.add(row.title() + ": a column has no answers, or a request has no outcome");
+    }
+    if (pause > LONGEST_PAUSE_MILLIS) {
+      findings.add(
+          "%s: the clients stood still for %d ms, which can hide failures; use a quieter machine"
+              .formatted(row.title(), pause));
+    }
+    List<Column> failed = columns.stream().filter(c -> !tally.cell(c).failures.isEmpty()).toList();
+    failed.forEach(column -> findings.add(describe(row, column)));
+    if (!failed.isEmpty()) {
+      findings.add(lab.logs(LOG_LINES));
+    }
+  }
+
+  private static String describe(Row row, Column column) {
+    List<Tally.Failure> failures = row.tally().cell(column).failures;
+    var text = new StringBuilder();
+    text.append(
+        "%s at %s, %s: %d failed"
+            .formatted(row.title(), row.time(), column.title, failures.size()));
+    for (Tally.Failure failure : failures.stream().limit(FAILURES_SHOWN).toList()) {
+      text.append(
+          "%n  opened at %+d ms, %s at %+d ms: %s"
+              .formatted(
+                  (failure.openedNanos() - row.nanos()) / Loop.MILLISECOND,
+                  failure.outcome(),
+                  (failure.failedNanos() - row.nanos()) / Loop.MILLISECOND,
+                  failure.detail()));
+    }
+    return text.toString();
+  }
+}
