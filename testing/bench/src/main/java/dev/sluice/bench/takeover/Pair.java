@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 final class Pair {
   private static final Duration FREEZE = Duration.ofSeconds(2);
 
+  /** Answers cost the daemons time, which the measurement would see. */
+  private static final Duration BETWEEN_QUESTIONS = Duration.ofMillis(500);
+
   final Director master;
   final Director backup;
   private final Network network;
@@ -92,7 +95,7 @@ final class Pair {
     if (event.returnTitle.isEmpty()) {
       awaitReady();
     } else if (event != Event.BACKUP) {
-      network.lab.await("lb2 to take over", () -> isMaster(backup));
+      network.lab.await("lb2 to take over", () -> holdsAll(backup));
     }
   }
 
@@ -155,18 +158,28 @@ final class Pair {
     director.start();
   }
 
-  private boolean isMaster(Director director) {
-    return network.families.stream().allMatch(f -> director.isMaster(f.word(), f.vip()));
+  private boolean holdsAll(Director director) {
+    return network.families.stream().allMatch(family -> director.holds(family.vip()));
   }
 
   private void awaitReady() {
     network.lab.await(
-        "lb1 to be the only master",
-        () -> isMaster(master) && network.families.stream().noneMatch(f -> backup.holds(f.vip())));
-    if (sluice) {
-      master.awaitInStep();
-      backup.awaitInStep();
-      master.awaitSuccessor();
+        "lb1 to be the only master, with a backup in sync",
+        () -> {
+          Run.pass(BETWEEN_QUESTIONS);
+          return isReady();
+        });
+  }
+
+  /** The cheapest questions come first. A killed daemon leaves its addresses behind. */
+  private boolean isReady() {
+    if (!holdsAll(master) || network.families.stream().anyMatch(f -> backup.holds(f.vip()))) {
+      return false;
     }
+    return !sluice
+        || (master.isInStep()
+            && backup.isInStep()
+            && network.families.stream().allMatch(f -> master.isMaster(f.word(), f.vip()))
+            && master.verb("drain", "director", "--dry-run").status() == 0);
   }
 }
