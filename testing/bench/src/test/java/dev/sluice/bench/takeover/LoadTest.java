@@ -1,0 +1,130 @@
+package dev.sluice.bench.takeover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.sluice.bench.takeover.Tally.Outcome;
+import dev.sluice.lab.Await;
+import dev.sluice.lab.Lab;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The benchmark's zeros count only if its clients notice each kind of failure. */
+class LoadTest {
+  private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
+  private static final InetSocketAddress ANY_PORT = new InetSocketAddress(LOOPBACK, 0);
+  private static final int REQUESTS = 60;
+
+  private final Loop loop = new Loop(() -> {});
+
+  @AfterEach
+  void close() {
+    loop.close();
+  }
+
+  @Test
+  void aWorkingServerFailsNothing() throws IOException {
+    Tally.Cell cell = ask(Column.PERSISTENCE, serve(1, false), Lab.PATIENCE);
+    assertThat(cell.failures).isEmpty();
+    assertThat(cell.answered).isGreaterThanOrEqualTo(REQUESTS);
+  }
+
+  @Test
+  void aClosedPortRefuses() throws IOException {
+    try (SocketChannel reserved = SocketChannel.open().bind(ANY_PORT)) {
+      var address = (InetSocketAddress) reserved.getLocalAddress();
+      assertAllFail(ask(Column.DR, address, Lab.PATIENCE), Outcome.REFUSED);
+    }
+  }
+
+  @Test
+  void aSilentServerTimesOut() throws IOException {
+    try (ServerSocketChannel silent = listener()) {
+      var address = (InetSocketAddress) silent.getLocalAddress();
+      assertAllFail(ask(Column.DR, address, Duration.ofMillis(100)), Outcome.TIMED_OUT);
+    }
+  }
+
+  @Test
+  void aServerThatHangsUpResets() throws IOException {
+    try (ServerSocketChannel rude = listener()) {
+      Thread.ofPlatform()
+          .start(
+              () -> {
+                try {
+                  while (true) {
+                    rude.accept().close();
+                  }
+                } catch (IOException _) {
+                  // The test is over.
+                }
+              });
+      var address = (InetSocketAddress) rude.getLocalAddress();
+      assertAllFail(ask(Column.DR, address, Lab.PATIENCE), Outcome.RESET);
+    }
+  }
+
+  @Test
+  void aMissingProxyHeaderIsAWrongAnswer() throws IOException {
+    assertAllFail(ask(Column.PROXY, serve(1, true), Lab.PATIENCE), Outcome.WRONG_ANSWER);
+  }
+
+  @Test
+  void aPersistentClientAtAnotherServerIsAWrongAnswer() throws IOException {
+    var load = new Load(loop, Lab.PATIENCE);
+    assertThat(ask(load, Column.PERSISTENCE, serve(1, false)).failures).isEmpty();
+    assertAllFail(ask(load, Column.PERSISTENCE, serve(2, false)), Outcome.WRONG_ANSWER);
+  }
+
+  @Test
+  void aFaultOfTheClientsThemselvesEndsTheRun() {
+    var broken = new Loop(() -> {});
+    broken.execute(
+        () ->
+            broken.after(
+                0,
+                () -> {
+                  throw new IllegalStateException("no more descriptors");
+                }));
+    assertThatThrownBy(() -> Await.until("the end", Lab.PATIENCE, () -> broken.call(() -> false)))
+        .hasRootCauseMessage("no more descriptors");
+  }
+
+  private static void assertAllFail(Tally.Cell cell, Outcome outcome) {
+    assertThat(cell.failures)
+        .hasSize(cell.begun)
+        .extracting(Tally.Failure::outcome)
+        .containsOnly(outcome);
+  }
+
+  private static ServerSocketChannel listener() throws IOException {
+    return ServerSocketChannel.open().bind(ANY_PORT, 4096);
+  }
+
+  private InetSocketAddress serve(int number, boolean proxied) throws IOException {
+    ServerSocketChannel listener = listener();
+    Server.listen(loop, listener, number, proxied);
+    return (InetSocketAddress) listener.getLocalAddress();
+  }
+
+  private Tally.Cell ask(Column column, InetSocketAddress server, Duration patience) {
+    return ask(new Load(loop, patience), column, server);
+  }
+
+  private Tally.Cell ask(Load load, Column column, InetSocketAddress server) {
+    var service = new Load.Service(column, server, _ -> LOOPBACK);
+    Tally tally = loop.call(() -> load.start(List.of(service)));
+    Await.until("requests", Lab.PATIENCE, () -> loop.call(tally::requests) >= REQUESTS);
+    loop.execute(load::stop);
+    Await.until("their end", Lab.PATIENCE, () -> loop.call(load::isIdle));
+    assertThat(tally.isComplete()).isTrue();
+    return tally.cell(column);
+  }
+}
