@@ -192,7 +192,7 @@ static __always_inline int hook_fast_syn(HOOK_CTX *ctx, void *data, __u32 family
 	real = open_fast(&p, service, endpoint, is_full_service(endpoint));
 	if (real && has_full_nat(real))
 		return family == FAMILY_IPV6 ? hook_full_syn6(ctx, data, real) : hook_full_syn4(ctx, data, real);
-	if (!real || (sends_records() && !(real & HASHED) && !answers_pass(real) && !skips_record(clock_now())))
+	if (!real || (sends_records() && !(real & HASHED) && !answers_pass(real) && !skips_record(service, clock_now())))
 		return TO_STAGES;
 	return hook_fast_request(ctx, data, family, 0, real);
 }

@@ -137,13 +137,15 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 #define FLOW_UNKNOWN -104
 
 /*
- * May a peer be about to send the connection of this segment? Not if a hash finds its server again. With many ports,
- * the segment may also answer a call that somebody has made under the virtual address.
+ * May a peer be about to send the connection of this segment? Not if a hash finds its server again, and it has no
+ * local port. With many ports, the segment may also answer a call that somebody has made under the virtual address.
  */
 static __always_inline int may_be_sent(struct opening *o, struct service *service)
 {
-	if (!is_synced() || o->protocol != IPPROTO_TCP || is_migrating() ||
-	    (config.knobs & KNOB_SLOPPY_TCP && is_repeating(service)))
+	if (!is_synced() || o->protocol != IPPROTO_TCP || is_migrating())
+		return 0;
+	if (config.knobs & KNOB_SLOPPY_TCP && is_repeating(service) &&
+	    !is_full_server(pool_at(RING_OF(service, READ(service->active) & 1)->base)))
 		return 0;
 	return !(config.features & FEATURE_TRACKED && (!service->port || config.features & FEATURE_FTP));
 }

@@ -9,7 +9,8 @@
  *
  * A connection may come several times, as packets go on while the old tables are read: the newest version
  * counts. Another director's times have gone through a network, so its word counts within half a second.
- * Only another director's connections evict other entries: make_room.h.
+ * Only another director's connections evict entries of the main table (make_room.h); its handshakes evict the
+ * oldest ones.
  */
 #ifndef SLUICE_MIGRATE_H
 #define SLUICE_MIGRATE_H
@@ -25,6 +26,7 @@ enum migrated_kind {
 	MIGRATED_ESTABLISHED = 0,
 	MIGRATED_HALF_OPEN = 1,
 	MIGRATED_FOREIGN = 2,
+	MIGRATED_RECORDED = 3, /* another director's handshake, or the template that it implies */
 };
 
 struct migrated_conn {
@@ -43,6 +45,12 @@ struct migrated_conn {
 #define ONE_HOMELESS 1
 #define ONE_RECYCLED 0x100
 
+/* Kept in case it lives, by a time in the future: SharedConnections.keepOrphans(). */
+static __always_inline int is_orphan(struct conn *c, __u32 meta, __u32 now)
+{
+	return state_of(meta) == ST_CLOSE && (__s32)(READ(c->seen) - now) > SKEW;
+}
+
 /* 0: this table has an entry of the flow that is as new; an older one is deleted. */
 static __always_inline int gives_way(enum table table, struct flow *f, __u32 slack)
 {
@@ -51,7 +59,7 @@ static __always_inline int gives_way(enum table table, struct flow *f, __u32 sla
 
 	if (!c)
 		return 1;
-	if ((__s32)(f->since + slack - READ(c->seen)) <= 0)
+	if ((__s32)(f->since + slack - READ(c->seen)) <= 0 && !is_orphan(c, meta, f->now))
 		return 0;
 	delete_conn(c, f->key);
 	return 1;
@@ -106,6 +114,11 @@ static __always_inline int is_known(struct flow *f, const struct migrated_conn *
 	return 1;
 }
 
+static __always_inline int is_handshake(const struct migrated_conn *h)
+{
+	return h->kind == MIGRATED_HALF_OPEN || h->kind == MIGRATED_RECORDED;
+}
+
 /* A failover loses nothing if such a copy has found no room. */
 static __always_inline int is_dispensable(const struct migrated_conn *h)
 {
@@ -117,10 +130,10 @@ static __always_inline int claim_migrated(struct flow *f, const struct migrated_
 {
 	int room;
 
-	if (h->kind == MIGRATED_HALF_OPEN && is_template(h->state))
+	if (h->kind == MIGRATED_RECORDED && is_template(h->state))
 		return claim_conn(f, h->real, h->state | PLACED | COPIED) ? ROOM_MADE : ROOM_NONE;
-	if (h->kind == MIGRATED_HALF_OPEN)
-		return claim_embryo(f, h->real, h->state | PLACED) ? ROOM_MADE : ROOM_NONE;
+	if (is_handshake(h))
+		return claim_embryo(f, h->real, h->state | (h->kind == MIGRATED_RECORDED ? 0 : PLACED)) ? ROOM_MADE : ROOM_NONE;
 	if (claim_conn(f, h->real, h->state | PLACED | (h->kind == MIGRATED_FOREIGN ? COPIED : 0)))
 		return ROOM_MADE;
 	room = h->kind == MIGRATED_FOREIGN ? make_room(f, h->state) : ROOM_NONE;
@@ -133,7 +146,7 @@ static __always_inline int enter_migrated(struct flow *f, const struct migrated_
 	__u32 slack = h->kind == MIGRATED_FOREIGN ? config.settle : 0;
 	int room;
 
-	if (h->kind == MIGRATED_HALF_OPEN && is_known(f, h))
+	if (is_handshake(h) && is_known(f, h))
 		return ROOM_MADE;
 	if (!gives_way(MAIN, f, slack) || !gives_way(EMBRYONIC, f, slack))
 		return ROOM_MADE;

@@ -46,12 +46,15 @@ enum port_outcome {
 
 #define PORTS_AT_ONCE 48
 
-/* The other director may have evicted a closing connection or a UDP flow, and given its port out again. */
+/* The other director may have evicted a handshake, a closing connection or a UDP flow, and given its port out again. */
 static __always_inline int gives_port_up(struct conn *holder, struct flow *f)
 {
 	__u32 state = state_of(READ(holder->meta));
+	__s32 older = f->since - READ(holder->seen);
 
-	return is_over(state) || (!is_active(state) && (__s32)(f->since - READ(holder->seen)) > (__s32)config.settle);
+	if (is_half_open(state))
+		return older >= 0;
+	return is_over(state) || (!is_active(state) && older > (__s32)config.settle);
 }
 
 /*
@@ -151,7 +154,7 @@ __noinline int enter_port(struct flow *f, struct migrated_port *m)
 	set_slow(at, at->proxied || pace_of(at, m->conn.real));
 	write_given(h.given, m->port, at->local & ~TOLD_ALL, h.owner);
 	publish_port(at, f->key);
-	if (m->conn.kind == MIGRATED_HALF_OPEN)
+	if (m->conn.kind == MIGRATED_RECORDED)
 		avoid_ports_of_peer(m);
 	return OUTCOME_ENTERED;
 }

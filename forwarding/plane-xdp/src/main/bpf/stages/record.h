@@ -57,13 +57,16 @@ static __always_inline void count_handshake(struct recording *r, struct due_reco
 		WRITE_IF_OTHER(r->paused_at, now ?: 1);
 }
 
-/* For the fast path, which leaves a SYN that needs a record to the stages: 1 during a pause, which the SYN prolongs. */
-__noinline int skips_record(__u32 now)
+/* For the fast path, which leaves a SYN that needs a record to the stages. During a pause, the SYN prolongs that. */
+__noinline int skips_record(__u32 number, __u32 now)
 {
+	struct service *service = AT(services, number);
 	struct recording *r = recording_space();
 	struct due_records *mine = due_space();
 
-	if (!r || !mine || !are_records_paused(r, now))
+	if (!service || !r || !mine || READ(service->unshared))
+		return 1;
+	if (!are_records_paused(r, now))
 		return 0;
 	count_handshake(r, mine, now);
 	return 1;

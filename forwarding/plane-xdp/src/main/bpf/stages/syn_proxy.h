@@ -241,11 +241,16 @@ __noinline __s64 cluster_cookie(struct draft *d, __u32 family, __u32 first, __u3
 	return make_shared_cookie(&in, size);
 }
 
+/*
+ * More data than a probe of the window has show that a director has opened it. That one's server may have the request,
+ * so no other must get it.
+ */
 __noinline int is_cluster_cookie(struct draft *d, __u32 family, __u32 first, __u32 cookie)
 {
+	struct headers *h = head_space();
 	struct cookie_input in;
 
-	if (!d)
+	if (!d || !h || h->ip_bytes > h->above + 1)
 		return 0;
 	describe_syn(&in, d, family, first);
 	return is_shared_cookie(&in, cookie);

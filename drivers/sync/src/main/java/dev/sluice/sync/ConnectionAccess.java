@@ -29,8 +29,8 @@ public interface ConnectionAccess {
   /** Hands it to the plane unless that has it already. Must not block. */
   default void record(Recording recording) {}
 
-  /** See {@link ConnectionStore#presumeEstablished}. Must not block. */
-  default void presumeEstablished(Duration youngest, Duration oldest) {}
+  /** See {@link ConnectionStore#keepOrphans}. Must not block. */
+  default void keepOrphans(Duration youngest, Duration oldest) {}
 
   /** When a peer last sent a connection to a server that is missing here; null: none is missing. */
   default @Nullable Long missingServerUsedAt(InetAddress peer) {

@@ -82,12 +82,12 @@ final class PlaneConnections implements ConnectionAccess {
   }
 
   @Override
-  public void presumeEstablished(Duration youngest, Duration oldest) {
+  public void keepOrphans(Duration youngest, Duration oldest) {
     onCore(
         current -> {
           ConnectionStore store = current.connectionStore();
           if (store != null) {
-            store.presumeEstablished(youngest, oldest);
+            store.keepOrphans(youngest, oldest);
           }
         });
   }

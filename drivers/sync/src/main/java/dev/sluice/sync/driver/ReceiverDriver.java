@@ -152,7 +152,8 @@ final class ReceiverDriver implements Runnable {
   private Step read(PeerLink from) throws IOException {
     Message message = from.readUnlessSilent(Timing.SILENCE);
     if (message instanceof Message.End) {
-      Message request = records.onRound(receiving.wantsRecords(), System.nanoTime());
+      Message request =
+          records.onRound(receiving.director(), receiving.wantsRecords(), System.nanoTime());
       if (request != null) {
         from.write(request); // it leaves with the answer to the round
       }

@@ -103,7 +103,7 @@ final class RecordListener {
       }
       RecordChannel.Orphans orphans = peer.records.pollOrphans(System.nanoTime());
       if (orphans != null) {
-        shared.access.presumeEstablished(orphans.youngest(), orphans.oldest());
+        shared.access.keepOrphans(orphans.youngest(), orphans.oldest());
       }
     }
     if (!next.equals(states)) {

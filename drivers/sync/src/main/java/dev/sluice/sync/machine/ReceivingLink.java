@@ -134,7 +134,7 @@ public final class ReceivingLink {
   }
 
   /** The number of the peer's process; 0: it has not answered yet. */
-  long director() {
+  public long director() {
     return director;
   }
 

@@ -44,6 +44,7 @@ public final class RecordChannel {
   private long heardAt = NEVER;
   private long connectionAt = NEVER;
   private boolean paused;
+  private long director;
 
   /** From when on no round has followed up the records, and when the link broke. */
   private long orphanedFrom = NEVER;
@@ -80,12 +81,18 @@ public final class RecordChannel {
   /**
    * A round of the peer has ended.
    *
+   * @param director the number of the peer's process
    * @param wanted whether we could take the peer's addresses
    * @return what to tell the peer now; null: nothing
    */
-  public synchronized Message.@Nullable WantRecords onRound(boolean wanted, long nowNanos) {
+  public synchronized Message.@Nullable WantRecords onRound(
+      long director, boolean wanted, long nowNanos) {
     long now = nowNanos - epoch;
     roundAt = now;
+    if (director == this.director) {
+      lostAt = NEVER; // it has lived, and reports its connections itself
+    }
+    this.director = lostAt == NEVER ? director : this.director;
     boolean asking = askingSince != NEVER;
     if (wanted == asking && (!wanted || now - askedAt < SECOND)) {
       return null;
@@ -120,8 +127,8 @@ public final class RecordChannel {
   }
 
   /**
-   * Returns once, some time after a link has ended, which handshakes are to count as established:
-   * else a connection that stays silent would expire like a failed handshake. Null: none now.
+   * Returns once, some time after a link has ended, which handshakes are to be kept: else a
+   * connection that stays silent would expire like a failed handshake. Null: none now.
    */
   public synchronized @Nullable Orphans pollOrphans(long nowNanos) {
     long now = nowNanos - epoch;

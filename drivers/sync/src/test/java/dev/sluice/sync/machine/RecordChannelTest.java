@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RecordChannelTest {
   private static final long SECOND = 1_000_000_000;
@@ -98,14 +100,14 @@ class RecordChannelTest {
 
   @Test
   void itAsksEachSecondAndWithdrawsOnce() {
-    assertThat(channel.onRound(false, at(0))).isNull();
-    assertThat(channel.onRound(true, at(1))).isEqualTo(new WantRecords(7, SECOND));
-    assertThat(channel.onRound(true, at(1.5))).isNull();
-    assertThat(channel.onRound(true, at(2))).isEqualTo(new WantRecords(7, 2 * SECOND));
+    assertThat(channel.onRound(1, false, at(0))).isNull();
+    assertThat(channel.onRound(1, true, at(1))).isEqualTo(new WantRecords(7, SECOND));
+    assertThat(channel.onRound(1, true, at(1.5))).isNull();
+    assertThat(channel.onRound(1, true, at(2))).isEqualTo(new WantRecords(7, 2 * SECOND));
     channel.onLinkLost(at(2.1));
-    assertThat(channel.onRound(true, at(2.2))).as("on a new link").isNotNull();
-    assertThat(requireNonNull(channel.onRound(false, at(2.3))).channel()).isZero();
-    assertThat(channel.onRound(false, at(9))).isNull();
+    assertThat(channel.onRound(1, true, at(2.2))).as("on a new link").isNotNull();
+    assertThat(requireNonNull(channel.onRound(1, false, at(2.3))).channel()).isZero();
+    assertThat(channel.onRound(1, false, at(9))).isNull();
   }
 
   @Test
@@ -113,7 +115,7 @@ class RecordChannelTest {
     assertThat(channel.state(RecordState.BLOCKED, at(60)))
         .as("not asked")
         .isEqualTo(RecordState.FINE);
-    var _ = channel.onRound(true, at(60));
+    var _ = channel.onRound(1, true, at(60));
     assertThat(channel.state(RecordState.BLOCKED, at(64))).isEqualTo(RecordState.FINE);
     assertThat(channel.state(RecordState.BLOCKED, at(66))).isEqualTo(RecordState.BLOCKED);
     var _ = accept(record(PAUSED, 67), 67);
@@ -125,7 +127,7 @@ class RecordChannelTest {
 
   @Test
   void aLostPeersLastHandshakesAreOrphans() {
-    var _ = channel.onRound(true, at(20));
+    var _ = channel.onRound(1, true, at(20));
     channel.onLinkLost(at(20.1));
     var _ = accept(record(CONNECTION, 21), 21);
     channel.onLinkLost(at(22));
@@ -135,10 +137,21 @@ class RecordChannelTest {
     assertThat(channel.pollOrphans(at(32))).isNull();
   }
 
+  @ParameterizedTest
+  @CsvSource({"1, false", "2, true"})
+  void onlyTheSameProcessReportsThemAfterAll(long returning, boolean orphans) {
+    var _ = channel.onRound(1, true, at(20));
+    channel.onLinkLost(at(20.1));
+    var _ = accept(record(CONNECTION, 21), 21);
+    var _ = channel.onRound(returning, true, at(23));
+    var _ = channel.onRound(returning, true, at(24));
+    assertThat(channel.pollOrphans(at(31)) != null).isEqualTo(orphans);
+  }
+
   @Test
   void aPeerWithoutNewClientsLeavesNoOrphans() {
     var _ = accept(record(CONNECTION, 10), 10);
-    var _ = channel.onRound(true, at(20));
+    var _ = channel.onRound(1, true, at(20));
     channel.onLinkLost(at(23));
     assertThat(channel.pollOrphans(at(40))).isNull();
   }

@@ -103,10 +103,11 @@ public interface ConnectionStore {
   Entered enter(List<SharedConnection> connections);
 
   /**
-   * Lets the TCP handshakes whose last packet is between these ages count as established, as the
-   * director that could tell is gone. On the thread of {@link #enter}.
+   * Keeps the TCP handshakes whose last packet is between these ages for as long as established
+   * connections, as the director that could say how they went is gone. They count as inactive until
+   * a packet shows that they live. On the thread of {@link #enter}.
    */
-  default void presumeEstablished(Duration youngest, Duration oldest) {}
+  default void keepOrphans(Duration youngest, Duration oldest) {}
 
   /**
    * Some connections, perhaps none.

@@ -36,6 +36,7 @@ import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -225,10 +226,17 @@ class RecordsTest {
           r.backup.plane.record(new Recording(true, List.of(), List.of(other)));
           assertThat(r.send(r.backup, ack).dropped(hook)).as("another key").isTrue();
 
+          r.backup.plane.record(new Recording(true, List.of(), RecordRig.COOKIE_KEYS));
+          Segment request = r.request(1, ACK, cookie + 1, DATA);
+          assertThat(r.send(r.backup, request).dropped(hook)).as("a server may have it").isTrue();
+
+          r.backup.plane.tick();
+          r.backup.resolve();
           var newer = new CookieKey(2, new Secret(5, 6));
-          r.backup.plane.record(
-              new Recording(true, List.of(), List.of(newer, RecordRig.COOKIE_KEYS.getFirst())));
-          assertThat(Segment.of(r.forward(r.backup, ack)).flags()).isEqualTo(SYN);
+          r.backup.plane.record(new Recording(true, List.of(), List.of(newer)));
+          assertThat(Segment.of(r.forward(r.backup, ack)).flags())
+              .as("just after a rotation")
+              .isEqualTo(SYN);
         });
   }
 
@@ -317,11 +325,41 @@ class RecordsTest {
           r.backup
               .plane
               .connectionStore()
-              .presumeEstablished(Duration.ofSeconds(9), Duration.ofSeconds(11));
+              .keepOrphans(Duration.ofSeconds(9), Duration.ofSeconds(11));
           r.backup.plane.setClock(1500);
+          r.backup.plane.tick();
+          r.backup.resolve();
+          assertThat(states(r.backup)).as("no drain waits for it").containsExactly("CLOSE");
           Segment data = r.request(2, ACK, 501, DATA);
           assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
           assertThat(r.send(r.backup, r.request(1, ACK, 501)).forwarded(hook)).isFalse();
+        });
+  }
+
+  @Test
+  void handshakesThatNobodyCompletesLeaveRoomForNewOnes() {
+    run(
+        r -> {
+          r.apply(table(ForwardingMethod.FULLNAT));
+          Opened _ = open(r, r.master, 1);
+          SharedConnection real = r.records().getFirst();
+          List<SharedConnection> stale = new ArrayList<>();
+          for (int port = 5000; port < 9000; port++) {
+            var localPort = port == 8999 ? real.detail() : null;
+            stale.add(
+                new SharedConnection(
+                    real.server(),
+                    real.clientHigh(),
+                    real.clientLow(),
+                    port,
+                    real.state(),
+                    9100 - port,
+                    localPort));
+          }
+          var _ = r.backup.plane.connectionStore().enter(stale);
+          var _ = r.backup.plane.connectionStore().enter(List.of(real));
+          Segment data = r.request(1, ACK, 501, DATA);
+          assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
         });
   }
 

@@ -14,7 +14,6 @@ import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.plane.xdp.layout.KernelTables;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.ServiceIndex;
-import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.layout.TableDescription;
 import dev.sluice.plane.xdp.maps.Programs.Part;
 import dev.sluice.plane.xdp.options.Options;
@@ -524,11 +523,6 @@ public final class PlaneMaps implements AutoCloseable {
       throw new IllegalArgumentException("no map " + name);
     }
     return map;
-  }
-
-  /** Whether this bit of the programs' knobs is set. */
-  public boolean has(int knob) {
-    return (SharedMemory.getInt(config, Layout.CONFIG_KNOBS) & knob) != 0;
   }
 
   /** Whether there is room for the ports of full NAT. */

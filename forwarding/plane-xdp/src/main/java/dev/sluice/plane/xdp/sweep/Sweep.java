@@ -199,8 +199,10 @@ public final class Sweep implements AutoCloseable {
     }
     standby.interrupt();
     List<TcpProbe> probes = ended.end(number -> readings.names().service(number));
-    // The answers to the probes have no entry, and must not wait for a record.
-    SharedMemory.putInt(recording, Layout.RECORDING_ENDED_AT, clock.now() | 1);
+    if (!probes.isEmpty()) {
+      // Their answers have no entry, and must not wait for a record.
+      SharedMemory.putInt(recording, Layout.RECORDING_ENDED_AT, clock.now() | 1);
+    }
     return probes;
   }
 

@@ -100,10 +100,10 @@ final class ConnectionIntake {
           keys[written++] = enter(c, place, writer, Kind.FOREIGN, now);
         } else {
           halfOpen = true;
-          keys[written++] = enter(c, place, handshakes, Kind.HALF_OPEN, now);
+          keys[written++] = enter(c, place, handshakes, Kind.RECORDED, now);
           if (place.persistent()) {
             SharedConnection template = template(c, place.persistence().clientPrefix());
-            keys[written++] = enter(template, place, handshakes, Kind.HALF_OPEN, now);
+            keys[written++] = enter(template, place, handshakes, Kind.RECORDED, now);
           }
         }
       }

@@ -58,7 +58,9 @@ final class ConnectionWriter {
     ESTABLISHED(0),
     HALF_OPEN(1),
     /** Another director's, whose clock runs a little differently. */
-    FOREIGN(2);
+    FOREIGN(2),
+    /** Another director's handshake, or the template that it implies. */
+    RECORDED(3);
 
     private final int number;
 

@@ -40,6 +40,13 @@ public final class Recorder implements AutoCloseable {
   private @Nullable RouteNetlink netlink;
   private @Nullable Recording wanted;
   private int ticks;
+  private boolean attached;
+
+  /** The slots of the cookie keys, now and at the last two ticks. */
+  private int cookieSlots;
+
+  private int lastCookieSlots;
+  private int olderCookieSlots;
 
   /**
    * @param devices null: a test's plane, which makes records but sends them nowhere
@@ -69,9 +76,10 @@ public final class Recorder implements AutoCloseable {
 
   /** The plane's programs may have come to its devices. */
   public void onAttached() {
-    if (wanted != null && !wanted.recipients().isEmpty() && !maps.has(Layout.KNOB_RECORDS)) {
+    if (wanted != null && !attached) {
       boolean _ = write();
     }
+    attached = true;
   }
 
   /** Once a second: follows routes and the wall clock, and shows the peers that records arrive. */
@@ -81,13 +89,15 @@ public final class Recorder implements AutoCloseable {
     } else if (wanted != null && wanted.synced() && write()) {
       probe();
     }
+    olderCookieSlots = lastCookieSlots;
+    lastCookieSlots = cookieSlots;
   }
 
   /** Returns whether records are sent. */
   private boolean write() {
     Recording now = wanted == null ? Recording.OFF : wanted;
     writeCookieKeys(now.cookieKeys());
-    boolean sends = !now.recipients().isEmpty() && (devices == null || devices.attachRecordExit());
+    boolean sends = now.synced() && (devices == null || devices.attachRecordExit());
     int count = 0;
     for (Recipient to : sends ? now.recipients() : List.<Recipient>of()) {
       int device = count < Layout.RECIPIENTS ? deviceTo(to) : 0;
@@ -134,7 +144,9 @@ public final class Recorder implements AutoCloseable {
     recording.asSlice(at, Layout.RECIPIENT_BYTES).copyFrom(next);
   }
 
-  /** Keys that follow each other have different slots, so a rotation leaves cookies valid. */
+  /**
+   * Keys that follow each other have different slots, and one that is dropped stays for a second.
+   */
   private void writeCookieKeys(List<CookieKey> keys) {
     int valid = 0;
     for (CookieKey key : keys) {
@@ -144,6 +156,8 @@ public final class Recorder implements AutoCloseable {
         valid |= 1 << slot;
       }
     }
+    cookieSlots = valid;
+    valid |= keys.isEmpty() ? 0 : lastCookieSlots | olderCookieSlots;
     int signer = keys.isEmpty() ? 0 : keys.getFirst().number() & 1;
     long wallClock = System.currentTimeMillis() * 1_000_000 - System.nanoTime();
     SharedMemory.putLong(recording, Layout.RECORDING_COOKIE_CLOCK, wallClock);

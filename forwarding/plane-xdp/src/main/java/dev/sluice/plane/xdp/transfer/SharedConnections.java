@@ -469,25 +469,25 @@ public final class SharedConnections implements ConnectionStore {
     return closed ? new Entered(0, 0, connections.size()) : intake.enter(connections);
   }
 
+  /** A closed entry comes to life with its client's next segment, and its time may lie ahead. */
   @Override
-  public void presumeEstablished(Duration youngest, Duration oldest) {
-    Entered _ =
-        enter(
-            handshakes(youngest, oldest, Integer.MAX_VALUE).stream()
-                .filter(
-                    c ->
-                        c.state() == ConnectionState.SYN_RECV
-                            || c.state() == ConnectionState.SYNACK)
-                .map(
-                    c ->
-                        new SharedConnection(
-                            c.server(),
-                            c.clientHigh(),
-                            c.clientLow(),
-                            c.clientPort(),
-                            ConnectionState.ESTABLISHED,
-                            c.idle(),
-                            c.detail()))
-                .toList());
+  public void keepOrphans(Duration youngest, Duration oldest) {
+    int ahead =
+        (int) (timeouts.get()[ConnectionState.ESTABLISHED.number()] * 100L / jiffiesPerSecond);
+    List<SharedConnection> orphans = new ArrayList<>();
+    for (SharedConnection c : handshakes(youngest, oldest, Integer.MAX_VALUE)) {
+      if (c.state() == ConnectionState.SYN_RECV || c.state() == ConnectionState.SYNACK) {
+        orphans.add(
+            new SharedConnection(
+                c.server(),
+                c.clientHigh(),
+                c.clientLow(),
+                c.clientPort(),
+                ConnectionState.CLOSE,
+                c.idle() - ahead,
+                c.detail()));
+      }
+    }
+    Entered _ = enter(orphans);
   }
 }
