@@ -178,7 +178,8 @@ struct service {
 	__u16 port;
 	__u8 client_prefix; /* IPv6 clients that agree in so many bits are one */
 	__u8 unshared;	    /* its new connections get no record, as sync skips them */
-	__u8 spare3[2];
+	__u8 ftp;	    /* a drained server keeps the clients that are logged in: stages/persist.h */
+	__u8 spare3;
 	__u32 mark; /* a service by firewall mark; 0: by address */
 	__u32 half_open; /* programs, with SERVICE_PROXIED: SYNs less completed handshakes; begins again at 0 */
 	__u32 own_time[4]; /* jiffies: established, after a FIN, UDP; SERVICE_OWN_TIMES */
@@ -662,6 +663,7 @@ struct streak {
 enum signal {
 	SIGNAL_FAILURES = 0,	  /* below it the server */
 	SIGNAL_REFUSED_PROXY = 1, /* below it the place of a port whose SYN is due now */
+	SIGNAL_REFUSED_DATAGRAM = 2, /* below it the server */
 };
 
 #define DEVICE_TX 1   /* send out of the same device with XDP_TX */

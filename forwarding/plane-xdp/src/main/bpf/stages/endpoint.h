@@ -193,7 +193,8 @@ static __always_inline __u32 nat_find(__u64 key)
 	return number ?: bucket_find(AT(nat_table, hash >> 32), key);
 }
 
-static __always_inline __u32 nat_first(struct real *real, __u8 protocol)
+/* The first server with this one's address and port. e: working memory. */
+static __always_inline __u32 nat_first(struct real *real, __u8 protocol, struct endpoint *e)
 {
 	struct service *service;
 	__u32 number = real->service;
@@ -206,10 +207,6 @@ static __always_inline __u32 nat_first(struct real *real, __u8 protocol)
 		port = service->port;
 	}
 	if (real->family == FAMILY_IPV6) {
-		struct endpoint *e = endpoint_space();
-
-		if (!e)
-			return 0;
 		*e = (struct endpoint){
 			.address = real->address,
 			.port = port,

@@ -4,7 +4,7 @@
  *
  * in:       what icmp.h or icmp6.h made of the error, and its verdict
  * out:      the packet's bytes; how it is sent on
- * maps:     those of icmp_flow and local_port (read)
+ * maps:     those of icmp_flow and local_port (read), and of server_watch
  * verdicts: those of icmp
  *
  * To the server, NAT has done its part: here the client's end of the quoted packet becomes the local one. Back, the
@@ -119,6 +119,35 @@ __noinline int find_owner_of_error(struct icmp_route *out)
 	out->real_number = number;
 	out->back = 1;
 	return 1;
+}
+
+/* Has another machine than the server, which is on the link, sent the frame? Routers may answer from any MAC. */
+static __always_inline int is_from_stranger(struct ethhdr *eth, struct real *real)
+{
+	__u8 flags = real->flags, *mac = hop_by(real, flags)->dst;
+
+	return same_address(flags & REAL_HOP ? &real->gateway[1] : &real->gateway[0], &real->address) &&
+	       (word32(eth->h_source) != word32(mac) || *(__u16 *)(eth->h_source + 4) != *(__u16 *)(mac + 4));
+}
+
+/*
+ * Tells Java of a refused datagram that came from the address of our checks. Hosts limit their errors to each address,
+ * so a check may get none (docs/development/full-nat.md#refused-datagrams).
+ */
+__noinline int watch_error(HOOK_CTX *ctx, __u32 l3, __u32 number)
+{
+	struct ethhdr *eth = (void *)CONTEXT_FIELD(ctx, data);
+	struct icmp_flow *q = icmp_flow_space();
+	struct tunnel *way = AT(tunnels, number);
+	struct streak *s = AT(streaks, number);
+	struct real *real = AT(reals, number);
+
+	if (!q || !way || !s || !real || (void *)(eth + 1) > (void *)CONTEXT_FIELD(ctx, data_end))
+		return 0;
+	if (q->other.protocol == IPPROTO_UDP && same_address(&way->source, &q->other.address) &&
+	    !is_from_stranger(eth, real) && is_unreachable(ctx, l3, q->family))
+		signal_failures(s, SIGNAL_REFUSED_DATAGRAM, number, q->now);
+	return 0;
 }
 
 /* The rest of an error to a server. */
@@ -267,6 +296,7 @@ static __always_inline __u32 full_error(HOOK_CTX *ctx, struct icmp_route *out, _
 	    (family == FAMILY_IPV6 ? icmp6_parse(ctx, out) : icmp_parse(ctx, out)) != STAGE_OK ||
 	    !find_owner_of_error(out))
 		return verdict;
+	watch_error(ctx, out->l3, out->real_number);
 	if (is_across(out->real_number))
 		return return_error_across(ctx, out);
 	return family == FAMILY_IPV6 ? return_error6(ctx, out) : return_error(ctx, out);

@@ -19,6 +19,7 @@
 #include "local_port.h"
 #include "nat_reply.h"
 #include "other_family.h"
+#include "port_owner.h"
 #include "proxied_nat.h"
 #include "rewrite.h"
 #include "segment.h"
@@ -328,44 +329,7 @@ static __always_inline void set_local_source(struct packet *p, struct outgoing *
 	change_source(p);
 }
 
-/* Whose port is the packet's destination? */
-static __always_inline struct local_port *find_owner_of_port(struct packet *p)
-{
-	struct address *local;
-	struct local_port *at;
-	struct real *real;
-	__u32 from, to, number;
-	__u64 key;
-
-	if (is_ipv6(p)) {
-		from = address_hash(address_of(&p->ip6->saddr));
-		to = address_hash(address_of(&p->ip6->daddr));
-	} else {
-		from = p->ip->saddr;
-		to = p->ip->daddr;
-	}
-	at = AT(local_ports, ports_of(endpoint_key(from, p->source_port, p->protocol), to) +
-				     bpf_ntohs(p->destination_port));
-	key = at ? READ(at->key) : 0;
-	if (!key || key & KEY_LOCK)
-		return 0;
-	at = BEHIND(at, key);
-	if (at->port != p->destination_port)
-		return 0;
-	number = at->real;
-	real = AT(reals, number);
-	local = AT(local_addresses, at->address);
-	if (!real || !local || !(real->flags & REAL_FULL))
-		return 0;
-	if (is_ipv6(p))
-		return same_address(&real->address, address_of(&p->ip6->saddr)) &&
-				       same_address(local, address_of(&p->ip6->daddr)) ?
-			       at :
-			       0;
-	return real->address.word[0] == from && local->word[0] == to ? at : 0;
-}
-
-/* The same of any reply that these programs are for. */
+/* The port of any reply that these programs are for. */
 static __always_inline struct local_port *find_port_of_reply(struct packet *p)
 {
 	return find_owner_of_port(p) ?: find_noted_port(p);

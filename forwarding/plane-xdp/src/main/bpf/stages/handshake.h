@@ -144,7 +144,13 @@ static __always_inline int is_hashing(__u32 policy)
 
 static __always_inline int is_ranking(__u32 policy)
 {
-	return (policy & POLICY_MASK) == POLICY_FO || (policy & POLICY_MASK) == POLICY_OVF;
+	return (policy & POLICY_MASK) == POLICY_OVF;
+}
+
+/* Does it matter which server a client gets? SchedulerKind.java has the same. */
+static __always_inline int prefers_server(__u32 policy)
+{
+	return (policy & POLICY_MASK) >= POLICY_FO && (policy & POLICY_MASK) != POLICY_TWOS;
 }
 
 /* The higher the better; 0: the server takes no connection. */
@@ -188,7 +194,7 @@ __noinline int search_line(struct opening *o, struct handshake *k)
 
 /*
  * A server that has not been tried, or 0. Most schedulers would name the same one again, so their ring is searched:
- * fo and ovf get the highest weight, hashes the same server for the same client, others the least loaded of a few.
+ * ovf gets the highest weight, hashes the same server for the same client, others the least loaded of a few.
  */
 static __always_inline __u32 untried_server(struct opening *o, struct handshake *k)
 {

@@ -16,6 +16,7 @@
 #define SLUICE_MIGRATE_H
 
 #include "claim.h"
+#include "collision.h"
 #include "free_port.h"
 #include "make_room.h"
 #include "sharing.h"
@@ -178,6 +179,8 @@ __noinline int migrate_conn(struct migrated_conn *h)
 
 	if (!h || !make_migrated_flow(&f, h))
 		return ONE_HOMELESS;
+	if (is_replaced(&f, h->real, h->state))
+		return 0;
 	lock = lock_key(&f);
 	if (!lock)
 		return ONE_HOMELESS;

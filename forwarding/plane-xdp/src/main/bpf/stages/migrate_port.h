@@ -181,6 +181,8 @@ __noinline int migrate_with_port(struct migrated_port *m)
 	/* Without an entry the client's next segment brings its cookie again, and the SYN proxy begins anew. */
 	if (m->proxied == PROXY_WAITING)
 		return OUTCOME_ENTERED;
+	if (is_replaced(&f, m->conn.real, m->conn.state))
+		return OUTCOME_ENTERED;
 	lock = lock_key(&f);
 	if (!lock)
 		return OUTCOME_NO_ROOM;

@@ -15,12 +15,12 @@
 #ifndef SLUICE_OPEN_H
 #define SLUICE_OPEN_H
 
+#include "collision.h"
 #include "flood.h"
 #include "given_port.h"
 #include "persist.h"
 #include "proof.h"
 #include "schedule.h"
-#include "sharing.h"
 #include "states.h"
 #include "tracked.h"
 
@@ -67,52 +67,16 @@ static __always_inline int look_again(enum table table, struct opening *o, int a
 	return -1;
 }
 
-/* Does the client have a connection with this server from the same port? */
-__noinline int has_connection(struct opening *o, __u32 number)
-{
-	struct flow *other;
-	struct conn *c;
-	__u32 meta;
-
-	if (!o)
-		return 0;
-	other = &o->template; /* no longer needed */
-	*other = o->flow;
-	set_service(other, service_of(number));
-	c = find_conn(MAIN, other, &meta);
-	if (!c)
-		c = find_conn(EMBRYONIC, other, &meta);
-	return c && (meta & REAL_MASK) == number && !is_expired(meta, other->now - READ(c->seen));
-}
-
-/*
- * Does the client have a connection from the same port to the same server, through another service? Then
- * replies could not be distinguished. Only NAT servers are linked to one another. If the server has very many
- * services, the first ones are looked at, and those that the client's place remembers.
- */
+/* Does the client keep a connection from the same port to the same server, through another service? */
 __noinline int collides(struct opening *o, __u32 number)
 {
-	struct real *real;
-	__u32 chosen = number, known;
+	struct endpoint *e = endpoint_space();
+	__u32 first = o && e ? first_of_several(number, o->protocol, e) : 0;
 
-	if (!o)
+	if (!o || !first)
 		return 0;
-	real = AT(reals, number);
-	/* With full NAT the port tells whose reply it is. */
-	if (!real || real->method != METHOD_NAT || is_full_server(number))
-		return 0;
-	number = nat_first(real, o->protocol);
-	if (!number || !next_same(number))
-		return 0;
-	for_each_same(number) if (number != chosen && has_connection(o, number)) return 1;
-#pragma nounroll
-	for (int i = 0; number && i < HINTS; i++) {
-		known = remembered_server(&o->flow, chosen, i);
-		if (known && known != chosen && has_connection(o, known))
-			return 1;
-	}
-	remember_server(&o->flow, chosen);
-	return 0;
+	o->template = o->flow; /* no longer needed */
+	return has_rival(&o->template, number, first, o->quoted ? CLAIM_OF_ERROR : CLAIM_OF_PACKET);
 }
 
 /* A packet that may open a TCP connection, or one of SCTP. */

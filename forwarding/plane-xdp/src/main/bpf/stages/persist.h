@@ -9,7 +9,7 @@
  *
  * A template is an entry of the main table with the masked client and port 0
  * (docs/development/ipvs.md#persistence). It holds while its server is there, also when that is
- * overloaded or drained, and not when it is lost. Where clients are distinguished by calls (sip.h)
+ * overloaded or has weight 0, and not when it is lost. Where clients are distinguished by calls (sip.h)
  * the key has a hash of client and call in their places. Java's sweep prolongs one that has
  * connections; two seconds of grace let it come by.
  */
@@ -70,15 +70,29 @@ static __always_inline struct opening *opening_space(void)
 	return bpf_map_lookup_elem(&openings, &first);
 }
 
+/*
+ * FTP's data connections must follow the login, also in a drain. Java ends the templates of clients that have no
+ * connection there (FtpSessions.java).
+ */
+__noinline int keeps_sessions(__u32 number)
+{
+	struct real *real = AT(reals, number);
+	struct service *service = real ? AT(services, real->service) : 0;
+	struct load *load = AT(loads, number);
+
+	return service && load && service->ftp && (__s64)READ(load->active) > 0 &&
+	       (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED)) == (REAL_LOST | REAL_DRAINED);
+}
+
 /* One that the sweep prolonged by a minute may have been seen in the future: its age is negative. */
 static __always_inline int template_holds(__u32 number, struct service *service, __u32 age)
 {
 	struct real *real = AT(reals, number);
 
-	if (!real || real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED))
+	if (!real || ((__s32)age > 0 && age > service->persistence + 4 * config.settle))
 		return 0;
-	if ((__s32)age > 0 && age > service->persistence + 4 * config.settle)
-		return 0;
+	if (real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED))
+		return keeps_sessions(number);
 	return real->weight || !(config.knobs & KNOB_EXPIRE_QUIESCENT);
 }
 

@@ -13,6 +13,7 @@
 #include "headers.h"
 #include "parse.h"
 #include "nat_reply.h"
+#include "port_owner.h"
 #include "proxied_nat.h"
 #include "record.h"
 #include "rewrite.h"
@@ -65,6 +66,14 @@ static __always_inline int is_refused(struct packet *p, __u32 verdict)
 	       ask_routing(p) != BPF_FIB_LKUP_RET_NOT_FWDED;
 }
 
+/* A service of many ports, such as FTP's, may be at a local address of full NAT. Replies are not its requests. */
+static __always_inline int is_return_at_service(struct packet *p)
+{
+	if (!(config.features & FEATURE_FULL) || !(p->own_port || config.features & FEATURE_RULES))
+		return 0;
+	return is_ipv6(p) ? is_return6(p->ctx) : is_return4(p->ctx);
+}
+
 /*
  * Finds the connection: STAGE_OK for a packet to a server, VERDICT_REPLY from a server, or another
  * verdict.
@@ -76,6 +85,8 @@ static __always_inline __u32 find_owner(struct packet *p)
 	/* A packet that leaves this machine may be a reply, but not a request to a service here. */
 	if (!hook_leaves(p->ctx))
 		verdict = is_ipv6(p) ? find_service6(p) : find_service(p);
+	if (verdict == STAGE_OK && is_return_at_service(p))
+		return VERDICT_NO_SERVICE; /* on to PROGRAM_RETURN */
 	if (verdict == STAGE_OK)
 		verdict = check_force(p);
 	if (may_be_reply(p, verdict)) {

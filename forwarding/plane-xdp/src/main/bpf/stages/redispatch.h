@@ -91,30 +91,26 @@ __noinline int set_half_open(struct opening *o)
 	return 0;
 }
 
-/* Without connection sync, sloppy_tcp finds a connection's server after a failover by the hash alone. */
-static __always_inline int relies_on_hash(struct service *service, struct real *real)
-{
-	return config.knobs & KNOB_SLOPPY_TCP && !config.quiet && !(real->flags & REAL_FULL) &&
-	       is_hashing(RING_OF(service, READ(service->active) & 1)->policy);
-}
-
 /* May a client leave this server before it is paused or down? */
 __noinline int may_leave(__u32 number)
 {
 	struct real *real = AT(reals, number);
 	struct service *service = real ? AT(services, real->service) : 0;
 
-	return service && real->method == METHOD_NAT && !service->persistence && !relies_on_hash(service, real);
+	return service && real->method == METHOD_NAT && !service->persistence;
 }
 
-/* Does the handshake leave a server that is neither paused nor down? */
+/* Does the handshake leave a server that is neither paused nor down? Silence may be no more than a lost packet. */
 __noinline int is_given_up(struct handshake *k, __u32 number, __u32 now)
 {
-	if (!k || !may_leave(number) || !tried_bit(k, number))
+	struct service *service = AT(services, service_of(number));
+
+	if (!k || !service || !may_leave(number) || !tried_bit(k, number))
 		return 0;
 	if (k->progress.state != HANDSHAKE_UNANSWERED)
 		return k->progress.state == HANDSHAKE_REFUSED;
-	return k->progress.kind != HANDSHAKE_REUSED && (__s32)(now - k->progress.since) >= (__s32)REPEATED_AFTER;
+	return k->progress.kind != HANDSHAKE_REUSED && (__s32)(now - k->progress.since) >= (__s32)REPEATED_AFTER &&
+	       !prefers_server(RING_OF(service, READ(service->active) & 1)->policy);
 }
 
 /* What a SYN means for the entry that its flow has. */

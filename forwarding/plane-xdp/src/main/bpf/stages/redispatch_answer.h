@@ -160,7 +160,7 @@ static __always_inline int withholds_refusal(struct opening *o, struct handshake
 	o->at_once = watch_refusal(number, o->flow.now);
 	if (k->progress.state == HANDSHAKE_ANSWERED) /* the client may yet get that SYN-ACK */
 		return 0;
-	if (!is_paused_or_down(real)) {
+	if (!is_paused_or_down(real) || keeps_sessions(number)) {
 		k->progress.refusals++;
 		o->at_once &= may_leave(number);
 	}

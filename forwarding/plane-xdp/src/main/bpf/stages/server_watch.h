@@ -33,13 +33,13 @@ static __always_inline void send_signal(enum signal kind, __u32 number)
 	bpf_ringbuf_output(&signals, &signal, sizeof(signal), 0);
 }
 
-static __always_inline void signal_failures(struct streak *s, __u32 real, __u32 now)
+static __always_inline void signal_failures(struct streak *s, enum signal kind, __u32 real, __u32 now)
 {
 	if (now - READ(s->signalled) < SIGNAL_PERIOD)
 		return;
 	WRITE(s->signalled, now);
 	WRITE(s->retries, 0);
-	send_signal(SIGNAL_FAILURES, real);
+	send_signal(kind, real);
 }
 
 /* repeated: the client has waited in vain. Schedulers that count connections may send this server no other. */
@@ -53,7 +53,7 @@ __noinline int sample_syn(__u32 real, __u32 now, int repeated)
 	if (s->pending < FAILURES_IN_A_ROW + SLACK_AT_MOST)
 		WRITE(s->pending, s->pending + 1);
 	if (s->pending >= FAILURES_IN_A_ROW + s->slack || (repeated && now - s->completed >= config.settle))
-		signal_failures(s, real, now);
+		signal_failures(s, SIGNAL_FAILURES, real, now);
 	return 0;
 }
 
@@ -94,7 +94,7 @@ __noinline int watch_refusal(__u32 real, __u32 now)
 
 	if (!s)
 		return 0;
-	signal_failures(s, real, now);
+	signal_failures(s, SIGNAL_FAILURES, real, now);
 	return READ(s->retries) < RETRIES_AT_ONCE && __sync_fetch_and_add(&s->retries, 1) < RETRIES_AT_ONCE;
 }
 

@@ -70,7 +70,9 @@ final class Effects {
       case Effect.ReadPlacement _ -> new Input.Placement(to.plane.opened().placement());
       case Effect.ReadHandshakes e ->
           new Input.Handshakes(to.plane.opened().handshakes(e.services()));
-      case Effect.ReadCounters e -> new Input.Counters(to.plane.opened().counters(e.services()));
+      case Effect.ReadCounters e ->
+          new Input.Counters(
+              to.plane.opened().counters(e.services()), to.plane.opened().localPorts());
       case Effect.ReadServerCounters e ->
           new Input.ServerCounters(to.plane.opened().counters(e.services()));
       case Effect.FindUnusable e -> to.plane.unusable(e.servers());

@@ -212,6 +212,8 @@ final class ClusterTest {
     "true, '', true",
     "true, redispatch off, false",
     "true, protocol UDP, false",
+    "true, lb_algo fo, false",
+    "true, lb_algo ovf, true",
     "false, protocol TCP, false",
     "false, protocol TCP;redispatch, true",
     "false, protocol UDP;redispatch, false"

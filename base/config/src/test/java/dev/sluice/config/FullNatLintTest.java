@@ -66,6 +66,20 @@ final class FullNatLintTest {
   }
 
   @Test
+  void sharedConnectionsNeedALocalAddressThatMoves() {
+    String sync = "connection_sync {\n key /k\n peer 192.0.2.2\n}\n";
+    String front = PAIR.formatted("", "198.51.100.1/24");
+    String both = PAIR.formatted("", "198.51.100.1/24\n 10.0.0.6/24 dev eth1");
+    String stays = "local-address-stays";
+    assertThat(codes(sync + front + service("FNAT", "TCP", ""))).contains(stays);
+    assertThat(codes(sync + both + service("FNAT", "TCP", ""))).doesNotContain(stays);
+    assertThat(codes(sync + both + service("FNAT", "TCP", "local_address 10.0.0.5")))
+        .contains(stays);
+    assertThat(codes(sync + both + service("FNAT", "TCP", "local_address 10.0.0.6")))
+        .doesNotContain(stays);
+  }
+
+  @Test
   void wordsThatDoNotFit() {
     assertThat(codes(service("FNAT", "SCTP", ""))).containsExactly("full-nat-sctp");
     assertThat(codes(service("NAT", "TCP", "local_address 10.0.0.5")))
@@ -86,11 +100,12 @@ final class FullNatLintTest {
     for (String kind : List.of("DR", "TUN")) {
       assertThat(read(machine, service(kind, "TCP", "syn_proxy")))
           .singleElement()
-          .satisfies(d -> {
-            assertThat(d.code()).isEqualTo("syn-proxy");
-            assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
-            assertThat(d.remedy()).startsWith("lb_kind NAT or FNAT");
-          });
+          .satisfies(
+              d -> {
+                assertThat(d.code()).isEqualTo("syn-proxy");
+                assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
+                assertThat(d.remedy()).startsWith("lb_kind NAT or FNAT");
+              });
     }
     assertThat(
             read(machine, service("FNAT", "UDP", "syn_proxy").replace("TCP_CHECK", "PING_CHECK")))
@@ -120,11 +135,12 @@ final class FullNatLintTest {
     String global = "global_defs {\n enable_script_security\n}\n";
     assertThat(read(machine, global + pair + service("NAT", "TCP", "")))
         .singleElement()
-        .satisfies(d -> {
-          assertThat(d.code()).isEqualTo("masquerade");
-          assertThat(d.message()).contains("/opt/master", "-d 10.0.0.0/24 -j MASQUERADE");
-          assertThat(d.remedy()).startsWith("lb_kind FNAT");
-        });
+        .satisfies(
+            d -> {
+              assertThat(d.code()).isEqualTo("masquerade");
+              assertThat(d.message()).contains("/opt/master", "-d 10.0.0.0/24 -j MASQUERADE");
+              assertThat(d.remedy()).startsWith("lb_kind FNAT");
+            });
     assertThat(read(machine, global + pair + service("FNAT", "TCP", ""))).isEmpty();
   }
 }

@@ -53,6 +53,16 @@ final class UnservedClientsTest {
   }
 
   @Test
+  void withFoOnlyAVerdictMovesClients() {
+    for (String line : List.of("redispatch", "passive_check 20")) {
+      LoadResult loaded = read(DRAINED.formatted("fo", line));
+      assertThat(loaded.diagnostics()).map(Diagnostic::code).containsExactly("fo-verdict-only");
+      assertThat(loaded.configuration().virtualServers())
+          .isEqualTo(read(DRAINED.formatted("fo", "")).configuration().virtualServers());
+    }
+  }
+
+  @Test
   void haproxysSpellingOfRedispatchGetsAHint() {
     assertThat(read(DRAINED.formatted("rr", "option redispatch")).diagnostics())
         .map(Diagnostic::remedy)

@@ -135,7 +135,11 @@ public final class Director {
       case Input.Obstacles found -> parts.plane().on(found);
       case Input.NetworkChanged _ -> parts.addresses().reread();
       case Input.Looping found -> parts.services().on(found);
-      case Input.Checked checked -> parts.services().on(checked.result());
+      case Input.Checked checked -> {
+        parts.services().on(checked.result());
+        parts.datagrams().on(checked.result(), now);
+      }
+      case Input.DatagramRefused refused -> parts.datagrams().on(refused, now);
       case Input.HandshakesFailed failed -> parts.pauses().on(failed);
       case Input.Probed probed -> parts.pauses().on(probed.report());
       case Input.Redispatched moved -> parts.redispatches().on(moved, now);
@@ -269,6 +273,7 @@ public final class Director {
       tickAt = now.nanos() + Moment.SECOND;
       parts.services().tick(now);
       parts.pauses().tick();
+      parts.datagrams().tick(now);
       parts.redispatches().tick(now);
       parts.tables().tick();
       parts.drift().tick();

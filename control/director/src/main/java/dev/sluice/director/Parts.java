@@ -5,6 +5,7 @@ import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.announce.Announcements;
 import dev.sluice.director.catalog.Pauses;
 import dev.sluice.director.catalog.Redispatches;
+import dev.sluice.director.catalog.RefusedDatagrams;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
@@ -49,6 +50,7 @@ record Parts(
     ServiceCatalog catalog,
     ServiceFlow services,
     Pauses pauses,
+    RefusedDatagrams datagrams,
     Redispatches redispatches,
     Peers peers,
     SharedOverrides shared,
@@ -125,6 +127,7 @@ record Parts(
         catalog,
         services,
         new Pauses(catalog, services, addresses, out),
+        new RefusedDatagrams(catalog, out),
         new Redispatches(catalog, out),
         peers,
         shared,

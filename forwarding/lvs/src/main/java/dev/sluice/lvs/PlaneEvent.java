@@ -40,6 +40,13 @@ public sealed interface PlaneEvent {
       implements PlaneEvent {}
 
   /**
+   * An ICMP error has refused a client's datagram that left from the address of the server's
+   * checks. It may be forged.
+   */
+  record DatagramRefused(VirtualServer.Key service, ServiceTable.RealKey server)
+      implements PlaneEvent {}
+
+  /**
    * {@code redispatch} has moved connections away from a server, which may have left the table.
    *
    * @param connections since the last such event

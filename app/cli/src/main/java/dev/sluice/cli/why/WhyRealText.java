@@ -66,7 +66,7 @@ final class WhyRealText {
     if (r.silent()) {
       text.append("    passive_check stopped new connections to it: it did not answer clients\n");
     } else if (r.paused() != null) {
-      text.append("    it gets no new clients until its checks have a verdict (redispatch): ")
+      text.append("    it gets no new clients until its checks have a verdict: ")
           .append(r.paused())
           .append('\n');
     }

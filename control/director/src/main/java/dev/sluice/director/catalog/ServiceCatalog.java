@@ -66,8 +66,10 @@ public final class ServiceCatalog {
     List<VirtualServer> changed = plan.changedSince(before);
     if (changed != null
         && changed.stream()
-            .allMatch(vs ->
-                vs.pool().equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
+            .allMatch(
+                vs ->
+                    vs.pool()
+                        .equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
       return pools.reconfigure(changed, now);
     }
     passive.configure(plan.pools().values(), plan.groups());
@@ -129,7 +131,7 @@ public final class ServiceCatalog {
     return withholdings;
   }
 
-  /** Takes the servers of a pool that {@code redispatch} has paused, with the reasons. */
+  /** Takes the paused servers of a pool, with the reasons. */
   void pause(VirtualServer.Key pool, Map<RealKey, Pause> servers) {
     tableChanges += withoutEvidence(servers).equals(withoutEvidence(paused(pool))) ? 0 : 1;
     paused.compute(pool, (_, _) -> servers.isEmpty() ? null : servers);
@@ -141,12 +143,12 @@ public final class ServiceCatalog {
     return unreachable;
   }
 
-  /** The servers of a pool that {@code redispatch} has paused, with the reasons. */
+  /** The paused servers of a pool, with the reasons. */
   public Map<RealKey, Pause> paused(VirtualServer.Key pool) {
     return paused.getOrDefault(pool, Map.of());
   }
 
-  /** Whether {@code redispatch} has paused any server. */
+  /** Whether any server is paused. */
   public boolean hasPaused() {
     return !paused.isEmpty();
   }
@@ -158,7 +160,11 @@ public final class ServiceCatalog {
     }
     List<ServiceTable.Real> reals =
         s.reals().stream()
-            .map(r -> servers.containsKey(r.key()) ? servers.get(r.key()).applyTo(r) : r)
+            .map(
+                r ->
+                    servers.containsKey(r.key())
+                        ? servers.get(r.key()).applyTo(r, s.key().protocol())
+                        : r)
             .toList();
     return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
   }
@@ -179,17 +185,18 @@ public final class ServiceCatalog {
     Set<VirtualServer.Key> seen = new HashSet<>();
     pools
         .all()
-        .forEach(pool -> {
-          List<ServiceTable.Service> services = plan.services(withPauses(pool.desired()));
-          for (ServiceTable.Service s : services) {
-            // An entry of a group may also be a service of its own, which then wins.
-            if (services.size() == 1
-                || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
-                    && seen.add(s.key()))) {
-              all.add(s);
-            }
-          }
-        });
+        .forEach(
+            pool -> {
+              List<ServiceTable.Service> services = plan.services(withPauses(pool.desired()));
+              for (ServiceTable.Service s : services) {
+                // An entry of a group may also be a service of its own, which then wins.
+                if (services.size() == 1
+                    || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
+                        && seen.add(s.key()))) {
+                  all.add(s);
+                }
+              }
+            });
     all.addAll(manual());
     all.replaceAll(s -> without(passive.applied(s), looping.getOrDefault(s.key(), Set.of())));
     if (!loader.behindFirewall()) {

@@ -41,6 +41,7 @@ public final class ServiceSurvey {
   private final Peers peers;
   private final Outbox out;
   private Map<VirtualServer.Key, Plane.ServiceCounters> counters = Map.of();
+  private List<Plane.LocalPorts> localPorts = List.of();
   private Set<Long> questions = Set.of();
   private @Nullable List<ServiceHealth.Service> surveyed;
   private long version;
@@ -80,6 +81,7 @@ public final class ServiceSurvey {
     questions = asked;
     if (asked.isEmpty() && !needed) {
       counters = Map.of();
+      localPorts = List.of();
       surveyed = null;
     }
   }
@@ -103,9 +105,15 @@ public final class ServiceSurvey {
 
   /** Takes the plane's counters. */
   public void on(Input.Counters read) {
+    localPorts = read.localPorts();
     counters = new HashMap<>();
     read.services().forEach(service -> counters.put(service.key(), service));
     surveyed = null;
+  }
+
+  /** What servers with full NAT saw of this director, when the counters were read. */
+  public List<Plane.LocalPorts> localPorts() {
+    return localPorts;
   }
 
   /** The connections of some services, when the counters were read. */
@@ -180,11 +188,12 @@ public final class ServiceSurvey {
     Map<RealKey, Boolean> alive = new HashMap<>(up);
     if (pool != null && !unknown) {
       pool.kept()
-          .forEach((server, passes) ->
-              alive.merge(
-                  catalog.plan().groups().place(pool.key(), key, server),
-                  passes,
-                  Boolean::logicalAnd));
+          .forEach(
+              (server, passes) ->
+                  alive.merge(
+                      catalog.plan().groups().place(pool.key(), key, server),
+                      passes,
+                      Boolean::logicalAnd));
       scheduled.removeAll(catalog.plan().groups().failedOpen(pool, key));
       // They look drained in the table, but a peer must not conclude that they can serve.
       pool.waiting()
@@ -199,14 +208,15 @@ public final class ServiceSurvey {
         plane.unforwarded(key) == null,
         quorum,
         up.entrySet().stream()
-            .map(e ->
-                new ServiceHealth.Server(
-                    e.getKey(),
-                    e.getValue(),
-                    busy.contains(e.getKey()),
-                    presumed.contains(e.getKey()),
-                    scheduled.contains(e.getKey()),
-                    alive.getOrDefault(e.getKey(), false)))
+            .map(
+                e ->
+                    new ServiceHealth.Server(
+                        e.getKey(),
+                        e.getValue(),
+                        busy.contains(e.getKey()),
+                        presumed.contains(e.getKey()),
+                        scheduled.contains(e.getKey()),
+                        alive.getOrDefault(e.getKey(), false)))
             .toList(),
         plane.lacksDefaultRoute(key));
   }

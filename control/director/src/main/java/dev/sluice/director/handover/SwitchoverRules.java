@@ -43,21 +43,25 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
       return refused(group, "with --force the successor cannot be chosen: omit --to");
     }
     Set<InetAddress> addresses = group.addresses();
+    String staying = StayingAddresses.of(List.of(group), now, inquiry);
     return switch (SuccessorChoice.forOrder(
         group.routers(), now.peers().all(), order.to(), order.force())) {
       case SuccessorChoice.Refusal(String reason, boolean passes) -> {
         if (!order.force()) {
           yield refused(group, reason).waitingIf(passes);
         }
-        String fate = now.fate(service -> inquiry.isOf(service, addresses)).text(false);
+        String fate =
+            ConnectionFate.join(
+                now.fate(service -> inquiry.isOf(service, addresses)).text(false), staying);
         yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun);
       }
       case SuccessorChoice.Successor(Peer _, List<Peer> possible) -> {
         Inquiry.Findings found =
             Inquiry.Findings.of(
                 possible.stream()
-                    .flatMap(peer ->
-                        Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
+                    .flatMap(
+                        peer ->
+                            Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
                     .toList());
         String refusal = found.refusal();
         if (refusal != null && !order.force()) {
@@ -65,7 +69,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
         }
         var preparation =
             new Plan.Followers(possible.stream().map(Peer::address).toList(), !order.force());
-        yield go(Direction.LEAVE, preparation, group, found.after(null), dryRun)
+        yield go(Direction.LEAVE, preparation, group, found.after(staying), dryRun)
             .waitingIf(!found.isComplete());
       }
     };

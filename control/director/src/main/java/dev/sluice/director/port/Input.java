@@ -198,7 +198,13 @@ public sealed interface Input {
   record Handshakes(Map<VirtualServer.Key, List<Plane.Handshakes>> services) implements Input {}
 
   /** The result of {@link Effect.ReadCounters}. */
-  record Counters(List<Plane.ServiceCounters> services) implements Input {}
+  record Counters(List<Plane.ServiceCounters> services, List<Plane.LocalPorts> localPorts)
+      implements Input {
+    /** Without full NAT. */
+    public Counters(List<Plane.ServiceCounters> services) {
+      this(services, List.of());
+    }
+  }
 
   /** The result of {@link Effect.ReadServerCounters}. */
   record ServerCounters(List<Plane.ServiceCounters> services) implements Input {}
@@ -216,6 +222,9 @@ public sealed interface Input {
 
   /** A few handshakes in a row have failed at a server of a service with {@code redispatch}. */
   record HandshakesFailed(VirtualServer.Key service, RealKey server) implements Input {}
+
+  /** An ICMP error, which the server's checks may miss, has refused a client's datagram. */
+  record DatagramRefused(VirtualServer.Key service, RealKey server) implements Input {}
 
   /** The plane has moved so many more connections away from a server. */
   record Redispatched(VirtualServer.Key service, RealKey server, long connections)

@@ -11,15 +11,18 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.Plane;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.ServiceHealth;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -86,6 +89,25 @@ class HandoverTest {
     SwitchoverAnswer answer = switchOver(true, true);
     assertThat(answer.result()).isEqualTo("stays");
     assertThat(answer.connections()).isNull();
+  }
+
+  @Test
+  void aServiceWhoseLocalAddressStaysIsNamed() {
+    String named =
+        "connections of 192.0.2.10:80/tcp do not survive a takeover: their servers see 192.0.2.1,"
+            + " which only this director has";
+    seeLocalAddress("192.0.2.10");
+    assertThat(switchOver(false, false).connections()).isNull();
+    assertThat(switchOver(true, false).result()).isEqualTo("done");
+    seeLocalAddress("192.0.2.1");
+    assertThat(switchOver(false, false).connections()).isEqualTo(named);
+    assertThat(switchOver(true, false).result()).isEqualTo("done");
+    assertThat(drain(pair, false, false).connections()).isEqualTo(named);
+  }
+
+  private void seeLocalAddress(String local) {
+    var seen = Map.of(Blocks.WEB, List.of(Blocks.ip(local)));
+    pair.a.localPorts = List.of(new Plane.LocalPorts(ONE, Protocol.TCP, seen, 0, 1));
   }
 
   @Test

@@ -58,6 +58,8 @@ public final class TestDirector {
   public List<Plane.Unsupported> unsupported = List.of();
   public List<Peer> peers = List.of();
 
+  public List<Plane.LocalPorts> localPorts = List.of();
+
   /** The servers with established connections. */
   public Set<RealKey> busy = Set.of();
 
@@ -162,7 +164,7 @@ public final class TestDirector {
           new Input.Placement(new Plane.Status("xdp", "auto", false, interfaces, Map.of()));
       case Effect.ReadHandshakes _ -> new Input.Handshakes(Map.of());
       case Effect.ReadCounters e ->
-          new Input.Counters(e.services().stream().map(this::counters).toList());
+          new Input.Counters(e.services().stream().map(this::counters).toList(), localPorts);
       case Effect.ReadServerCounters e ->
           new Input.ServerCounters(e.services().stream().map(this::serverCounters).toList());
       case Effect.FindUnusable _ -> new Input.Unusable(Map.of());
@@ -192,8 +194,10 @@ public final class TestDirector {
         view().inForce().services().stream()
             .filter(s -> s.key().equals(service))
             .flatMap(s -> s.reals().stream())
-            .map(r ->
-                new Plane.RealCounters(r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
+            .map(
+                r ->
+                    new Plane.RealCounters(
+                        r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
             .toList());
   }
 

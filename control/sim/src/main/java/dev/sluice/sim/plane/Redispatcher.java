@@ -2,6 +2,7 @@ package dev.sluice.sim.plane;
 
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.ServiceTable.Lost;
+import dev.sluice.lvs.scheduler.SchedulerKind;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -43,6 +44,7 @@ final class Redispatcher {
             && !server.removed
             && server.real.lost() == Lost.NO
             && !isPersistent(entry)
+            && !prefersServer(server.service)
             && now - entry.seen >= REPEATED_NANOS;
     return moves ? move(entry, now) : null;
   }
@@ -74,6 +76,12 @@ final class Redispatcher {
 
   private static boolean isPersistent(Entry entry) {
     return entry.server.service.applied.persistence().timeoutSeconds() > 0;
+  }
+
+  private static boolean prefersServer(Service service) {
+    return SchedulerKind.named(service.applied.scheduler())
+        .filter(SchedulerKind::prefersServer)
+        .isPresent();
   }
 
   private void report(Server server) {

@@ -52,6 +52,11 @@ public enum SchedulerKind {
     return family;
   }
 
+  /** Whether it matters which server a client gets, so that a lost packet must not change it. */
+  public boolean prefersServer() {
+    return family == Family.HASH || this == FO || this == OVF || this == LBLC || this == LBLCR;
+  }
+
   /** As configurations and listings write it. */
   public String label() {
     return label;

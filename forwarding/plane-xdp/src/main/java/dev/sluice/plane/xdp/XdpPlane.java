@@ -621,6 +621,9 @@ public final class XdpPlane implements Plane {
     if (devices != null) {
       TcpProbe.send(probes);
     }
+    if (!settings.awaitsConnections()) {
+      sweep.releaseFtpClients();
+    }
     if (!sweep.isStandby()) {
       synProxies.tick(clock.now(), clock.perSecond());
     }

@@ -71,10 +71,11 @@ class ManyPortsNatTest {
     ForwardPlane p = plane;
     if (p != null) {
       net()
-          .inDirector(() -> {
-            p.close();
-            return true;
-          });
+          .inDirector(
+              () -> {
+                p.close();
+                return true;
+              });
     }
   }
 
@@ -91,13 +92,14 @@ class ManyPortsNatTest {
 
   private XdpPlane apply(XdpMode mode, ServiceTable table) {
     return net()
-        .inDirector(() -> {
-          ForwardPlane p = ForwardPlane.open(mode);
-          plane = p;
-          assertThat(p.plane().unsupported(table)).isEmpty();
-          var _ = p.plane().apply(table);
-          return p.plane();
-        });
+        .inDirector(
+            () -> {
+              ForwardPlane p = ForwardPlane.open(mode);
+              plane = p;
+              assertThat(p.plane().unsupported(table)).isEmpty();
+              var _ = p.plane().apply(table);
+              return p.plane();
+            });
   }
 
   private static List<Real> servers(int port, String... addresses) {
@@ -171,7 +173,7 @@ class ManyPortsNatTest {
     return new ServiceTable(services);
   }
 
-  /** A web server behind two hundred addresses answers from each, also from the first one. */
+  /** A web server behind many addresses answers from each, also from the first one. */
   @ParameterizedTest
   @EnumSource(names = {"TC", "NATIVE"})
   void aServerAnswersForAllItsServices(XdpMode mode) {
@@ -181,17 +183,21 @@ class ManyPortsNatTest {
       Ends before = new Ends(CLIENT, 4000, "10.9.8.1", 80, opening);
       Ends before6 = new Ends(CLIENT6, 4000, "2001:db8:9::1", 80, opening);
       List<Ends> seen = List.of(talk(before), talk(before6));
-      var _ = net().inDirector(() -> running.apply(sites(200)));
+      var _ = net().inDirector(() -> running.apply(sites(31)));
       assertThat(one(send(true, seen.getFirst().back(data).bytes()))).isEqualTo(before.back(data));
       assertThat(one(send(true, seen.getLast().back(data).bytes()))).isEqualTo(before6.back(data));
-      for (int site : new int[] {1, 2, 17, 100, 199, 200}) {
-        talk(new Ends(CLIENT, 5000 + site, "10.9.8." + site, 80, opening));
+      for (int site : new int[] {1, 2, 17, 30, 31}) {
+        assertThat(talk(new Ends(CLIENT, 5000 + site, "10.9.8." + site, 80, opening)).to())
+            .isEqualTo("10.2.0.11");
         talk(new Ends(CLIENT6, 5000 + site, "2001:db8:9::" + site, 80, opening));
       }
-      // Answers to a second connection from the same port would look like those to the first one:
-      // it is left to the director's own stack.
-      Ends second = new Ends(CLIENT, 5017, "10.9.8.150", 80, opening);
-      assertThat(one(send(false, second.bytes()))).isEqualTo(second);
+      // Answers to a second connection from the same port would look like those to the first one.
+      Ends second = new Ends(CLIENT, 5002, "10.9.8.20", 80, opening);
+      if (opening == Frame.SYN) {
+        assertThat(send(false, second.bytes())).isEmpty();
+      } else {
+        talk(second);
+      }
       var _ = net().inDirector(() -> running.apply(sites(1)));
     }
   }

@@ -58,18 +58,23 @@ final class RedispatchRig {
   private double seconds = 1000;
 
   RedispatchRig(PortRig ports, Hook hook, Family family, ForwardingMethod method) {
+    this(ports, hook, family, method, 80);
+  }
+
+  RedispatchRig(PortRig ports, Hook hook, Family family, ForwardingMethod method, int port) {
     this.ports = ports;
     this.hook = hook;
     this.family = family;
     this.method = method;
     rig = ports.rig;
-    service = Rig.key(Protocol.TCP, family.vip, 80);
+    service = Rig.key(Protocol.TCP, family.vip, port);
     rig.plane.listen(events::add);
     sysctl("expire_nodest_conn", 1); // the daemon's default
   }
 
   RealKey key(int server) {
-    return new RealKey(Rig.ip(family.server.replaceFirst("11$", String.valueOf(server))), 80);
+    return new RealKey(
+        Rig.ip(family.server.replaceFirst("11$", String.valueOf(server))), service.port());
   }
 
   /** Serves with so many servers, each with its number as its weight. */
@@ -158,6 +163,12 @@ final class RedispatchRig {
 
   Segment syn(int port) {
     return ports.syn(1, port, FIRST).with(OPTIONS);
+  }
+
+  /** To another port of the same address. */
+  Segment syn(int port, int toPort) {
+    return new Segment(
+        family.clients + 1, port, family.vip, toPort, FIRST, 0, Frame.SYN, OPTIONS, new byte[0]);
   }
 
   /** The server that gets a client's segment, by any method; 0: none. */

@@ -106,7 +106,7 @@ class RedispatchTest {
   }
 
   @Test
-  void aRepeatedSynGoesToAnotherServerWithEveryScheduler() {
+  void aRepeatedSynGoesToAnotherServerUnlessTheSchedulerPrefersOne() {
     with(
         TRANSLATING,
         r -> {
@@ -119,6 +119,10 @@ class RedispatchTest {
             assertThat(r.serverOf(syn)).as("a duplicate, %s", kind).isEqualTo(first);
             r.pass(1);
             Segment moved = r.forward(syn);
+            if (kind.prefersServer()) {
+              assertThat(server(moved)).as("a lost packet, %s", kind).isEqualTo(first);
+              moved = r.forward(refusal(moved));
+            }
             assertThat(server(moved)).as("%s", kind).isNotEqualTo(first);
             r.forward(refusal(assertConnects(r, moved)));
             assertThat(r.moves()).containsExactly(r.oneFrom(first));
@@ -187,7 +191,7 @@ class RedispatchTest {
     with(
         TRANSLATING,
         r -> {
-          r.scheduler = "fo";
+          r.scheduler = "ovf";
           r.serve(4);
           int before = r.rig.plane.trace(EVERYTHING, -1).last();
           Segment second = r.forward(refusal(r.forward(r.syn(1000))));
@@ -513,9 +517,7 @@ class RedispatchTest {
               Segment syn = master.syn(1000);
               int hashed = master.serverOf(syn);
               master.pass(1);
-              if (method == DR) {
-                master.lose(hashed, Lost.PAUSED);
-              }
+              master.lose(hashed, Lost.PAUSED);
               moved[0] = master.serverOf(syn);
               assertThat(moved[0]).isNotIn(0, hashed);
               master.serverOf(syn.next(FIRST + 1, 1, Frame.ACK));
@@ -540,23 +542,23 @@ class RedispatchTest {
   }
 
   @Test
-  void whereOnlyTheHashSurvivesAFailoverOnlyAPausedServerIsLeft() {
+  void theSynProxyLeavesAPreferredServerOnlyForARefusalOrAPause() {
     with(
-        List.of(NAT),
+        TRANSLATING,
         r -> {
           r.scheduler = "sh";
-          r.serve(3);
-          r.sysctl("sloppy_tcp", 1);
-          int hashed = r.serverOf(r.syn(1000));
-          r.pass(1);
-          assertThat(r.serverOf(r.syn(1000))).isEqualTo(hashed);
-          assertThat(r.send(refusal(r.forward(r.syn(1000))))).isNull();
-          Segment again = r.forward(r.syn(1000));
-          assertThat(server(again)).isEqualTo(hashed);
-          r.lose(hashed, Lost.PAUSED);
-          assertThat(server(r.forward(refusal(again))))
-              .isNotEqualTo(hashed)
-              .isEqualTo(r.serverOf(r.syn(1001)));
+          r.serveProxied(3);
+          Segment ack = ack(r.forward(r.syn(1000)));
+          Segment call = r.forward(ack);
+          r.pass(2);
+          assertThat(r.moves()).isEmpty();
+          assertThat(r.send(refusal(call))).isNull();
+          assertThat(r.failing()).containsExactly(r.key(server(call)));
+          assertThat(r.moves()).containsExactly(r.oneFrom(server(call)));
+          int second = r.serverOf(ack);
+          r.lose(second, Lost.PAUSED);
+          r.pass(2);
+          assertThat(r.moves()).containsExactly(r.oneFrom(second));
         });
   }
 
@@ -566,7 +568,7 @@ class RedispatchTest {
     with(
         TRANSLATING,
         r -> {
-          r.scheduler = "fo";
+          r.scheduler = "sed";
           r.serve(3);
           for (int winner = 0; winner < 2; winner++) {
             Segment syn = r.syn(1000 + winner);
@@ -574,7 +576,7 @@ class RedispatchTest {
             r.pass(1);
             Segment third = r.forward(syn);
             r.tick();
-            assertConnects(r, winner == 0 ? second : third);
+            assertConnects(r, winner == 0 ? third : second);
           }
           r.tick();
           assertThat(r.rig.plane.handshakes(Set.of(r.service)).get(r.service))
@@ -591,7 +593,7 @@ class RedispatchTest {
     with(
         List.of(NAT),
         r -> {
-          r.scheduler = "fo";
+          r.scheduler = "ovf";
           r.otherServices =
               List.of(
                   new ServiceTable.Service(

@@ -1,8 +1,8 @@
 package dev.sluice.config.read.service;
 
+import dev.sluice.config.OwnAddress;
 import dev.sluice.config.PortRange;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
@@ -17,9 +17,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Warnings about services with full NAT, as far as the file and this machine's devices tell. */
 final class FullNatLint {
+  private static final String MOVING_ADDRESS =
+      "virtual_ipaddress_excluded { ADDRESS dev DEVICE } in a vrrp_instance, on the way to the"
+          + " servers";
+
   private final Configuration configuration;
   private final Context context;
   private final Diagnostics diagnostics;
@@ -29,7 +34,14 @@ final class FullNatLint {
 
   private final Set<InetAddress> fixed = new HashSet<>();
 
+  private final Set<Link> withVirtual = new HashSet<>();
+
+  /** This machine's addresses on other links; null: not read yet. */
+  private @Nullable List<OwnAddress> withoutVirtual;
+
   private boolean portsChecked;
+
+  private record Link(@Nullable String device, Class<?> family) {}
 
   FullNatLint(Configuration configuration, Context context) {
     this.configuration = configuration;
@@ -37,11 +49,16 @@ final class FullNatLint {
     this.diagnostics = context.diagnostics();
     configuration
         .vrrpInstances()
-        .forEach(i ->
-            Stream.of(i.held().addresses(), i.held().excludedAddresses())
-                .flatMap(List::stream)
-                .map(VirtualAddress::address)
-                .forEach(virtual::add));
+        .forEach(
+            i ->
+                Stream.of(i.held().addresses(), i.held().excludedAddresses())
+                    .flatMap(List::stream)
+                    .forEach(
+                        a -> {
+                          virtual.add(a.address());
+                          String device = a.device() == null ? i.interfaceName() : a.device();
+                          withVirtual.add(new Link(device, a.address().getClass()));
+                        }));
     configuration.statics().addresses().forEach(a -> fixed.add(a.address()));
   }
 
@@ -87,8 +104,8 @@ final class FullNatLint {
     checkPortRange(b);
     checkToa(b, service);
     List<InetAddress> local = way.fullNat().localAddresses();
-    if (local.isEmpty()) {
-      takeover(b, server);
+    if (!takeover(b, server, local)) {
+      stayingAddress(b, service);
     }
     local.stream()
         .filter(a -> !virtual.contains(a) && !fixed.contains(a))
@@ -150,18 +167,64 @@ final class FullNatLint {
     }
   }
 
-  /** Whether some address is on the way to the server, the routes decide: doctor asks them. */
-  private void takeover(VirtualServerBuilder b, InetAddress server) {
-    if (!configuration.vrrpInstances().isEmpty()
-        && virtual.stream().noneMatch(a -> a.getClass() == server.getClass())) {
+  /** Names a service whose shared connections are of no use to the other directors. */
+  private void stayingAddress(VirtualServerBuilder b, VirtualServer service) {
+    if (configuration.connectionSync() == null
+        || (service.mark() == 0 ? !virtual.contains(service.address()) : virtual.isEmpty())) {
+      return;
+    }
+    service.writtenServers().stream()
+        .filter(real -> real.forwarding().method() == ForwardingMethod.FULLNAT)
+        .flatMap(this::seenBy)
+        .filter(local -> !virtual.contains(local))
+        .findFirst()
+        .ifPresent(
+            local ->
+                diagnostics.info(
+                    b.at,
+                    "local-address-stays",
+                    "servers of virtual_server %s see %s, which only this director has"
+                        .formatted(b.label(), Addresses.text(local)),
+                    "a takeover ends their connections",
+                    MOVING_ADDRESS));
+  }
+
+  /** Its named local addresses, or ours on its link if that has no virtual one. */
+  private Stream<InetAddress> seenBy(RealServer real) {
+    List<InetAddress> named = real.forwarding().fullNat().localAddresses();
+    if (!named.isEmpty()) {
+      return named.stream();
+    }
+    if (withoutVirtual == null) {
+      withoutVirtual =
+          context.environment().ownAddresses().stream()
+              .filter(own -> !virtual.contains(own.address()))
+              .filter(
+                  own ->
+                      !withVirtual.contains(
+                          new Link(own.interfaceName(), own.address().getClass())))
+              .toList();
+    }
+    return withoutVirtual.stream()
+        .filter(own -> own.isOnLink(real.address()))
+        .map(OwnAddress::address);
+  }
+
+  /** Warns if no virtual address can be on the way to the server, and returns whether it did. */
+  private boolean takeover(VirtualServerBuilder b, InetAddress server, List<InetAddress> local) {
+    boolean none =
+        local.isEmpty()
+            && !configuration.vrrpInstances().isEmpty()
+            && virtual.stream().noneMatch(a -> a.getClass() == server.getClass());
+    if (none) {
       diagnostics.lint(
           b.at,
           "local-address-stays",
           "servers of virtual_server " + b.label() + " see an address that only this director has",
           "a takeover ends their connections",
-          "virtual_ipaddress_excluded { ADDRESS dev DEVICE } in a vrrp_instance, on the way to the"
-              + " servers");
+          MOVING_ADDRESS);
     }
+    return none;
   }
 
   private void absent(VirtualServerBuilder b, InetAddress address) {

@@ -23,7 +23,10 @@ final class ServiceDefaults {
       if (b.scheduler == null && context.useDefault(b, "lb_algo", SCHEDULER)) {
         b.scheduler = SCHEDULER;
       }
-      if (b.redispatchAt == null && (b.protocol != null || !front.addresses()) && b.carriesTcp()) {
+      if (b.redispatchAt == null
+          && !b.hasStandbys()
+          && (b.protocol != null || !front.addresses())
+          && b.carriesTcp()) {
         b.redispatch = context.useDefault(b, "redispatch", "on");
       }
       b.checkSettings().applyClusterDefaults(b, context);

@@ -155,6 +155,11 @@ public final class VirtualServerBuilder {
     return known != null ? known.redispatchWritten() : redispatchAt != null;
   }
 
+  /** With {@code fo} the other servers may be unfit for clients, so only a verdict may move any. */
+  boolean hasStandbys() {
+    return "fo".equals(scheduler);
+  }
+
   /** A service by firewall mark needs no protocol. */
   boolean carriesTcp() {
     return protocol == null || protocol == Protocol.TCP;

@@ -19,6 +19,7 @@ import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Context;
 import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
 import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
 import java.net.Inet4Address;
@@ -378,14 +379,15 @@ public final class VirtualServerCompletion {
               + " lost without it",
           "keep one of them");
     }
+    int passive = b.passive > 0 && isIgnoredWithStandbys(b, b.at, "passive_check") ? 0 : b.passive;
     Site.Tiers tiers = config.site == null ? null : config.site.tiers();
     return b.slowStart.isZero()
             && b.failOpen == null
-            && b.passive == 0
+            && passive == 0
             && sources.isEmpty()
             && tiers == null
         ? null
-        : new PoolPolicy(b.slowStart, b.failOpen, b.passive, sources, tiers);
+        : new PoolPolicy(b.slowStart, b.failOpen, passive, sources, tiers);
   }
 
   /** Schedulers that treat all weights above 0 alike. */
@@ -423,7 +425,20 @@ public final class VirtualServerCompletion {
           "remove the line, or add 'protocol TCP'");
       return false;
     }
-    return b.redispatch;
+    return b.redispatch && !isIgnoredWithStandbys(b, b.redispatchAt, "redispatch");
+  }
+
+  private boolean isIgnoredWithStandbys(
+      VirtualServerBuilder b, @Nullable TextSpan at, String keyword) {
+    if (b.hasStandbys()) {
+      diagnostics.lint(
+          at,
+          "fo-verdict-only",
+          keyword + " would send clients of virtual_server " + b.label() + " to a standby",
+          "it stays off: with lb_algo fo only the verdict of a check moves clients",
+          "remove the line; a shorter delay_loop makes the verdict come sooner");
+    }
+    return b.hasStandbys();
   }
 
   /** Clients have the family of the service's address. */

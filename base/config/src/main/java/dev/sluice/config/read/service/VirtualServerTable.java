@@ -449,7 +449,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "TCP: a failed handshake goes to another server and triggers the checks. A server"
-                + " that fails them is paused until their verdict.");
+                + " that fails them is paused until their verdict. Not with lb_algo fo.");
     TABLE
         .row("passive_check", Types.integer(0, 1_000_000), (b, v) -> b.passive = v.intValue())
         .since("sluice")
@@ -457,7 +457,7 @@ public final class VirtualServerTable {
         .fromOutside()
         .meaning(
             "Pause a server, whatever its checks say, if it establishes no connection while the"
-                + " others would have established this many; 0: never.");
+                + " others would have established this many; 0: never. Not with lb_algo fo.");
   }
 
   /** Beyond keepalived. */

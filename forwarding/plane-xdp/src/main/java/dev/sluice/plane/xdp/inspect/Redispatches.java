@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Turns what {@code stages/server_watch.h} reports into events: handshakes that fail, and
- * connections that have moved. On the thread that owns the plane.
+ * Turns what {@code stages/server_watch.h} reports into events: handshakes that fail, refused
+ * datagrams, and connections that have moved. On the thread that owns the plane.
  */
 public final class Redispatches {
   private final PlaneMaps maps;
@@ -71,13 +71,16 @@ public final class Redispatches {
   /** Reads the signals. The listener comes last, as it may replace the plane. */
   public void onSignals() {
     Set<PlaneEvent> events = new LinkedHashSet<>();
-    signals.drain(signal -> {
-      if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_PROXY) {
-        refusedProxy.accept((int) signal);
-      } else {
-        event((int) signal, PlaneEvent.HandshakesFailed::new).ifPresent(events::add);
-      }
-    });
+    signals.drain(
+        signal -> {
+          if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_PROXY) {
+            refusedProxy.accept((int) signal);
+          } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {
+            event((int) signal, PlaneEvent.DatagramRefused::new).ifPresent(events::add);
+          } else {
+            event((int) signal, PlaneEvent.HandshakesFailed::new).ifPresent(events::add);
+          }
+        });
     events.forEach(listener);
   }
 

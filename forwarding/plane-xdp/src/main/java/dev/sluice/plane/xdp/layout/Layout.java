@@ -49,6 +49,7 @@ public final class Layout {
   public static final int SERVICE_PORT = 146;
   public static final int SERVICE_CLIENT_PREFIX = 148;
   public static final int SERVICE_UNSHARED = 149;
+  public static final int SERVICE_FTP = 150;
   public static final int SERVICE_MARK = 152;
   public static final int SERVICE_HALF_OPEN = 156;
   public static final int SERVICE_OWN_TIME = 160;
@@ -215,6 +216,7 @@ public final class Layout {
   public static final int HANDSHAKE_BYTES = 64;
   public static final int REPLAY_BYTES = 104;
   public static final int SIGNAL_REFUSED_PROXY = 1;
+  public static final int SIGNAL_REFUSED_DATAGRAM = 2;
 
   public static final int TRAFFIC_BYTES = 48;
   public static final int TRAFFIC_CONNECTIONS = 0;

@@ -57,9 +57,6 @@ final class ServerForwarding {
   /** Those of full NAT, as of the last look. */
   private PortRange ports = PortRange.here();
 
-  /** Addresses of services that take packets to any port. */
-  private BusyAddresses busy = BusyAddresses.NONE;
-
   /** Addresses that the kernel may have to encrypt for. */
   private final Set<InetAddress> encrypted = new HashSet<>();
 
@@ -246,13 +243,14 @@ final class ServerForwarding {
     int device = hops.use(key.address()).ifindex();
     hops.release(key.address());
     return hops.switchAt(device)
-        .map(name ->
-            new Diagnosis(
-                "it is behind "
-                    + name
-                    + ", which has no Ethernet and takes packets only to the addresses of its"
-                    + " peers",
-                "'lb_kind NAT' or 'lb_kind TUN'"))
+        .map(
+            name ->
+                new Diagnosis(
+                    "it is behind "
+                        + name
+                        + ", which has no Ethernet and takes packets only to the addresses of its"
+                        + " peers",
+                    "'lb_kind NAT' or 'lb_kind TUN'"))
         .orElse(null);
   }
 
@@ -267,37 +265,27 @@ final class ServerForwarding {
               + " PROXY header",
           "a service without proxy_protocol for it");
     }
-    return real.fullNat().localAddresses().stream()
-        .filter(busy::contains)
-        .findFirst()
-        .map(local ->
-            new Diagnosis(
-                "a service of all ports at the local address "
-                    + Addresses.text(local)
-                    + " takes the servers' answers",
-                "another local_address"))
-        .orElse(null);
+    return null;
   }
 
   /**
-   * Sets the addresses where some service takes packets to any port: servers see others. Looks also
-   * which addresses this machine holds now.
+   * Follows the addresses that this machine holds now.
    *
    * @param free the ports that full NAT may use
    */
-  void refreshSources(BusyAddresses addresses, PortRange free) {
+  void refreshSources(PortRange free) {
     ports = free;
-    boolean others = hops.refreshHeld();
-    if (!others && busy.equals(addresses)) {
+    if (!hops.refreshHeld()) {
       return;
     }
-    busy = addresses;
-    byAddress.forEach((address, reals) ->
-        reals.forEach((real, service) -> {
-          if (real.method == ForwardingMethod.FULLNAT) {
-            locals.write(real.number, seenBy(real, hops.hop(address)));
-          }
-        }));
+    byAddress.forEach(
+        (address, reals) ->
+            reals.forEach(
+                (real, service) -> {
+                  if (real.method == ForwardingMethod.FULLNAT) {
+                    locals.write(real.number, seenBy(real, hops.hop(address)));
+                  }
+                }));
   }
 
   /** Whether only the kernel may send packets there, and the method has no place for it. */
@@ -344,10 +332,7 @@ final class ServerForwarding {
       List<InetAddress> present = named.stream().filter(hops::holds).toList();
       return present.isEmpty() ? named : present;
     }
-    List<InetAddress> virtual =
-        hops.virtualAddresses(hop.ifindex(), own).stream()
-            .filter(address -> !busy.contains(address))
-            .toList();
+    List<InetAddress> virtual = hops.virtualAddresses(hop.ifindex(), own);
     return virtual.isEmpty() ? List.of(own) : virtual;
   }
 

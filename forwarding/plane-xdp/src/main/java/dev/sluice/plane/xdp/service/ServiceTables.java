@@ -185,15 +185,16 @@ public final class ServiceTables {
     Iterator<Service> present = services().iterator();
     table
         .services()
-        .forEach(desired -> {
-          Service service = present.hasNext() ? present.next() : null;
-          if (service == null || service.fulfilled != desired) {
-            wanted.put(desired.key(), desired);
-            if (service != null) {
-              others.add(service);
-            }
-          }
-        });
+        .forEach(
+            desired -> {
+              Service service = present.hasNext() ? present.next() : null;
+              if (service == null || service.fulfilled != desired) {
+                wanted.put(desired.key(), desired);
+                if (service != null) {
+                  others.add(service);
+                }
+              }
+            });
     present.forEachRemaining(others::add);
     return others;
   }
@@ -406,7 +407,7 @@ public final class ServiceTables {
     if (services().stream().anyMatch(service -> service.fullNat)) {
       PortRange free = PortRange.here();
       wildcards.ports(free);
-      forwarding.refreshSources(BusyAddresses.of(services.values(), wildcards.rules()), free);
+      forwarding.refreshSources(free);
     }
   }
 

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * them spends no time on them.
  */
 final class WildcardServices {
+  private static final int FTP_PORT = 21;
   private static final String TOO_MANY_RULES =
       "a plane holds " + Layout.RULES + " match rules of firewall marks, the first ones apply";
 
@@ -89,6 +90,7 @@ final class WildcardServices {
       written = List.copyOf(numbers);
     }
     bits |= inUse.isEmpty() ? 0 : Layout.FEATURE_RULES;
+    services.forEach(this::writeFtp);
     found = bits;
     write();
     writeCommon(services);
@@ -104,9 +106,7 @@ final class WildcardServices {
       marks.put(s.key, s.number);
     } else if (s.key.port() == 0) {
       bits |= Layout.FEATURE_PORTS;
-    } else if (s.key.port() == 21
-        && s.key.protocol() == Protocol.TCP
-        && s.persistence.timeoutSeconds() > 0) {
+    } else if (hasFtpPort(s.key) && s.persistence.timeoutSeconds() > 0) {
       bits |= Layout.FEATURE_FTP;
     }
     bits |= s.features.timeouts().equals(Timeouts.PLANE) ? 0 : Layout.FEATURE_TIMES;
@@ -114,15 +114,32 @@ final class WildcardServices {
     return bits | (s.features.engine() == null ? 0 : Layout.FEATURE_CALLS);
   }
 
+  private static boolean hasFtpPort(VirtualServer.Key key) {
+    return key.port() == FTP_PORT && key.protocol() == Protocol.TCP;
+  }
+
+  /** Writes whether it is an FTP service, by its port or by a rule for FTP's ports alone. */
+  private void writeFtp(Service s) {
+    if (s.key.mark() == 0 && !hasFtpPort(s.key)) {
+      return;
+    }
+    boolean ftp =
+        s.persistence.timeoutSeconds() > 0
+            && (hasFtpPort(s.key) || rules.stream().anyMatch(r -> isForFtp(r, s.key)));
+    long at = (long) s.number * Layout.SERVICE_BYTES + Layout.SERVICE_FTP;
+    maps.services.set(JAVA_BYTE, at, (byte) (ftp ? 1 : 0));
+  }
+
+  private static boolean isForFtp(MarkRule r, VirtualServer.Key service) {
+    return r.destinationPorts().last() == FTP_PORT
+        && r.destinationPorts().first() >= FTP_PORT - 1
+        && service.equals(VirtualServer.Key.ofMark(r.mark(), r.ipVersion()));
+  }
+
   /** A service has got a server with full NAT since the last table. */
   void enableFullNat() {
     found |= Layout.FEATURE_FULL;
     write();
-  }
-
-  /** The rules in force. */
-  List<MarkRule> rules() {
-    return rules;
   }
 
   /** Turns the fast path off while packets are traced. */

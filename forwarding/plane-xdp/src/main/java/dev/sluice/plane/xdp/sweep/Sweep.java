@@ -5,6 +5,7 @@ import dev.sluice.plane.xdp.connection.ConnectionFilter;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.connection.EndedServers;
 import dev.sluice.plane.xdp.connection.ExpiryIndex;
+import dev.sluice.plane.xdp.connection.FtpSessions;
 import dev.sluice.plane.xdp.connection.KeyCollisions;
 import dev.sluice.plane.xdp.inspect.TableReader;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -51,6 +52,7 @@ public final class Sweep implements AutoCloseable {
   private final TableResizer resizer;
   private final KeyCollisions collisions;
   private final EndedServers ended;
+  private final FtpSessions sessions;
   private final LoadSurvey survey;
   private final ServiceActivity activity;
   private final SweepPace pace = new SweepPace();
@@ -81,6 +83,7 @@ public final class Sweep implements AutoCloseable {
     resizer = new TableResizer(maps);
     collisions = new KeyCollisions(maps.config, main);
     ended = new EndedServers(main, counting, maps.reals);
+    sessions = new FtpSessions(maps, main, embryonic);
     survey = new LoadSurvey(maps);
     activity = new ServiceActivity(maps, readings, counting, main.counts(), embryonic.counts());
   }
@@ -204,6 +207,14 @@ public final class Sweep implements AutoCloseable {
       SharedMemory.putInt(recording, Layout.RECORDING_ENDED_AT, clock.now() | 1);
     }
     return probes;
+  }
+
+  /** After {@link #run}: lets the clients of drained FTP servers go that are not logged in. */
+  public void releaseFtpClients() {
+    // A backup may get a template before its connection, and entries that move may be missed.
+    if (!standby.isOn() && !resizer.isMoving()) {
+      sessions.release(survey.loadedServers(), clock.now(), clock.perSecond());
+    }
   }
 
   /** To be called by the plane's owner between two runs. */

@@ -74,6 +74,7 @@ class LayoutTest {
             Map.entry("client_prefix", Layout.SERVICE_CLIENT_PREFIX),
             Map.entry("mark", Layout.SERVICE_MARK)));
     put(e, "offsetof(struct service, unshared)", Layout.SERVICE_UNSHARED);
+    put(e, "offsetof(struct service, ftp)", Layout.SERVICE_FTP);
     put(e, "RECIPIENTS", Layout.RECIPIENTS);
     put(e, "DEVICE_SENDER", Layout.DEVICE_SENDER);
     put(e, "KNOB_SYNCED", Layout.KNOB_SYNCED);
@@ -511,6 +512,7 @@ class LayoutTest {
     struct(e, "replay", Layout.REPLAY_BYTES, Map.of());
     put(e, "HANDSHAKES", Layout.HANDSHAKES);
     put(e, "SIGNAL_REFUSED_PROXY", Layout.SIGNAL_REFUSED_PROXY);
+    put(e, "SIGNAL_REFUSED_DATAGRAM", Layout.SIGNAL_REFUSED_DATAGRAM);
     put(e, "SERVICE_REDISPATCH", Layout.SERVICE_REDISPATCH);
     put(e, "FEATURE_REDISPATCH", Layout.FEATURE_REDISPATCH);
     for (ConnectionState state : ConnectionState.values()) {

@@ -1,0 +1,101 @@
+package dev.sluice.plane.xdp.connection;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Releases the clients of a drained FTP server that are not logged in. The programs follow all its
+ * templates ({@code keeps_sessions} of stages/persist.h), as they cannot find a client's other
+ * connections.
+ */
+public final class FtpSessions {
+  private static final int DRAINED = Layout.REAL_LOST | Layout.REAL_DRAINED;
+
+  private final PlaneMaps maps;
+  private final ConnectionTable main;
+  private final ConnectionTable embryonic;
+
+  private record Client(long template, int real) {}
+
+  private record Template(Client client, long at, int seen) {}
+
+  public FtpSessions(PlaneMaps maps, ConnectionTable main, ConnectionTable embryonic) {
+    this.maps = maps;
+    this.main = main;
+    this.embryonic = embryonic;
+  }
+
+  /**
+   * Deletes the templates of those clients.
+   *
+   * @param loaded the servers that have entries
+   * @param now jiffies
+   * @param second in jiffies
+   */
+  public void release(BitSet loaded, int now, int second) {
+    var drained = new BitSet();
+    loaded.stream().filter(this::keepsSessions).forEach(drained::set);
+    if (drained.isEmpty()) {
+      return;
+    }
+    Set<Client> connected = new HashSet<>();
+    List<Template> templates = new ArrayList<>();
+    // In this order, so that a connection is not missed while it is promoted. Handshakes that stay
+    // unanswered must not tie a client to a server that has been switched off.
+    read(embryonic, maps.embryos, drained, connected, templates, now - second / 2);
+    read(main, maps.connections, drained, connected, templates, now - second / 2);
+    for (Template t : templates) {
+      // A time just after ours may be that of a new login; a prolonged template's is far ahead.
+      boolean justUsed = t.seen - now > 0 && t.seen - now < second;
+      if (!justUsed && !connected.contains(t.client)) {
+        boolean _ = main.deleteUnlessRenewed(t.at, t.client.template, t.seen);
+      }
+    }
+  }
+
+  private boolean keepsSessions(int real) {
+    long at = (long) real * Layout.REAL_BYTES;
+    long service = (long) maps.reals.get(JAVA_INT, at + Layout.REAL_SERVICE) * Layout.SERVICE_BYTES;
+    return (maps.reals.get(JAVA_BYTE, at + Layout.REAL_FLAGS) & DRAINED) == DRAINED
+        && maps.services.get(JAVA_BYTE, service + Layout.SERVICE_FTP) != 0
+        && maps.loads.get(JAVA_LONG, (long) real * Layout.LOAD_BYTES + Layout.LOAD_ACTIVE) > 0;
+  }
+
+  private void read(
+      ConnectionTable table,
+      MemorySegment entries,
+      BitSet drained,
+      Set<Client> connected,
+      List<Template> templates,
+      int handshakesFrom) {
+    AddressBytes.Secrets secrets = AddressBytes.Secrets.of(maps.config);
+    for (long at = 0, end = table.bytesInUse(); at < end; at += Layout.CONN_BYTES) {
+      long key = entries.get(JAVA_LONG, at + Layout.CONN_KEY);
+      int meta = key > 0 ? SharedMemory.getInt(entries, at + Layout.CONN_META) : 0;
+      int real = meta & Layout.REAL_MASK;
+      if (!drained.get(real)) {
+        continue;
+      }
+      int seen = SharedMemory.getInt(entries, at + Layout.CONN_SEEN);
+      ConnectionState state = ConnectionTable.stateOf(meta);
+      if (state.template()) {
+        templates.add(new Template(new Client(key, real), at, seen));
+      } else if (state.active() && (!state.begins() || seen - handshakesFrom > 0)) {
+        connected.add(new Client(table.clientOfConnection(at, key, secrets), real));
+      }
+    }
+  }
+}
