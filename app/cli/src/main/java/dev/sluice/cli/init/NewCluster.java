@@ -78,8 +78,16 @@ record NewCluster(
   private String serverStep() {
     return switch (method) {
       case DR ->
-          "Then paste this into a root shell there; it survives a reboot:\n\n"
-              + ServerScript.of(vip.address);
+          """
+          Then paste this into a root shell there. It survives a reboot,
+             and is what 'sluice realserver script %s --drop-refusals %s' prints:
+
+          %s"""
+              .formatted(
+                  Addresses.text(vip.address),
+                  ports.stream().map(String::valueOf).collect(Collectors.joining(",")),
+                  // The cluster block turns redispatch on.
+                  ServerScript.of(vip.address, ports));
       case NAT ->
           """
           Their default route must lead through the master:
@@ -96,11 +104,12 @@ record NewCluster(
        nftables, in the input chain of /etc/nftables.conf:
          %1$s saddr { %2$s } meta l4proto 112 accept
          %1$s saddr { %2$s } tcp dport { 22, 8849 } accept
+         %1$s saddr { %2$s } udp dport 8849 accept
        firewalld:
          firewall-cmd --permanent --add-protocol=vrrp
-         firewall-cmd --permanent --add-port=8849/tcp && firewall-cmd --reload
+         firewall-cmd --permanent --add-port=8849/tcp --add-port=8849/udp && firewall-cmd --reload
        ufw:
-         for d in %3$s; do ufw allow proto vrrp from $d; ufw allow proto tcp from $d to any port 22,8849; done
+         for d in %3$s; do ufw allow proto vrrp from $d; ufw allow proto tcp from $d to any port 22,8849; ufw allow proto udp from $d to any port 8849; done
     """
         .formatted(
             vip.address instanceof Inet4Address ? "ip" : "ip6",

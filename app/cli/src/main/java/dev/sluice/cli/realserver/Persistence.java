@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a real server's VIPs survive a reboot: a systemd unit per VIP, or where there is no systemd
@@ -47,15 +48,27 @@ public final class Persistence {
     BootFiles.demandTrusted(root, Path.of(sluice.getFirst()), Path.of(javaHome), modulePath);
   }
 
-  /** Writes the files; the same files again are no change. */
-  public void install(List<InetAddress> vips, boolean tunnel) {
+  /**
+   * Writes the files; the same files again are no change.
+   *
+   * @param silentPorts the ports whose refusals are dropped; null: those that the files have
+   */
+  public void install(List<InetAddress> vips, boolean tunnel, @Nullable List<Integer> silentPorts) {
     refuseWayOut();
     for (InetAddress vip : vips) {
+      var rule = new RefusalRule(vip, silentPorts == null ? persistedPorts(vip) : silentPorts);
+      List<String> add = command("add", vip);
+      if (tunnel) {
+        add.add("--tunnel");
+      }
+      if (!rule.ports().isEmpty()) {
+        add.addAll(List.of(RefusalRule.OPTION, rule.portList(",")));
+      }
       if (Files.isDirectory(systemd())) {
-        write(unit(vip), unitText(vip, tunnel), "rw-r--r--");
+        write(unit(vip), unitText(vip, add), "rw-r--r--");
         link(wanted(vip), Path.of("..", name(vip) + ".service"));
       } else if (Files.isDirectory(hooks())) {
-        write(hook(vip), hookText(vip, tunnel), "rwxr-xr-x");
+        write(hook(vip), hookText(add), "rwxr-xr-x");
       } else {
         throw CommandException.failed(
             "realserver --persist: neither "
@@ -63,9 +76,18 @@ public final class Persistence {
                 + " nor "
                 + hooks()
                 + " exists, so nothing would run it at boot; call '"
-                + String.join(" ", command("add", vip, tunnel))
+                + String.join(" ", add)
                 + "' from your own start-up script");
       }
+    }
+  }
+
+  private List<Integer> persistedPorts(InetAddress vip) {
+    Path file = Files.isDirectory(systemd()) ? unit(vip) : hook(vip);
+    try {
+      return Files.exists(file) ? RefusalRule.persistedPorts(Files.readString(file)) : List.of();
+    } catch (IOException e) {
+      throw failure("read", file, e);
     }
   }
 
@@ -135,17 +157,16 @@ public final class Persistence {
         + Addresses.kept(vip).toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "-");
   }
 
-  private List<String> command(String action, InetAddress vip, boolean tunnel) {
+  private List<String> command(String action, InetAddress vip) {
     List<String> words = new ArrayList<>(sluice);
     words.addAll(List.of("realserver", action, Addresses.text(vip)));
-    if (tunnel && action.equals("add")) {
-      words.add("--tunnel");
-    }
     return words;
   }
 
   /** Without the default dependencies, as those and cloud-init's would be a cycle at boot. */
-  private String unitText(InetAddress vip, boolean tunnel) {
+  private String unitText(InetAddress vip, List<String> add) {
+    // nftables.service flushes all rules when it starts or reloads.
+    boolean filters = add.contains(RefusalRule.OPTION);
     return """
     %s
     [Unit]
@@ -155,13 +176,13 @@ public final class Persistence {
     Wants=network-pre.target
     Before=network-pre.target shutdown.target
     Conflicts=shutdown.target
-
+    %s
     [Service]
     Type=oneshot
     RemainAfterExit=yes
     Environment=%s
     ExecStart=%s
-    ExecStop=%s
+    %sExecStop=%s
 
     [Install]
     WantedBy=multi-user.target
@@ -169,14 +190,15 @@ public final class Persistence {
         .formatted(
             NOTE,
             Addresses.text(vip),
+            filters ? "After=nftables.service\nReloadPropagatedFrom=nftables.service\n" : "",
             systemdQuoted("JAVA_HOME=" + javaHome),
-            systemdLine(command("add", vip, tunnel)),
-            systemdLine(command("remove", vip, tunnel)));
+            systemdLine(add),
+            filters ? "ExecReload=" + systemdLine(add) + "\n" : "",
+            systemdLine(command("remove", vip)));
   }
 
-  private String hookText(InetAddress vip, boolean tunnel) {
-    List<String> words =
-        command("add", vip, tunnel).stream().map(Persistence::shellQuoted).toList();
+  private String hookText(List<String> add) {
+    List<String> words = add.stream().map(Persistence::shellQuoted).toList();
     return """
     #!/bin/sh
     %s

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -48,6 +49,16 @@ public final class RealServerVerb implements Verb {
             .description("IPv4 or IPv6 addresses")
             .build());
     flag(spec, "--tunnel", "also accept tunnelled packets (lb_kind TUN) on tunl0 and ip6tnl0");
+    spec.addOption(
+        OptionSpec.builder(RefusalRule.OPTION)
+            .paramLabel("PORT")
+            .type(List.class)
+            .auxiliaryTypes(String.class)
+            .description(
+                "do not refuse clients while nothing listens on these TCP ports (80,443), so that"
+                    + " redispatch gives them another server; needs nft. The list replaces the"
+                    + " previous one, and 'none' removes only this rule")
+            .build());
     flag(spec, "--persist", "repeat at every boot, with a systemd unit or an ifupdown hook");
     spec.addOption(
         OptionSpec.builder("--root")
@@ -66,13 +77,17 @@ public final class RealServerVerb implements Verb {
   @Override
   public int run(ParseResult line, Context context) {
     String action = line.matchedPositionalValue(0, "");
+    List<Integer> silentPorts =
+        line.hasMatchedOption(RefusalRule.OPTION)
+            ? ports(line.matchedOptionValue(RefusalRule.OPTION, List.of()))
+            : null;
     if (action.equals("script")) {
       if (line.hasMatchedOption("--tunnel") || line.hasMatchedOption("--root")) {
         throw CommandException.usage(
             "realserver script: --tunnel and --root are only for 'add' and 'remove'");
       }
       vips(line.matchedPositionalValue(1, List.of()))
-          .forEach(vip -> context.terminal().out().print(ServerScript.of(vip)));
+          .forEach(vip -> context.terminal().out().print(ServerScript.of(vip, silentPorts)));
       return ExitCode.OK;
     }
     if (!action.equals("add") && !action.equals("remove")) {
@@ -91,9 +106,11 @@ public final class RealServerVerb implements Verb {
     }
     if (here) {
       change(action, vips, tunnel, context);
+      // After the address, so that a server without nft still serves.
+      filterRefusals(vips, add ? silentPorts : List.of(), context);
     }
     if (persistence != null && add) {
-      persistence.install(vips, tunnel);
+      persistence.install(vips, tunnel, silentPorts);
     } else if (persistence != null) {
       persistence.uninstall(vips);
     }
@@ -122,6 +139,35 @@ public final class RealServerVerb implements Verb {
         setup.remove(vips);
       }
     }
+  }
+
+  /** Without a list of ports, the rules stay as they are. */
+  private static void filterRefusals(
+      List<InetAddress> vips, @Nullable List<Integer> ports, Context context) {
+    var filter = new RefusalFilter(RefusalFilter.installedNft(), context.terminal().out()::println);
+    for (InetAddress vip : vips) {
+      if (ports == null) {
+        filter.show(vip);
+      } else {
+        filter.apply(new RefusalRule(vip, ports));
+      }
+    }
+  }
+
+  private static List<Integer> ports(List<String> values) {
+    List<Integer> ports = new ArrayList<>();
+    if (values.equals(List.of("none"))) {
+      return ports;
+    }
+    for (String word : String.join(",", values).split(",", -1)) {
+      if (!word.matches("[1-9][0-9]{0,4}") || Integer.parseInt(word) > 65535) {
+        throw CommandException.usage(
+            "realserver %s: '%s' is not a TCP port; give numbers from 1 to 65535, as in 80,443, or only 'none'"
+                .formatted(RefusalRule.OPTION, word));
+      }
+      ports.add(Integer.valueOf(word));
+    }
+    return ports;
   }
 
   /** The command that does this again at each boot. */

@@ -3,6 +3,8 @@ package dev.sluice.cli.realserver;
 import dev.sluice.linux.Addresses;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Shell commands that prepare a server without sluice for direct routing, across reboots. */
 public final class ServerScript {
@@ -11,8 +13,57 @@ public final class ServerScript {
 
   private ServerScript() {}
 
-  /** They can be pasted into root's shell, and repeated. */
-  public static String of(InetAddress vip) {
+  /**
+   * They can be pasted into root's shell, and repeated.
+   *
+   * @param silentPorts the ports whose refusals are dropped; null: that stays as it is
+   */
+  public static String of(InetAddress vip, @Nullable List<Integer> silentPorts) {
+    return address(vip) + (silentPorts == null ? "" : refusals(new RefusalRule(vip, silentPorts)));
+  }
+
+  private static String unitName(InetAddress vip) {
+    return "vip-" + Addresses.text(vip).replace(':', '-');
+  }
+
+  /** A unit of its own follows nftables.service, which flushes all rules, and leaves the VIP. */
+  private static String refusals(RefusalRule rule) {
+    String unit = unitName(rule.vip()) + "-refusals.service";
+    if (rule.ports().isEmpty()) {
+      return """
+      if [ -e /etc/systemd/system/%1$s ]; then
+        systemctl disable --now %1$s && rm /etc/systemd/system/%1$s
+      fi
+      """
+          .formatted(unit);
+    }
+    return """
+    cat >/etc/systemd/system/%1$s <<'END'
+    [Unit]
+    Description=Drop refusals from %2$s, so that clients get another server
+    After=nftables.service
+    PartOf=nftables.service
+    ReloadPropagatedFrom=nftables.service
+    [Service]
+    Type=oneshot
+    RemainAfterExit=yes
+    ExecStart=nft '%3$s'
+    ExecReload=systemctl --no-block restart %1$s
+    ExecStop=nft '%4$s'
+    [Install]
+    WantedBy=multi-user.target nftables.service
+    END
+    command -v nft >/dev/null || echo 'nft is missing: install the package nftables, and repeat this' >&2
+    systemctl enable %1$s && systemctl restart %1$s
+    """
+        .formatted(
+            unit,
+            Addresses.text(rule.vip()),
+            rule.commands(),
+            new RefusalRule(rule.vip(), List.of()).commands());
+  }
+
+  private static String address(InetAddress vip) {
     String address = Addresses.text(vip);
     boolean ipv4 = vip instanceof Inet4Address;
     // Without the default dependencies, as those and cloud-init's would be a cycle at boot.
@@ -36,7 +87,7 @@ public final class ServerScript {
     systemctl enable --now %1$s
     """
         .formatted(
-            "vip-" + address.replace(':', '-') + ".service",
+            unitName(vip) + ".service",
             address + (ipv4 ? "/32" : "/128"),
             ipv4 ? HIDE : "",
             ipv4 ? "scope host" : "nodad preferred_lft 0");

@@ -67,6 +67,25 @@ class InitTest {
   }
 
   @Test
+  void onlyServersOfDirectRoutingDropRefusals() {
+    String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21 --port 80,443";
+    assertThat(interview(options, null).remainingSteps(folder))
+        .contains("--drop-refusals 80,443", "ip saddr 192.0.2.10 tcp sport { 80, 443 }");
+    assertThat(interview(options + " --method NAT", null).remainingSteps(folder))
+        .doesNotContain("refusals");
+  }
+
+  @Test
+  void eachFirewallOpensTheSyncPortForUdp() {
+    assertThat(
+            interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null).remainingSteps(folder))
+        .contains(
+            "ip saddr { 192.0.2.11, 192.0.2.12 } udp dport 8849 accept",
+            "--add-port=8849/udp",
+            "ufw allow proto udp from $d to any port 8849");
+  }
+
+  @Test
   void aWrongAnswerIsAskedAgain() {
     var answers =
         List.of("192.0.2.11", "192.0.2.11, 192.0.2.12", "192.0.2.10", "", " 192.0.2.21 ", "")

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PersistenceTest {
   private static final List<InetAddress> VIPS =
@@ -28,7 +30,7 @@ class PersistenceTest {
   void systemd() throws Exception {
     Path units = Files.createDirectories(root.resolve("etc/systemd/system"));
     var persistence = persistence("/opt/my sluice/sluice", "--runtime-dir", "/run/50%");
-    persistence.install(VIPS, true);
+    persistence.install(VIPS, true, null);
     Path unit = units.resolve("sluice-realserver-192-0-2-10.service");
     assertThat(unit)
         .content()
@@ -41,7 +43,7 @@ class PersistenceTest {
     Path wanted = units.resolve("multi-user.target.wants/sluice-realserver-192-0-2-10.service");
     assertThat(wanted.toRealPath()).isEqualTo(unit.toRealPath());
     said.clear();
-    persistence.install(VIPS, true);
+    persistence.install(VIPS, true, null);
     assertThat(said).hasSize(2).allMatch(line -> line.endsWith(": was there"));
     persistence.uninstall(VIPS);
     assertThat(units.resolve("multi-user.target.wants")).isEmptyDirectory();
@@ -51,10 +53,25 @@ class PersistenceTest {
     assertThat(said).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"etc/systemd/system, .service", "etc/network/if-up.d, ''"})
+  void droppedRefusalsStayUntilTheyAreReplaced(String folder, String suffix) throws Exception {
+    Path file =
+        Files.createDirectories(root.resolve(folder))
+            .resolve("sluice-realserver-192-0-2-10" + suffix);
+    var persistence = persistence("/usr/bin/sluice");
+    persistence.install(VIPS, false, List.of(443, 80));
+    assertThat(file).content().contains("add 192.0.2.10 --drop-refusals 80,443\n");
+    persistence.install(VIPS, true, null);
+    assertThat(file).content().contains("add 192.0.2.10 --tunnel --drop-refusals 80,443\n");
+    persistence.install(VIPS, false, List.of());
+    assertThat(file).content().doesNotContain("refusals", "nftables");
+  }
+
   @Test
   void ifupdown() throws Exception {
     Path hooks = Files.createDirectories(root.resolve("etc/network/if-up.d"));
-    persistence("/opt/it's/sluice").install(VIPS, false);
+    persistence("/opt/it's/sluice").install(VIPS, false, null);
     Path hook = hooks.resolve("sluice-realserver-2001-db8-0-0-0-0-0-10");
     assertThat(hook)
         .isExecutable()
@@ -86,7 +103,7 @@ class PersistenceTest {
 
   @Test
   void neither() {
-    assertThatThrownBy(() -> persistence("/opt/sluice").install(VIPS, false))
+    assertThatThrownBy(() -> persistence("/opt/sluice").install(VIPS, false, null))
         .hasMessageContaining("'/opt/sluice realserver add 192.0.2.10'");
   }
 }

@@ -80,7 +80,7 @@ final class ConnectionProbe {
         var socket = PacketSocket.listen(0, ipv4 ? 0x0800 : 0x86dd)) {
       MemorySegment frame = arena.allocate(2048, 8);
       for (Question q : questions) {
-        int _ = socket.send(q.way.ifindex(), frame, write(q, 1, SYN, frame));
+        int _ = socket.send(q.way.ifindex(), frame, write(q, ServerProbe.SYN_SEQUENCE, SYN, frame));
       }
       long begin = System.nanoTime();
       // The server answers us at once; an answer to a client may come before that.
@@ -110,7 +110,8 @@ final class ConnectionProbe {
     Direct reply = reply(segment, q);
     if (reply == Direct.ANSWERS) {
       // The server should not wait for the rest of the handshake.
-      int _ = socket.send(q.way.ifindex(), frame, write(q, 2, RST, frame));
+      int _ =
+          socket.send(q.way.ifindex(), frame, write(q, ServerProbe.SYN_SEQUENCE + 1, RST, frame));
     }
     if (reply != null) {
       replies.merge(q.about, reply, (a, b) -> a.compareTo(b) > 0 ? a : b);

@@ -29,6 +29,9 @@ import java.util.Set;
  * Takes up to four seconds.
  */
 public final class ServerProbe {
+  /** Of the probe's SYN. A server that drops its refusals lets the one of this SYN pass. */
+  public static final int SYN_SEQUENCE = 1;
+
   private static final System.Logger LOG = System.getLogger(ServerProbe.class.getName());
 
   /** The time for all connections to servers' own addresses. */

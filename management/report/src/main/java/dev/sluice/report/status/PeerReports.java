@@ -163,7 +163,8 @@ public final class PeerReports {
   private static Problem apart(SyncSnapshot.Peer p, PeerStates states, int port) {
     Subject subject = Subject.peer(p.address(), p.name());
     String peer = Addresses.text(p.address());
-    String firewall = "allow TCP port " + port + " in the saved firewall rules of both directors";
+    String firewall =
+        "allow TCP and UDP port " + port + " in the saved firewall rules of both directors";
     if (states.isDown(p)) {
       return ProblemCode.PEER_DOWN.of(
           subject,

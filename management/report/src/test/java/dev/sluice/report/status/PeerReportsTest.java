@@ -94,7 +94,7 @@ class PeerReportsTest {
     pair.a.hear(TestDirector.peer(SyncSnapshot.Stage.APART, null));
     var life = raised(ProblemCode.PEER_NOT_IN_SYNC, this::problems);
     assertThat(problems()).hasSize(1);
-    assertThat(life.problem().sentence()).contains("adverts arrive", "TCP port 4000");
+    assertThat(life.problem().sentence()).contains("adverts arrive", "TCP and UDP port 4000");
     assertThat(state().sync()).isEqualTo("one_way");
     hear();
     life.assertEnded();

@@ -183,7 +183,8 @@ public final class ConnectionSyncBuilder {
         .absentIsError()
         .since("sluice")
         .standard("8849")
-        .meaning("TCP port, the same on every director.");
+        .meaning(
+            "The port for TCP, and for the UDP records of new connections; the same on every director.");
     TABLE
         .row("sync_wait", Types.seconds("0", "3600"), (b, v) -> b.wait = v)
         .absentIsError()

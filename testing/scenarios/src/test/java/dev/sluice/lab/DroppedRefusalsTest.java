@@ -1,0 +1,66 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** {@code realserver --drop-refusals}, as a client that is routed to the server sees it. */
+@Tag("netns")
+@Tag("rest")
+@ExtendWith(LabExtension.class)
+class DroppedRefusalsTest {
+  @ParameterizedTest
+  @CsvSource({"192.0.2.10, 10.93.0., 24", "2001:db8::10, 2001:db8:93::, 64"})
+  void onlyTheNamedPortsAreSilent(String vip, String network, int length, Lab lab) {
+    Requirements.tool("nft", "nftables");
+    Segment lan = lab.segment("lan");
+    Host client = lan.join(lab.host("client"), "10.94.0.1/24");
+    Host server = lan.join(lab.host("server"), "10.94.0.2/24");
+    client.ip("addr", "add", network + "1/" + length, "dev", "eth0", "nodad");
+    server.ip("addr", "add", network + "2/" + length, "dev", "eth0", "nodad");
+    client.ip("route", "add", vip, "via", network + "2");
+
+    assertThat(realserver(server, "add", vip, "--drop-refusals", "80,443"))
+        .contains("port 80, 443: dropped");
+    assertThat(realserver(server, "add", vip, "--drop-refusals", "443,80"))
+        .contains("port 80, 443: were dropped already");
+    assertThat(realserver(server, "add", vip)).contains("port 80, 443: still dropped");
+    assertRefused(client, vip, 81);
+    assertRefused(client, network + "2", 80);
+    assertRefused(server, vip, 80);
+    assertThat(failure(client, vip, 80, 500)).startsWith("timeout");
+    assertThat(server.exec("nft", "list", "ruleset"))
+        .containsOnlyOnce(" drop\n")
+        .containsPattern("counter packets [1-9]");
+
+    assertThat(realserver(server, "add", vip, "--drop-refusals", "none")).contains("sent again");
+    assertRefused(client, vip, 80);
+    assertThat(realserver(server, "add", vip, "--drop-refusals", "80")).contains("80: dropped");
+    assertThat(realserver(server, "remove", vip)).contains("port 80: sent again");
+    assertThat(server.exec("nft", "list", "ruleset")).isEmpty();
+  }
+
+  private static void assertRefused(Host from, String address, int port) {
+    assertThat(failure(from, address, port, 30_000)).contains("refused");
+  }
+
+  private static String failure(Host from, String address, int port, int timeoutMillis) {
+    Probe probe = Probe.start(from, new Probe.Plan(address, port, "/", 0, timeoutMillis, 1));
+    probe.awaitDone(Lab.PATIENCE);
+    return probe.samples(Long.MIN_VALUE).getFirst().detail();
+  }
+
+  private static String realserver(Host server, String... words) {
+    List<String> command =
+        new ArrayList<>(List.of(Requirements.launcher().toString(), "realserver"));
+    command.addAll(List.of(words));
+    command.addAll(List.of("--runtime-dir", server.lab().folder("run").toString()));
+    return server.lab().verbs().run(server, command, Duration.ofMinutes(2)).orThrow();
+  }
+}
