@@ -14,6 +14,7 @@ build      maven                 maven                 mvn
 build      util-linux            util-linux            setpriv
 build      libbpf1               libbpf                /usr/lib*/libbpf.so.1
 build      iproute2              iproute               ip
+build      nftables              nftables              nft
 build      procps                procps-ng             sysctl
 dashboard  nodejs                nodejs                node
 dashboard  npm                   npm                   npm
@@ -36,7 +37,6 @@ test       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/n
 test       libusrsctp-examples   -                     /usr/lib/usrsctp
 test       mariadb-server        mariadb-server        mariadbd
 test       memcached             memcached             memcached
-test       nftables              nftables              nft
 test       nginx-light           nginx                 nginx
 test       openssh-server        openssh-server        sshd
 test       openssl               openssl               openssl

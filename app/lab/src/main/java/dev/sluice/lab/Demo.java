@@ -69,7 +69,7 @@ public final class Demo {
               + (nginx ? "nginx" : sites ? "sites" : "kubernetes"));
       return USAGE;
     }
-    String missing = missing(nginx, sites);
+    String missing = missing(nginx, sites, !nginx && !sites);
     if (missing.isEmpty() && kubernetes && KubernetesCluster.programs(launcher).isEmpty()) {
       missing = "this picture " + KubernetesCluster.MISSING;
     }
@@ -166,7 +166,7 @@ public final class Demo {
     }
   }
 
-  private static String missing(boolean nginx, boolean sites) {
+  private static String missing(boolean nginx, boolean sites, boolean nft) {
     if (ProcessHandle.current().info().user().filter("root"::equals).isEmpty()) {
       return "network namespaces need root: call it as root";
     }
@@ -174,6 +174,9 @@ public final class Demo {
       if (Command.find(tool).isEmpty()) {
         return tool + " is not installed: apt-get install iproute2 util-linux";
       }
+    }
+    if (nft && Command.find("nft").isEmpty()) {
+      return "nft is not installed: apt-get install nftables";
     }
     if (sites && Command.find("bird").isEmpty()) {
       return "the routers of this picture run BIRD: apt-get install bird2";

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -19,6 +20,9 @@ final class DemoOutput {
   private static final String GREEN = "\033[32m";
   private static final String RED = "\033[31m";
   private static final String PLAIN = "\033[0m";
+
+  /** A request that takes so long has waited: Linux sends nothing again sooner (TCP_RTO_MIN). */
+  private static final Duration WAIT = Duration.ofMillis(200);
 
   private final PrintStream out;
   private final boolean colour;
@@ -145,6 +149,30 @@ final class DemoOutput {
             : "Not all of it happened: %d of %d steps."
                 .formatted(steps.stream().filter(Step::ok).count(), promised));
     return all ? 0 : 1;
+  }
+
+  /** Describes the requests of a step, which fails if one of them did. */
+  static String noneFailed(List<Probe.Sample> samples) {
+    List<String> failures = Probe.summary(samples).failures();
+    if (!failures.isEmpty()) {
+      throw new LabException(requests(samples) + ": " + failures);
+    }
+    return requests(samples);
+  }
+
+  /** {@code 0 of 244 requests failed, 14 waited up to 1.0 s}. */
+  static String requests(List<Probe.Sample> samples) {
+    LongSummaryStatistics waits =
+        samples.stream()
+            .filter(Probe.Sample::ok)
+            .mapToLong(Probe.Sample::tookNanos)
+            .filter(nanos -> nanos >= WAIT.toNanos())
+            .summaryStatistics();
+    return "%d of %d requests failed".formatted(Probe.summary(samples).failed(), samples.size())
+        + (waits.getCount() == 0
+            ? ""
+            : ", %d waited up to %s"
+                .formatted(waits.getCount(), seconds(Duration.ofNanos(waits.getMax()))));
   }
 
   static String seconds(Duration duration) {

@@ -33,10 +33,8 @@ final class DirectorsDemo {
    */
   private static final double SHARE_TOLERANCE_PERCENT = 3;
 
-  /** Requests that are under way when the VIP moves may break: their director is another one. */
-  private static final int UNDER_WAY = 20;
-
   private final Lab lab;
+  private final Path launcher;
   private final DemoOutput output;
   private final DemoNetwork network;
   private final Path key;
@@ -52,6 +50,7 @@ final class DirectorsDemo {
 
   DirectorsDemo(Lab lab, Path launcher, DemoOutput output, boolean web) {
     this.lab = lab;
+    this.launcher = launcher;
     this.web = web;
     this.output = output;
     output.say("sluice demo: a pair of directors on this machine, out of network namespaces");
@@ -78,9 +77,13 @@ final class DirectorsDemo {
         The configuration, the same on both directors:
         """);
     output.say(configuration(PLAIN).indent(4));
-    output.say("");
+    List<String> setup = List.of("realserver", "add", VIP, "--drop-refusals", "80");
+    output.say("\nOn each web server: sluice " + String.join(" ", setup));
     for (Host web : network.webs) {
-      web.hideVip(VIP);
+      List<String> command = new ArrayList<>(List.of(launcher.toString()));
+      command.addAll(setup);
+      command.addAll(List.of("--runtime-dir", lab.folder(web.name()).toString()));
+      String _ = lab.verbs().run(web, command, DEADLINE).orThrow();
       webs.add(WebServer.start(web, 80, ANSWER_BYTES));
     }
     String _ = director1.verb("sync-key", key.toString()).orThrow();
@@ -121,7 +124,7 @@ final class DirectorsDemo {
     output.step(lab, "web02 is killed: paused, checked, taken out", () -> webDies(probe));
     output.step(lab, "web02 is back", () -> webReturns(probe));
     LastingConnection download = LastingConnection.open(network.client, VIP, 80);
-    download.awaitMore(DEADLINE); // the other director hears of it within half a second
+    download.awaitMore(DEADLINE);
     output.step(lab, "The master's daemon is killed (SIGKILL)", () -> masterDies(probe));
     output.step(lab, "The master is back: preemption", () -> masterReturns(probe));
     output.step(lab, "The master's cable is pulled", () -> cablePulled(probe));
@@ -233,6 +236,7 @@ final class DirectorsDemo {
   private String webDies(Probe probe) {
     long start = System.nanoTime();
     webs.get(1).kill();
+    long dead = System.nanoTime();
     output.note("web02's server is killed; failed handshakes trigger its check (redispatch)");
     Duration took =
         output.watch(
@@ -242,15 +246,20 @@ final class DirectorsDemo {
     long out = System.nanoTime();
     probe.awaitAnswers(100, DEADLINE);
     Probe.Summary after = probe.summary(out + Duration.ofMillis(200).toNanos());
-    demand(
-        after.failed() == 0,
-        () -> "requests fail although web02 is out: %s".formatted(after.failures()));
+    List<Probe.Sample> outcomes = new ArrayList<>(probe.awaitOutcomes(DEADLINE));
+    // No load balancer can save a request that the server had accepted.
+    long inside = outcomes.stream().filter(one -> one.diedWithServer(start, dead)).count();
+    outcomes.removeIf(one -> one.diedWithServer(start, dead));
+    String requests = DemoOutput.noneFailed(outcomes);
     demand(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "out of the table after %s; %d requests failed before it was paused; now %s"
+    return "out of the table after %s; %s%s; now %s"
         .formatted(
-            DemoOutput.seconds(took), probe.summary(start).failed(), DemoNetwork.shares(after));
+            DemoOutput.seconds(took),
+            requests,
+            inside == 0 ? "" : ", and %d more died inside web02".formatted(inside),
+            DemoNetwork.shares(after));
   }
 
   private String webReturns(Probe probe) {
@@ -261,30 +270,25 @@ final class DirectorsDemo {
         output.watch(
             "web02 to answer requests again",
             () -> probe.summary(start).perServer().containsKey("web02"));
-    Probe.Summary since = probe.summary(start);
-    return "back after %s; %d requests failed".formatted(DemoOutput.seconds(took), since.failed());
+    return outcome("back after " + DemoOutput.seconds(took), probe);
   }
 
   private String masterDies(Probe probe) {
-    long start = System.nanoTime();
     director1.process().kill();
     output.note("director1's daemon is killed; its forwarding plane stays in the kernel");
     Duration took = output.watch("director2 to take the VIP over", () -> director2.holds(VIP));
     byAdverts = took;
     output.note("director2 has the VIP");
     probe.awaitAnswers(50, DEADLINE);
-    return outcome(
-        "director2 took over after " + DemoOutput.seconds(took), probe, start, UNDER_WAY);
+    return outcome("director2 took over after " + DemoOutput.seconds(took), probe);
   }
 
   private String masterReturns(Probe probe) {
-    long start = System.nanoTime();
     director1.start();
     output.note("director1's daemon is started again");
     Duration took = awaitDirector1Master();
     probe.awaitAnswers(50, DEADLINE);
-    return outcome(
-        "director1 took the VIP back after " + DemoOutput.seconds(took), probe, start, UNDER_WAY);
+    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took), probe);
   }
 
   private String cablePulled(Probe probe) {
@@ -295,20 +299,15 @@ final class DirectorsDemo {
     output.watch(
         "the directors to watch each other by BFD", () -> watched(director1) && watched(director2));
     output.note("both were reloaded with 'fast_failover on', and watch each other by BFD");
-    long start = System.nanoTime();
     network.segment.cut(network.director1);
     output.note("director1's cable is pulled: as if the machine died");
     Duration took = output.watch("director2 to take the VIP over", () -> director2.holds(VIP));
     output.note("director2 has the VIP");
     probe.awaitAnswers(50, DEADLINE);
-    // Nobody had the VIP meanwhile.
-    int sent = (int) (took.toMillis() / INTERVAL_MILLIS);
     return outcome(
         "director2 took over after %s; by adverts alone, after the kill, it took %s"
             .formatted(DemoOutput.seconds(took), DemoOutput.seconds(byAdverts)),
-        probe,
-        start,
-        sent + UNDER_WAY);
+        probe);
   }
 
   private static boolean watched(Director director) {
@@ -317,12 +316,10 @@ final class DirectorsDemo {
   }
 
   private String cableBack(Probe probe) {
-    long start = System.nanoTime();
     network.segment.mend(network.director1);
     Duration took = awaitDirector1Master();
     probe.awaitAnswers(50, DEADLINE);
-    return outcome(
-        "director1 took the VIP back after " + DemoOutput.seconds(took), probe, start, UNDER_WAY);
+    return outcome("director1 took the VIP back after " + DemoOutput.seconds(took), probe);
   }
 
   private static String goesOn(LastingConnection download) {
@@ -339,15 +336,8 @@ final class DirectorsDemo {
     return took;
   }
 
-  private static String outcome(String what, Probe probe, long start, int mayFail) {
-    Probe.Summary since = probe.summary(start);
-    demand(
-        since.failed() <= mayFail,
-        () ->
-            "%d of %d requests failed, more than %d: %s"
-                .formatted(since.failed(), since.requests(), mayFail, since.failures()));
-    return "%s; %d of %d requests failed, longest wait %s"
-        .formatted(what, since.failed(), since.requests(), DemoOutput.seconds(since.longestGap()));
+  private static String outcome(String what, Probe probe) {
+    return what + "; " + DemoOutput.noneFailed(probe.awaitOutcomes(DEADLINE));
   }
 
   private static void demand(boolean holds, Supplier<String> otherwise) {

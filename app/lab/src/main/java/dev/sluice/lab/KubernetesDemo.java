@@ -19,11 +19,6 @@ public final class KubernetesDemo {
   private static final int DOWNLOADS = 20;
   private static final Duration DEADLINE = Duration.ofMinutes(2);
 
-  /**
-   * Requests that are under way when the master dies may break: the backup has not heard of them.
-   */
-  private static final int UNDER_WAY = 20;
-
   private final Lab lab;
   private final DemoOutput output;
   private final KubernetesCluster cluster;
@@ -135,7 +130,6 @@ public final class KubernetesDemo {
    * return.
    */
   private String roll(Probe probe) {
-    long start = System.nanoTime();
     for (int i = 0; i < pods.size(); i++) {
       KubernetesPod old = pods.get(i);
       pods.set(i, cluster.pod("new" + (i + 1), 2 - i, "web"));
@@ -151,7 +145,7 @@ public final class KubernetesDemo {
           });
       old.remove();
     }
-    return failures(probe, start, 0);
+    return requests(probe);
   }
 
   private String killMaster(Probe probe) {
@@ -160,41 +154,34 @@ public final class KubernetesDemo {
             .limit(DOWNLOADS)
             .toList();
     try {
-      LastingConnection.awaitMore(
-          downloads, DEADLINE); // the backup hears of them within half a second
-      long start = System.nanoTime();
+      LastingConnection.awaitMore(downloads, DEADLINE);
       cluster.lan().cut(master.host());
       master.process().kill();
       output.note("director1 has lost its cable and its daemon");
-      Duration took = output.watch("director2 to take over", () -> backup.holds(address));
+      output.watch("director2 to take over", () -> backup.holds(address));
       LastingConnection.awaitMore(downloads, DEADLINE);
-      int mayFail = UNDER_WAY + (int) (took.toMillis() / INTERVAL_MILLIS);
       return "director2 took over; 0 of %d downloads lost; %s"
-          .formatted(DOWNLOADS, failures(probe, start, mayFail));
+          .formatted(DOWNLOADS, requests(probe));
     } finally {
       downloads.forEach(LastingConnection::close);
     }
   }
 
   private String stopApiServer(Probe probe) {
-    long start = System.nanoTime();
     cluster.stopApiServer();
     output.watch("director2 to miss the API server", () -> !isConnected(backup));
     backup.ask("status").get("problems").items().stream()
         .filter(problem -> problem.get("code").text().equals("kubernetes_unreachable"))
         .forEach(problem -> output.note("director2: " + problem.get("summary").text()));
-    return failures(probe, start, 0);
+    return requests(probe);
   }
 
-  /** Goes on until each request up to now has been answered or has timed out. */
-  private String failures(Probe probe, long start, int mayFail) {
+  /** Goes on for some more requests, and fails if one has failed since the last step. */
+  private String requests(Probe probe) {
     long end = System.nanoTime();
     output.watch(
         "the last requests", () -> !probe.samples(end + TIMEOUT_MILLIS * 1_000_000L).isEmpty());
-    Probe.Summary since = probe.summary(start);
-    String count = "%d of %d requests failed".formatted(since.failed(), since.requests());
-    demand(since.failed() <= mayFail, count + ": " + since.failures());
-    return count;
+    return DemoOutput.noneFailed(probe.awaitOutcomes(DEADLINE));
   }
 
   private static void demand(boolean holds, String otherwise) {

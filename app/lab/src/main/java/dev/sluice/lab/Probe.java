@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,14 @@ public final class Probe {
   private final Plan plan;
   private final LabThreads threads;
   private final List<Sample> samples = new ArrayList<>();
+
+  /** The numbers of the requests that are under way. */
+  private final TreeSet<Long> pending = new TreeSet<>();
+
+  /** The requests that were begun, and the samples that {@link #awaitOutcomes} has returned. */
+  private long begun;
+
+  private int returned;
 
   private Probe(Plan plan, LabThreads threads) {
     this.plan = plan;
@@ -44,6 +53,18 @@ public final class Probe {
     /** Whether a whole answer came. */
     public boolean ok() {
       return server != null;
+    }
+
+    /**
+     * Whether it may have been inside a server that was killed in this span of time: it was under
+     * way then, and its connection was closed or reset, rather than refused or unanswered.
+     */
+    public boolean diedWithServer(long fromNanos, long toNanos) {
+      return !ok()
+          && !detail.startsWith(ProbeClient.REFUSED)
+          && !detail.startsWith(ProbeClient.TIMEOUT)
+          && startNanos - toNanos < 0
+          && endNanos() - fromNanos > 0;
     }
 
     /** When its outcome was known. */
@@ -73,16 +94,24 @@ public final class Probe {
     for (long i = 0; (plan.count() == 0 || i < plan.count()) && !killed(); i++) {
       long number = i;
       if (plan.intervalMillis() == 0) {
-        add(client.request(number));
+        begin(number);
+        add(number, client.request(number));
       } else {
         LabThreads.pauseUntil(next);
         next += TimeUnit.MILLISECONDS.toNanos(plan.intervalMillis());
-        threads.start(() -> add(client.request(number)));
+        begin(number);
+        threads.start(() -> add(number, client.request(number)));
       }
     }
   }
 
-  private synchronized void add(Sample sample) {
+  private synchronized void begin(long number) {
+    pending.add(number);
+    begun = number + 1;
+  }
+
+  private synchronized void add(long number, Sample sample) {
+    pending.remove(number);
     // A request that was under way at the kill has no outcome.
     if (!killed()) {
       samples.add(sample);
@@ -108,6 +137,28 @@ public final class Probe {
         deadline,
         () -> samples(Long.MIN_VALUE).size() == plan.count(),
         threads::log);
+  }
+
+  /**
+   * Waits until each request that has begun is answered or has failed, and returns all that have
+   * finished since the last call. No failure can therefore fall between two calls.
+   */
+  public List<Sample> awaitOutcomes(Duration deadline) {
+    long limit = begun();
+    Await.until("the requests under way", deadline, () -> hasFinished(limit), threads::log);
+    synchronized (this) {
+      List<Sample> news = List.copyOf(samples.subList(returned, samples.size()));
+      returned = samples.size();
+      return news;
+    }
+  }
+
+  private synchronized long begun() {
+    return begun;
+  }
+
+  private synchronized boolean hasFinished(long limit) {
+    return pending.headSet(limit).isEmpty();
   }
 
   /** Ends it; its results stay. */

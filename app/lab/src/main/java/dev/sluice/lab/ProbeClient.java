@@ -15,6 +15,11 @@ import java.util.List;
 
 /** The requests of a {@link Probe}, made in the namespace of the calling thread. */
 final class ProbeClient {
+  /** How the details of failures begin. */
+  static final String TIMEOUT = "timeout: ";
+
+  static final String REFUSED = "connect: ";
+
   private final List<InetSocketAddress> to;
   private final byte[] request;
   private final int timeoutMillis;
@@ -48,9 +53,9 @@ final class ProbeClient {
       return new Probe.Sample(
           start, took, server, words.length > 1 ? words[1] : "?", answer.length);
     } catch (SocketTimeoutException e) {
-      failure = "timeout: " + e.getMessage();
+      failure = TIMEOUT + e.getMessage();
     } catch (ConnectException e) {
-      failure = "connect: " + e.getMessage();
+      failure = REFUSED + e.getMessage();
     } catch (IOException e) {
       failure = String.valueOf(e.getMessage());
     }

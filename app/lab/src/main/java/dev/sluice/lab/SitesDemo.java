@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -22,9 +21,6 @@ final class SitesDemo {
   private static final int TIMEOUT_MILLIS = 2_000;
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final String CHECK = "TCP_CHECK {\n    connect_timeout 2\n}";
-
-  /** A request that takes so long has waited: Linux sends nothing again sooner (TCP_RTO_MIN). */
-  private static final Duration WAIT = Duration.ofMillis(200);
 
   private final Lab lab;
   private final DemoOutput output;
@@ -137,7 +133,7 @@ final class SitesDemo {
             "north's router to notice",
             start,
             () -> TwoSites.nextHops(north.router()).equals(List.of(north.address(12))));
-    return "out of the route " + took + " after it fell silent" + cost(probe, start);
+    return "out of the route " + took + " after it fell silent" + cost(probe);
   }
 
   private String directorReturns(Probe probe) {
@@ -146,14 +142,14 @@ final class SitesDemo {
     output.note("north-lb1 is heard again; it need not boot, as sluice and BIRD ran on");
     String took = until("the routers to use all directors", start, sites::allCarry);
     awaitInStep();
-    return "in the route " + took + " after it was heard again" + cost(probe, start);
+    return "in the route " + took + " after it was heard again" + cost(probe);
   }
 
   private String order(Probe probe, String verb, List<Place> carrying) {
     long start = System.nanoTime();
     output.say(directors.getFirst().verb(verb, "site", north.name()).orThrow().indent(11));
     String took = until("the edge to follow", start, () -> sites.carrying().equals(carrying));
-    return "the edge has followed " + took + " after the command began" + cost(probe, start);
+    return "the edge has followed " + took + " after the command began" + cost(probe);
   }
 
   private String goesDark(Probe probe) {
@@ -163,16 +159,22 @@ final class SitesDemo {
     for (int i = 0; i < north.directors().size(); i++) {
       sites.powerOff(north, i);
     }
+    long dark = System.nanoTime();
     output.note("north's router, directors and servers are silent");
     String took =
         until("the edge to notice", start, () -> sites.carrying().equals(List.of(sites.south())));
     List<LastingConnection> lost = fromNorth();
     lost.forEach(LastingConnection::close);
     downloads.removeAll(lost);
+    List<Probe.Sample> outcomes = outcomes(probe);
+    // Only a request that north's servers had accepted may fail.
+    String _ =
+        DemoOutput.noneFailed(
+            outcomes.stream().filter(one -> one.startNanos() - dark > 0).toList());
     return "all go south "
         + took
         + " after north fell silent"
-        + cost(probe, start)
+        + describe(DemoOutput.requests(outcomes))
         + ": those of north's servers";
   }
 
@@ -185,30 +187,20 @@ final class SitesDemo {
     return DemoOutput.seconds(Duration.ofNanos(System.nanoTime() - start));
   }
 
-  /** Waits for the fate of the requests so far; fails unless all downloads that can go on do. */
-  private String cost(Probe probe, long start) {
-    long end = System.nanoTime();
-    LastingConnection.awaitMore(downloads, DEADLINE);
-    // A request that fails says so when it has waited for the connection, and for the answer.
-    long known = end + Duration.ofMillis(2L * TIMEOUT_MILLIS).toNanos();
-    Duration _ = output.watch("the client's requests", () -> System.nanoTime() - known > 0);
-    probe.awaitAnswers(10, DEADLINE);
-    return "; %s; %d of %d downloads lost"
-        .formatted(requests(probe.samples(start)), DOWNLOADS - downloads.size(), DOWNLOADS);
+  /** Fails if a request or a download did. */
+  private String cost(Probe probe) {
+    return describe(DemoOutput.noneFailed(outcomes(probe)));
   }
 
-  /** {@code 0 of 244 requests failed, 14 waited up to 1.0 s}. */
-  static String requests(List<Probe.Sample> samples) {
-    LongSummaryStatistics waits =
-        samples.stream()
-            .filter(Probe.Sample::ok)
-            .mapToLong(Probe.Sample::tookNanos)
-            .filter(nanos -> nanos >= WAIT.toNanos())
-            .summaryStatistics();
-    return "%d of %d requests failed".formatted(Probe.summary(samples).failed(), samples.size())
-        + (waits.getCount() == 0
-            ? ""
-            : ", %d waited up to %s"
-                .formatted(waits.getCount(), DemoOutput.seconds(Duration.ofNanos(waits.getMax()))));
+  /** Waits for the fate of the requests so far; fails unless all downloads that can go on do. */
+  private List<Probe.Sample> outcomes(Probe probe) {
+    LastingConnection.awaitMore(downloads, DEADLINE);
+    probe.awaitAnswers(50, DEADLINE);
+    return probe.awaitOutcomes(DEADLINE);
+  }
+
+  private String describe(String requests) {
+    return "; %s; %d of %d downloads lost"
+        .formatted(requests, DOWNLOADS - downloads.size(), DOWNLOADS);
   }
 }

@@ -35,6 +35,7 @@ class DemoTest {
   @Tag("xdp")
   void directors() {
     Requirements.root();
+    Requirements.tool("nft", "nftables");
     int status = Demo.run(out, out, Requirements.launcher(), List.of());
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
