@@ -119,6 +119,11 @@ public final class DirectorView {
     return parts.catalog().manual();
   }
 
+  /** The pool of a service, which may be an entry of a group; null: it has none. */
+  public @Nullable ServicePool poolOf(VirtualServer.Key service) {
+    return parts.catalog().poolOf(service);
+  }
+
   /** Whether the running configuration has this service. */
   public boolean configured(VirtualServer.Key key) {
     return parts.catalog().isConfigured(key);
@@ -198,11 +203,12 @@ public final class DirectorView {
         .drains()
         .orders()
         .bySite()
-        .forEach((name, order) -> {
-          if (order.drained()) {
-            sites.put(name, Instant.ofEpochMilli(order.millis()));
-          }
-        });
+        .forEach(
+            (name, order) -> {
+              if (order.drained()) {
+                sites.put(name, Instant.ofEpochMilli(order.millis()));
+              }
+            });
     return sites;
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.lvs.Plane.Page;
 import dev.sluice.lvs.Plane.Status;
 import dev.sluice.lvs.Plane.TableUse;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,11 @@ public interface InspectedPlane {
    * again for the others. A plane that does not know names all.
    */
   Set<VirtualServer.Key> changedServices();
+
+  /** As {@link Plane.ServiceCounters#drops}, without the cost of the servers' counters. */
+  default Map<String, Long> drops(VirtualServer.Key service) {
+    return Map.of();
+  }
 
   /** Entries that the connection table has room for. */
   default long connectionTableSize() {

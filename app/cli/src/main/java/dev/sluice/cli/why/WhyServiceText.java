@@ -6,6 +6,7 @@ import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.status.StatusText;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.linux.Addresses;
 import java.util.stream.Collectors;
 
@@ -33,6 +34,7 @@ final class WhyServiceText {
           .append(whatServersSee(s))
           .append(portDrops(s))
           .append(serverDrops(s))
+          .append(otherDrops(s))
           .append(redispatch(s))
           .append(
               s.synProxy()
@@ -77,6 +79,22 @@ final class WhyServiceText {
             + dropped
             + "; if that grows, each server is down, has weight 0, or is at its uthreshold,"
             + " which counts closed connections too\n";
+  }
+
+  /** The other drops that normal operation does not cause. */
+  private static String otherDrops(Service s) {
+    var text = new StringBuilder();
+    for (DropVerdict verdict : DropVerdict.values()) {
+      DropVerdict.Fault fault = verdict.fault();
+      long dropped = dropped(s, verdict.label());
+      boolean shownAbove = verdict == DropVerdict.NO_PORT || verdict == DropVerdict.NO_SERVER;
+      if (dropped > 0 && fault != null && fault.normalShare() == 0 && !shownAbove) {
+        text.append(
+            "  packets dropped so far (%s): %d; %s\n"
+                .formatted(verdict.label(), dropped, fault.cause()));
+      }
+    }
+    return text.toString();
   }
 
   /** The paused servers, and those whose clients went to others. */
@@ -138,10 +156,11 @@ final class WhyServiceText {
         + s.reals().stream()
             .filter(r -> r.state().equals("down"))
             .findFirst()
-            .map(r ->
-                "  history and details: sluice why real "
-                    + Addresses.endpoint(r.address(), r.port())
-                    + "\n")
+            .map(
+                r ->
+                    "  history and details: sluice why real "
+                        + Addresses.endpoint(r.address(), r.port())
+                        + "\n")
             .orElse("");
   }
 
@@ -165,6 +184,7 @@ final class WhyServiceText {
     boolean moreFollows =
         why.kubernetes() != null
             || dropped(s, "no_server") > 0
+            || !otherDrops(s).isEmpty()
             || s.reals().stream().anyMatch(r -> r.paused() != null);
     return switch (s.state()) {
       case "down", "below_quorum", "degraded" -> whichServers(s);

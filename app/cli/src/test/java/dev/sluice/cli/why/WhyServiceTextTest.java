@@ -146,6 +146,14 @@ class WhyServiceTextTest {
     assertThat(WhyServiceText.of(upWithDrops(""))).contains("no sign").doesNotContain("no_server");
   }
 
+  @Test
+  void onlyDropsThatAreFaultsAreNamed() {
+    assertThat(WhyServiceText.of(upWithDrops("\"collision\":7")))
+        .contains("(collision): 7")
+        .doesNotContain("no sign");
+    assertThat(WhyServiceText.of(upWithDrops("\"awaited\":7,\"too_big\":7"))).contains("no sign");
+  }
+
   /** Its nodes pass their checks. */
   @Test
   void aKubernetesServiceWithoutPodsIsNotCalledFreeOfTrouble() {

@@ -145,6 +145,10 @@ public enum ProblemCode {
       WARNING,
       "A server with direct routing is not on a network of this director.",
       "use lb_kind TUN or NAT for it, or move it to this network"),
+  PACKETS_DROPPED(
+      WARNING,
+      "This director keeps dropping packets of a service, and the configuration does not ask for that. The message names the verdict. It ends 30 s after the last drop.",
+      "apply the fix that 'sluice status' gives for the verdict; 'sluice trace' shows the packets"),
   SERVERS_DOWN(
       WARNING,
       "Some servers of a service are down. The others serve its clients.",

@@ -483,6 +483,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public Map<String, Long> drops(VirtualServer.Key service) {
+    return readings.drops(service);
+  }
+
+  @Override
   public Set<VirtualServer.Key> changedServices() {
     return sweep.activity().changedServices();
   }

@@ -25,9 +25,11 @@ final class KernelText {
           "unanswered",
           service,
           fact,
-          "the program on port " + port + " of this machine does not answer",
+          "the program on port "
+              + port
+              + " of this machine does not get the packets, or does not answer",
           listeners,
-          "restart that program");
+          restartIfFull(listeners));
     }
     if (diverted != null) {
       return diverted(scope, fact, diverted, closed);
@@ -48,7 +50,7 @@ final class KernelText {
           fact,
           "the program that listens on port " + port + " of this machine accepts no connections",
           listeners + "  (Recv-Q must be below Send-Q)",
-          "restart that program");
+          restartIfFull(listeners));
     }
     return new Explanation(
         "unanswered",
@@ -59,6 +61,13 @@ final class KernelText {
             + ": it sees the port of the server, not that of the service",
         "nft list ruleset",
         opened(closed, port));
+  }
+
+  /** The program passes its checks, so only its backlog can show that it is at fault. */
+  private static String restartIfFull(String listeners) {
+    return "if Recv-Q has reached Send-Q in "
+        + listeners
+        + ", restart that program; otherwise follow the packets with 'sluice trace'";
   }
 
   private static String opened(List<ClosedChain> closed, int port) {

@@ -20,8 +20,13 @@ public final class SymptomText {
 
   /** Explains a symptom. */
   public static Explanation of(Symptom sign, NetworkContext scene, NameLookup names) {
+    return of(sign, scene, null, names);
+  }
+
+  static Explanation of(
+      Symptom sign, NetworkContext scene, @Nullable DropVerdict dropped, NameLookup names) {
     return switch (sign) {
-      case Symptom.Unanswered s -> unanswered(s, new NamedScope(s.scope(), names), scene);
+      case Symptom.Unanswered s -> unanswered(s, new NamedScope(s.scope(), names), scene, dropped);
       case Symptom.Unfinished s -> unfinished(s, new NamedScope(s.scope(), names), scene);
       case Symptom.Refused s -> refused(s, new NamedScope(s.scope(), names), scene);
       case Symptom.Returning s -> returning(s, new NamedScope(s.scope(), names), scene);
@@ -35,7 +40,7 @@ public final class SymptomText {
   }
 
   private static Explanation unanswered(
-      Symptom.Unanswered s, NamedScope scope, NetworkContext scene) {
+      Symptom.Unanswered s, NamedScope scope, NetworkContext scene, @Nullable DropVerdict dropped) {
     String fact = fact(s.tried(), scope, "never completed");
     if (scene.here()) {
       return KernelText.here(scope, fact, scene.reply());
@@ -47,6 +52,17 @@ public final class SymptomText {
     }
     if (scene.encrypted() != null) {
       return KernelText.ipsec("unanswered", scope, fact, scene);
+    }
+    // Packets that never left this director say nothing about a server.
+    DropVerdict.Fault fault = dropped == null ? null : dropped.fault();
+    if (dropped != null && fault != null) {
+      return new Explanation(
+          "unanswered",
+          service(scope),
+          fact + ", and this director drops packets (" + dropped.label() + ")",
+          fault.cause(),
+          "sluice trace  (shows " + dropped.label() + ")",
+          fault.remedy());
     }
     if (scene.down() && scope.method().translates()) {
       return down("unanswered", scope, fact);
@@ -87,6 +103,19 @@ public final class SymptomText {
 
   private static Explanation unansweredNat(
       Symptom.Unanswered s, NamedScope scope, String fact, NetworkContext scene) {
+    if (!s.silent() && scope.all()) {
+      // The routes work, and no server does worse than another or fails its checks.
+      return new Explanation(
+          "unanswered",
+          service(scope),
+          fact + ", while older ones go on",
+          "a firewall or a limit on the way drops new connections, or this is a SYN flood;"
+              + " no check or probe points at a server",
+          "sluice trace  (each SYN must be followed by a reply)",
+          "find where the handshakes end with 'sluice trace'; look for a full conntrack table or a"
+              + " rate limit there, and set 'syn_proxy' against a flood",
+          on(scope, "if Recv-Q has reached Send-Q in " + listeners(scope) + ", add capacity"));
+    }
     if (!s.silent()) {
       return new Explanation(
           "unanswered",
@@ -95,7 +124,9 @@ public final class SymptomText {
           whose(scope)
               + " accepts no new connections: its backlog is full, or a firewall drops them",
           on(scope, listeners(scope) + "  (Recv-Q must be below Send-Q)"),
-          on(scope, "restart the service"),
+          on(
+              scope,
+              "if Recv-Q has reached Send-Q in " + listeners(scope) + ", restart the service"),
           on(scope, "permanently open the firewall for port " + port(scope)));
     }
     String lost = fact + ", and no answer came back through this director";

@@ -4,6 +4,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
+import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.ProbeResult;
@@ -86,6 +87,12 @@ final class ClientSymptoms {
   /** Whether a service's servers are the nodes or pods of Kubernetes. */
   private final Predicate<VirtualServer.Key> fromCluster;
 
+  /** Finds the drops of this director that account for a service's unanswered connections. */
+  interface OwnDrops {
+    @Nullable DropVerdict explaining(VirtualServer.Key service, long connections);
+  }
+
+  private final OwnDrops drops;
   private final Supplier<NameLookup> names;
 
   /** When each of these services came into the table. */
@@ -95,7 +102,9 @@ final class ClientSymptoms {
       ServerInquiries inquiries,
       Predicate<Symptom.Scope> down,
       Predicate<VirtualServer.Key> fromCluster,
+      OwnDrops drops,
       Supplier<NameLookup> names) {
+    this.drops = drops;
     this.names = names;
     this.down = down;
     this.fromCluster = fromCluster;
@@ -274,10 +283,11 @@ final class ClientSymptoms {
     if (loop == null) {
       return false;
     }
-    found.removeIf(sign -> {
-      Symptom.Scope scope = scope(sign);
-      return scope != null && scope.servers().equals(server.servers());
-    });
+    found.removeIf(
+        sign -> {
+          Symptom.Scope scope = scope(sign);
+          return scope != null && scope.servers().equals(server.servers());
+        });
     found.add(loop.sign);
     return true;
   }
@@ -345,9 +355,23 @@ final class ClientSymptoms {
         before = new ActiveSymptom(sign, scene(plane, sign).with(reply).withDown(failing), since);
       }
       NetworkContext scene = reply == null ? before.scene() : before.scene().with(reply);
-      next.put(sign.subject(), new ActiveSymptom(sign, scene.withDown(failing), before.since()));
+      next.put(
+          sign.subject(),
+          new ActiveSymptom(sign, scene.withDown(failing), before.since(), dropped(sign, before)));
     }
     standing = next;
+  }
+
+  /** The drops behind a symptom. They stay its cause while no further client tries. */
+  private @Nullable DropVerdict dropped(Symptom sign, ActiveSymptom before) {
+    if (!(sign instanceof Symptom.Unanswered(var scope, var tried, boolean _))) {
+      return null;
+    }
+    return before.dropped() != null
+            && before.sign() instanceof Symptom.Unanswered earlier
+            && earlier.tried().connections() == tried.connections()
+        ? before.dropped()
+        : drops.explaining(scope.service(), tried.connections());
   }
 
   /** The result of probing the symptom's first server; null: it is under way. */

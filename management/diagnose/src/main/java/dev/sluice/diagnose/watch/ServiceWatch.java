@@ -40,6 +40,7 @@ public final class ServiceWatch {
   private final Obstacles obstacles;
   private final ClientProblems clients;
   private final ClientSymptoms signs;
+  private final DropWatch drops;
   private final LinkWatch links;
   private final TableWatch table;
   private final LocalPortWatch localPorts;
@@ -62,11 +63,13 @@ public final class ServiceWatch {
       Consumer<InetAddress> freed) {
     this.view = view;
     this.director = director;
+    this.drops = new DropWatch(view);
     this.signs =
         new ClientSymptoms(
             new ServerInquiries(core, asked -> ServerProbe.at(asked, vips)),
             scope -> view.failedOpen(scope.service()).containsAll(scope.servers()),
             view::isFromCluster,
+            drops::explaining,
             view::names);
     this.clients = new ClientProblems(view, journal);
     this.obstacles =
@@ -93,6 +96,7 @@ public final class ServiceWatch {
         localPorts.look(plane.localPorts(), view.names());
       }
     }
+    drops.update(plane, now);
     if (signs.look(plane, view.inForce(), now)) {
       director.accept(new Input.Looping(signs.looping()));
     }
@@ -164,6 +168,7 @@ public final class ServiceWatch {
       all.addAll(obstacles.problems());
       all.addAll(table.problems(view::hasClients));
       all.addAll(localPorts.problems(names));
+      all.addAll(drops.problems(all));
       plane.warnings().forEach(warning -> all.add(problem(warning, names)));
     }
     return all;

@@ -59,6 +59,17 @@ class SymptomTextTest {
         .startsWith("on 10.0.0.11: ip route replace 10.0.0.9 via 10.0.0.1");
   }
 
+  @Test
+  void aServerIsBlamedOnlyIfOthersDoBetter() {
+    var scene = new NetworkContext(ip("10.0.0.1"), null, null, false, null);
+    Scope all = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.11", "10.0.0.12");
+    Explanation shared = explain(new Symptom.Unanswered(all, TRIED, false), scene);
+    assertThat(shared.sentence()).doesNotContain("10.0.0.11", "restart");
+    Scope one = scope("192.0.2.1", ForwardingMethod.NAT, false, "10.0.0.11");
+    assertThat(explain(new Symptom.Unanswered(one, TRIED, false), scene).remedy())
+        .startsWith("on 10.0.0.11: if Recv-Q");
+  }
+
   /** No route on the server helps: packets to itself never leave it. */
   @Test
   void aServerThatAsksItsOwnServiceIsToldThatNatCannot() {
@@ -110,10 +121,11 @@ class SymptomTextTest {
         new NetworkContext(
             ip("10.0.0.1"), null, client, false, null, false, client, null, null, false);
     assertThat(explain(new Symptom.Unfinished(scope, TRIED), encrypted))
-        .satisfies(e -> {
-          assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
-          assertThat(e.proof()).contains("ip xfrm state");
-        });
+        .satisfies(
+            e -> {
+              assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
+              assertThat(e.proof()).contains("ip xfrm state");
+            });
   }
 
   private static NetworkContext here(
@@ -147,12 +159,13 @@ class SymptomTextTest {
         .isEqualTo(
             "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.THROUGH_HERE)))
-        .satisfies(e -> {
-          assertThat(e.likely()).contains("answers clients through this director");
-          assertThat(e.remedy())
-              .isEqualTo(
-                  "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
-        });
+        .satisfies(
+            e -> {
+              assertThat(e.likely()).contains("answers clients through this director");
+              assertThat(e.remedy())
+                  .isEqualTo(
+                      "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
+            });
     var alone = new NetworkContext(ip("10.0.0.1"), null, ip("8.8.8.8"), false, null);
     assertThat(explain(sign, alone.with(ProbeResult.Direct.THROUGH_HERE)).remedy())
         .contains("sysctl -w net.ipv4.conf.all.accept_local=1 ");
@@ -178,14 +191,16 @@ class SymptomTextTest {
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12"), TRIED, false);
     assertThat(explain(sign, NetworkContext.UNKNOWN))
-        .satisfies(e ->
-            assertThat(e.fact())
-                .isEqualTo(
-                    "8 of 8 connections to 10.0.0.12:80 in the last 9 s were never completed,"
-                        + " unlike those to other servers"))
-        .satisfies(e ->
-            assertThat(e.remedy())
-                .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
+        .satisfies(
+            e ->
+                assertThat(e.fact())
+                    .isEqualTo(
+                        "8 of 8 connections to 10.0.0.12:80 in the last 9 s were never completed,"
+                            + " unlike those to other servers"))
+        .satisfies(
+            e ->
+                assertThat(e.remedy())
+                    .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
   }
 
   /**

@@ -14,6 +14,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.testing.ProblemLifecycle;
+import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.HostAddresses;
@@ -41,6 +42,7 @@ class ClientProblemsTest {
   private final Server one = new Server();
   private final Server two = new Server();
   private final List<PlaneWarning> warnings = new ArrayList<>();
+  private DropVerdict dropped;
   private long noPort;
   private long second;
 
@@ -50,6 +52,7 @@ class ClientProblemsTest {
           new ServerInquiries(_ -> {}, _ -> Map.of()),
           _ -> false,
           _ -> false,
+          (_, _) -> this.dropped,
           director.view()::names);
 
   private final ClientProblems watch = new ClientProblems(director.view(), journal::add);
@@ -137,6 +140,20 @@ class ClientProblemsTest {
     pass(12);
     life.assertEnded();
     assertThat(journal.getLast()).isInstanceOf(JournalEvent.SignGone.class);
+  }
+
+  @Test
+  void noServerIsBlamedForTheDirectorsOwnDrops() {
+    dropped = DropVerdict.UNRESOLVED;
+    assertThat(outage().problem().sentence())
+        .contains("(unresolved)", "this director has no route")
+        .doesNotContain("192.0.2.21");
+    dropped = null;
+    pass(5);
+    assertThat(watch.problems().getFirst().summary()).contains("(unresolved)");
+    one.fails(10);
+    pass(5);
+    assertThat(watch.problems().getFirst().remedy()).contains("on 192.0.2.21");
   }
 
   @Test

@@ -51,6 +51,7 @@ class ClientSymptomsTest {
               core::add, asked -> asked.stream().collect(Collectors.toMap(a -> a, _ -> probe))),
           _ -> false,
           _ -> fromCluster,
+          (_, _) -> null,
           () -> NameLookup.of(Configuration.empty()));
   private Handshakes totals = totals(3, 3);
   private boolean returnsIcmp = true;

@@ -360,6 +360,11 @@ final class GrowingPlane implements Plane {
   }
 
   @Override
+  public Map<String, Long> drops(VirtualServer.Key service) {
+    return plane.drops(service);
+  }
+
+  @Override
   public Set<VirtualServer.Key> changedServices() {
     return plane.changedServices();
   }

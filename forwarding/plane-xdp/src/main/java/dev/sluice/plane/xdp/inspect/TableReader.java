@@ -88,6 +88,12 @@ public final class TableReader {
     return counters(services.stream().map(names.views::get).filter(Objects::nonNull).toList());
   }
 
+  /** A service's dropped packets by verdict; none if it does not exist. */
+  public Map<String, Long> drops(VirtualServer.Key service) {
+    ServiceSnapshot view = names().snapshot(service);
+    return view == null ? Map.of() : counting.drops(view.number());
+  }
+
   private List<ServiceCounters> counters(List<ServiceSnapshot> of) {
     List<ServiceCounters> all = new ArrayList<>(of.size());
     for (ServiceSnapshot view : of) {
