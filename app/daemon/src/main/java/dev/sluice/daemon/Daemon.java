@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  *   HUP, sluice reload       read the file again; a faulty one changes nothing
- *   TERM, INT, sluice stop   priority 0, addresses removed, services removed, gone
+ *   TERM, INT, sluice stop   handover, priority 0, addresses and services removed, gone
  *   USR1, USR2, RTMIN+2, RTMAX-1
  *               dumps: data, statistics, JSON, statistics and clear
  * </pre>

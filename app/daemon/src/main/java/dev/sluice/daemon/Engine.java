@@ -19,8 +19,7 @@ import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.systemd.Supervision;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
-import dev.sluice.director.handover.FloatingRules;
-import dev.sluice.director.handover.Handover;
+import dev.sluice.director.handover.StopRules;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.Input;
 import dev.sluice.hooks.script.DaemonScripts;
@@ -73,6 +72,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final DaemonScripts daemonScripts;
   private final Reloader reloader;
   private final EngineAnswers answers;
+  private final Departure departure;
 
   private Engine(
       RunOptions options,
@@ -91,6 +91,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     this.reloader =
         new Reloader(options, home, new ReloadTarget(), parts.journal::append, StateFile.thread());
     this.answers = new EngineAnswers(options, parts, reloader::problems, home);
+    this.departure = new Departure(parts);
   }
 
   /**
@@ -244,11 +245,12 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final class ReloadTarget implements Reloader.Target {
     @Override
     public Reloader.Running running() {
-      return core.take(() ->
-          new Reloader.Running(
-              Objects.requireNonNull(configuration.loaded()),
-              configuration.keys(),
-              configuration.generation()));
+      return core.take(
+          () ->
+              new Reloader.Running(
+                  Objects.requireNonNull(configuration.loaded()),
+                  configuration.keys(),
+                  configuration.generation()));
     }
 
     @Override
@@ -321,19 +323,16 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   }
 
   /**
-   * Records in the journal that the daemon stops, and serves until its floating addresses have
-   * moved.
+   * Records in the journal that the daemon stops, and serves until the others can take over.
    *
    * @param whose the origin of the order: a signal's name, or a command
    */
   void stopping(String whose) {
     parts.journal.append(new JournalEvent.Stopping(whose));
-    if (!configuration.get().floatingAddresses().isEmpty()) {
-      manager.accept(FloatingRules.STOP_LIMIT.plusMillis(REMOVE_MILLIS));
-      parts.director.post(new Input.StopRequested());
-      // The director ends the wait; this limit is for a director that fails.
-      core.await(FloatingRules.STOP_LIMIT.plusSeconds(2).toNanos(), view::mayStop);
+    if (departure.awaitsProviders()) {
+      manager.accept(StopRules.PROVIDER_LIMIT.plusMillis(REMOVE_MILLIS));
     }
+    departure.prepare(options.keepPlane());
   }
 
   /**
@@ -344,12 +343,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   @Override
   public void close() {
     answers.stop();
-    parts.director.post(new Input.Stopping());
-    parts.vrrp.close();
-    parts.announced.close();
-    parts.bfd.close();
-    awaitWithheldConnections();
-    parts.sync.close();
+    departure.leave();
     parts.http.close();
     parts.plane.giveUp(REMOVE_MILLIS);
     parts.plane.await(REMOVE_MILLIS);
@@ -372,13 +366,6 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     parts.events.close();
     parts.coreExecutor.shutdownNow();
     parts.timers.shutdownNow();
-  }
-
-  /** Connections that only this director knows would be forgotten. */
-  private void awaitWithheldConnections() {
-    if (parts.sync.runs()) {
-      core.await(Handover.PEER_NANOS, view::hasSharedAll);
-    }
   }
 
   private void removeServices() {

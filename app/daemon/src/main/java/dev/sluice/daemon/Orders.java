@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Orders implements BusService.Daemon, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Orders.class.getName());
-  private static final long STOP_SECONDS = 5;
+  private static final long STOP_SECONDS = 8;
 
   private final BlockingQueue<LifeOrder> queue = new LinkedBlockingQueue<>();
   private final CountDownLatch over = new CountDownLatch(1);
@@ -92,20 +92,21 @@ final class Orders implements BusService.Daemon, AutoCloseable {
   /** Whether an order to stop is pending. */
   boolean endWaits() {
     return queue.stream()
-        .anyMatch(order ->
-            switch (order) {
-              case LifeOrder.Stop _ -> true;
-              case LifeOrder.Reload _,
-                  LifeOrder.Diff _,
-                  LifeOrder.Inspect<?> _,
-                  LifeOrder.Dump _,
-                  LifeOrder.Apply _,
-                  LifeOrder.Rollback _,
-                  LifeOrder.EndTrial _ ->
-                  false;
-              case LifeOrder.Signalled(DaemonSignal signal) ->
-                  signal == DaemonSignal.TERM || signal == DaemonSignal.INT;
-            });
+        .anyMatch(
+            order ->
+                switch (order) {
+                  case LifeOrder.Stop _ -> true;
+                  case LifeOrder.Reload _,
+                      LifeOrder.Diff _,
+                      LifeOrder.Inspect<?> _,
+                      LifeOrder.Dump _,
+                      LifeOrder.Apply _,
+                      LifeOrder.Rollback _,
+                      LifeOrder.EndTrial _ ->
+                      false;
+                  case LifeOrder.Signalled(DaemonSignal signal) ->
+                      signal == DaemonSignal.TERM || signal == DaemonSignal.INT;
+                });
   }
 
   /** Waits for the next order. */

@@ -165,14 +165,15 @@ public final class Director {
           problems = PeerProblems.of(own.version(), own.worst(), own.count());
       case Input.CompareServices asked -> parts.drift().on(asked);
       case Input.ProviderAnswered answer -> parts.floating().on(answer, now);
-      case Input.Ordered order when isStopping() || parts.floatingRules().isStopRequested() ->
+      case Input.Ordered order when isStopping() || parts.stop().isRequested() ->
           out.add(new Effect.Answer(order.number(), Order.Failed.STOPS));
       case Input.Ordered order -> parts.handover().on(order);
-      case Input.StopRequested _ -> {
+      case Input.StopRequested(boolean mayHandOver) -> {
         parts.handover().abort();
-        parts.floatingRules().requestStop(now);
+        parts.stop().request(mayHandOver, now);
       }
       case Input.Stopping _ -> beginToStop(now);
+      case Input.AddressesReleased _ -> parts.stop().onReleased(now);
       case Input.Stopped _ -> {
         parts.services().stop(now);
         stopped = true;
@@ -240,6 +241,7 @@ public final class Director {
 
   private void beginToStop(Moment now) {
     stoppingSince = now.nanos();
+    parts.stop().onStopping(now);
     parts.handover().abort();
     parts.announcements().configure(null, Map.of());
     parts.tables().stop();
@@ -327,9 +329,14 @@ public final class Director {
   }
 
   private void handOver(Moment now) {
-    if (!isStopping()) {
+    if (isStopping()) {
+      parts.stop().reconcileSending(now);
+    } else {
+      if (parts.stop().isOverdue(now)) {
+        parts.handover().abort();
+      }
       parts.handover().reconcile(now);
-      parts.floatingRules().reconcileStop(parts.handover().isBusy(), now);
+      parts.stop().reconcile(!parts.handover().isBusy() && parts.floatingRules().haveLeft(), now);
       // The peers must not hear that addresses change hands before we act accordingly.
       parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
     }
@@ -364,6 +371,7 @@ public final class Director {
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
     deadline = Math.min(deadline, parts.contest().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
+    deadline = Math.min(deadline, parts.stop().nextDeadline());
     long unlessStopping =
         Math.min(parts.handover().nextDeadline(), parts.floating().nextDeadline());
     return isStopping() ? deadline : Math.min(deadline, unlessStopping);

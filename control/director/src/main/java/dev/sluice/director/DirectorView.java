@@ -28,6 +28,7 @@ import dev.sluice.sync.ServerUse;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -331,14 +332,20 @@ public final class DirectorView {
         || parts.floating().isLeaving();
   }
 
-  /** After {@link Input.StopRequested}: whether the wait for the providers is over. */
+  /** After {@link Input.StopRequested}: whether the wait for peers and providers is over. */
   public boolean mayStop() {
-    return parts.floatingRules().mayStop();
+    return parts.stop().mayStop();
   }
 
-  /** After {@link Input.Stopping}: whether the peers have the connections that were withheld. */
+  /** From then on: how long masters that end wait for a successor; zero: it is no handover. */
+  public Duration successorWait() {
+    return parts.stop().successorWait();
+  }
+
+  /** After {@link Input.Stopping}: whether the peers have the withheld and the last connections. */
   public boolean hasSharedAll() {
-    return parts.tables().areShared(SyncSnapshot.Peer::giving, stoppingSince.getAsLong());
+    return parts.stop().hasSentAll()
+        && parts.tables().areShared(SyncSnapshot.Peer::giving, stoppingSince.getAsLong());
   }
 
   /** The services that have differed from a peer's for a while; null: they cannot be compared. */

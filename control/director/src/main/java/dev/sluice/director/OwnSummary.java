@@ -45,10 +45,10 @@ final class OwnSummary {
         parts.shared().told());
   }
 
-  /** A daemon that only waits for its providers before it stops is nobody's successor. */
+  /** A daemon that is about to stop is nobody's successor. */
   private static List<Router> routers(Parts parts) {
     List<Router> all = parts.instances().routers();
-    return parts.floatingRules().isStopRequested()
+    return parts.stop().isRequested()
         ? all.stream().map(OwnSummary::withoutBackupRole).toList()
         : all;
   }

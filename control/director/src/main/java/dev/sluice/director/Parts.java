@@ -30,6 +30,7 @@ import dev.sluice.director.handover.Fitness;
 import dev.sluice.director.handover.FloatingRules;
 import dev.sluice.director.handover.Handover;
 import dev.sluice.director.handover.Situation;
+import dev.sluice.director.handover.StopRules;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Options;
@@ -74,6 +75,7 @@ record Parts(
     SiteClients siteClients,
     OwnStanding standing,
     FloatingAddresses floating,
+    StopRules stop,
     FloatingRules floatingRules,
     Handover handover,
     Fitness fitness) {
@@ -117,8 +119,9 @@ record Parts(
             services,
             survey,
             floating);
-    var floatingRules = new FloatingRules(situation);
-    var handover = new Handover(situation, tables, loader, floatingRules, seed, out);
+    var stop = new StopRules(situation);
+    var floatingRules = new FloatingRules(situation, stop);
+    var handover = new Handover(situation, tables, loader, floatingRules, stop, seed, out);
     return new Parts(
         addresses,
         loader,
@@ -151,6 +154,7 @@ record Parts(
         siteClients,
         new OwnStanding(instances, drains, site, siteClients, peers),
         floating,
+        stop,
         floatingRules,
         handover,
         new Fitness(situation, options, seed));

@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #apply}, {@link #hold} and {@link #close} come from one thread at a time; the rest from
  * any.
  */
-public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCloseable {
+public final class VrrpService implements VrrpSource, BfdService.Routers {
   /** Time limit for VRRP's last adverts; it needs a tenth of a second. */
   private static final long HAND_OVER_SECONDS = 2;
 
@@ -319,15 +319,19 @@ public final class VrrpService implements VrrpSource, BfdService.Routers, AutoCl
     return of == null ? VrrpSnapshot.empty() : of.snapshot();
   }
 
-  /** Sends priority 0, removes the addresses, and ends the thread. */
-  @Override
-  public void close() {
+  /**
+   * Sends priority 0, removes the addresses, and ends the thread.
+   *
+   * @param successorWait see {@link VrrpDriver#handOver}
+   */
+  public void close(Duration successorWait) {
     closed = true;
     trackers.close();
     VrrpDriver of = driver;
     if (of != null) {
       try {
-        of.handOver().get(HAND_OVER_SECONDS, TimeUnit.SECONDS);
+        of.handOver(successorWait)
+            .get(successorWait.plusSeconds(HAND_OVER_SECONDS).toNanos(), TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } catch (TimeoutException _) {

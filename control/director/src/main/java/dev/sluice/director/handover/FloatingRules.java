@@ -4,11 +4,9 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.director.floating.GroupAddresses;
-import dev.sluice.director.port.Moment;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,25 +20,20 @@ import org.jspecify.annotations.Nullable;
  * way, and how long a former master serves, also one that stops. None of it needs connection sync.
  */
 public final class FloatingRules {
-  /** The longest that a stop waits. The systemd unit allows 60 s for all of it. */
-  public static final Duration STOP_LIMIT = Duration.ofSeconds(45);
-
   private final Situation now;
-
-  private long stopBy = Moment.NEVER;
+  private final StopRules stop;
   private boolean offeredForStop;
-  private boolean mayStop;
 
   /** Connects the parts. */
-  public FloatingRules(Situation now) {
-
+  public FloatingRules(Situation now, StopRules stop) {
     this.now = now;
+    this.stop = stop;
   }
 
   /** Tells {@code Instances} which must not preempt, and which addresses a former master keeps. */
   public void publishHolds() {
     List<String> floating = now.floating().instances();
-    if (floating.isEmpty()) {
+    if (floating.isEmpty() && !stop.isRequested()) {
       now.instances().holdForProviders(Map.of(), Set.of());
       return;
     }
@@ -56,7 +49,7 @@ public final class FloatingRules {
   }
 
   private void holdBack(List<String> names, Map<String, String> reasons) {
-    String why = isStopRequested() ? "this daemon stops" : now.floating().of(names).obstacle();
+    String why = stop.isRequested() ? "this daemon stops" : now.floating().of(names).obstacle();
     if (why != null) {
       names.forEach(name -> reasons.put(name, why));
     }
@@ -74,7 +67,7 @@ public final class FloatingRules {
         || now.groups().stream().anyMatch(Group::isOffering)) {
       return null;
     }
-    offeredForStop = isStopRequested();
+    offeredForStop = stop.isRequested();
     List<Group> leaving =
         now.groups().stream()
             .filter(Group::hasMaster)
@@ -127,32 +120,9 @@ public final class FloatingRules {
     return group.members().stream().anyMatch(member -> member.priority() == 255);
   }
 
-  /** The daemon is to stop as soon as {@link #mayStop}. */
-  public void requestStop(Moment time) {
-    stopBy = Math.min(stopBy, time.nanos() + STOP_LIMIT.toNanos());
-    now.instances().freezeStoredSwitchovers();
-  }
-
-  /** Whether the daemon only waits for the providers. */
-  public boolean isStopRequested() {
-    return stopBy != Moment.NEVER;
-  }
-
-  /** Decides whether the wait is over; the director's tick of each second is soon enough. */
-  public void reconcileStop(boolean handsOver, Moment time) {
-    boolean before = mayStop;
-    boolean over =
-        now.floating().instances().isEmpty()
-            || (offeredForStop && !handsOver && !now.floating().isLeaving());
-    mayStop = isStopRequested() && (over || time.nanos() >= stopBy);
-    if (mayStop && !before) {
-      now.floating().warnOfStop();
-    }
-  }
-
-  /** Whether the addresses have moved, nobody takes them, or the time is up. */
-  public boolean mayStop() {
-    return mayStop;
+  /** For a stop: whether the addresses have moved, or nobody takes them. */
+  public boolean haveLeft() {
+    return now.floating().instances().isEmpty() || (offeredForStop && !now.floating().isLeaving());
   }
 
   /** The instances that stay BACKUP because they cannot move an address. */

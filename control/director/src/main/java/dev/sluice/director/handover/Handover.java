@@ -15,11 +15,9 @@ import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.port.Outbox;
-import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SyncSnapshot.Peer;
-import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,13 +27,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Moves addresses between directors without losing a connection: for {@code switchover}, {@code
- * drain director}, {@code drain site}, the way back, and a master that gives way. One at a time,
- * each through the same {@link Stage}s; what a stage asks for is done before the next one looks.
+ * drain director}, {@code drain site}, the way back, a master that gives way, and a stop. One at a
+ * time, each through the same {@link Stage}s; what a stage asks for is done before the next one
+ * looks.
  */
 public final class Handover {
   /** How long the peers may take to answer, to prepare, or to confirm. */
@@ -58,12 +56,13 @@ public final class Handover {
   private final GiveWay giveWay;
   private final AutomaticReturn afterRestart;
   private final FloatingRules floating;
+  private final StopRules stop;
   private final Outbox out;
   private final Queue<Input.Ordered> queue = new ArrayDeque<>();
   private long questions;
   private @Nullable Stage stage;
 
-  /** The order of the present stage; null: there is none, or this director gives way. */
+  /** The order of the present stage; null: there is none, or this director gives way or stops. */
   private Input.@Nullable Ordered ordered;
 
   private final MoveReasons reasons = new MoveReasons();
@@ -83,6 +82,7 @@ public final class Handover {
       MaglevTables tables,
       PlaneLoader loader,
       FloatingRules floating,
+      StopRules stop,
       long seed,
       Outbox out) {
     this.now = now;
@@ -91,6 +91,7 @@ public final class Handover {
     this.giveWay = new GiveWay(now);
     this.afterRestart = new AutomaticReturn(now);
     this.floating = floating;
+    this.stop = stop;
     this.questions = seed;
     this.out = out;
   }
@@ -124,28 +125,31 @@ public final class Handover {
           case Emptying s -> empty(s, time);
         };
     advanced = !Objects.equals(stage, before);
-    reasons.reconcile(() -> stage != null || !now.instances().isCurrent() || isOffering(), time);
+    reasons.reconcile(
+        () -> stage != null || !now.instances().isCurrent() || now.isOffering(), time);
     now.instances().explainMoves(reasons.forVrrp(now.peers().all()));
-    if (lingers && isOffering()) {
+    if (lingers && now.isOffering()) {
       lingersUntil = time.nanos() + AFTERWARDS_NANOS;
     }
     lingers = time.nanos() < lingersUntil;
   }
 
-  private boolean isOffering() {
-    return now.instances().all().stream().anyMatch(Instance::offering);
-  }
-
   private @Nullable Stage begin(Moment time) {
+    if (stop.advance(time)) {
+      return inquire(time);
+    }
     Plan forProvider = floating.plan();
-    if (forProvider != null || floating.isStopRequested()) {
+    if (forProvider != null || stop.isRequested()) {
       return forProvider == null ? null : start(forProvider, time);
     }
-    if (queue.isEmpty() && afterRestart.isPending() && !isOffering() && afterRestart.isDue(time)) {
+    if (queue.isEmpty()
+        && afterRestart.isPending()
+        && !now.isOffering()
+        && afterRestart.isDue(time)) {
       queue.add(afterRestart.order(time));
     }
     boolean due = giveWay.isDue(time) || !queue.isEmpty();
-    if (!due || isOffering()) {
+    if (!due || now.isOffering()) {
       return null;
     }
     ordered = queue.poll();
@@ -164,6 +168,9 @@ public final class Handover {
       return judging;
     }
     var inquiry = new Inquiry(judging.question(), now);
+    if (stop.isPreparing()) {
+      return follow(stop.judge(inquiry), patient ? judging : null, time);
+    }
     if (ordered == null) {
       Plan plan = giveWay.judge(inquiry, patient);
       giveWay.tried(time);
@@ -242,15 +249,8 @@ public final class Handover {
   }
 
   private Stage moveInstances(Plan plan, Moment time) {
-    long interval = 0;
-    List<String> names = new ArrayList<>();
-    var states = Group.byRouterId(now.instances().all());
-    for (Group group : plan.groups()) {
-      group.in(states).names().stream().limit(1).forEach(names::add);
-      for (Instance member : group.members()) {
-        interval = Math.max(interval, member.advertInterval().toNanos());
-      }
-    }
+    long interval = plan.longestInterval();
+    List<String> names = plan.namesIn(now.instances().all());
     if (!names.isEmpty()) {
       now.instances().move(plan.move(), names);
       // Until our next advert, a third router may follow the last one of the former master.
@@ -285,6 +285,7 @@ public final class Handover {
     switch (plan.drain()) {
       case Plan.NoDrain _ -> {}
       case Plan.OfDirector _ -> now.drains().orderDirector(!plan.comesBack(), time);
+      case Plan.ForStop _ -> now.drains().drainForStop();
       case Plan.OfSite(String name) -> now.drains().orderSite(name, !plan.comesBack(), time);
     }
     return new Confirming(plan, moves, time.nanos() + PEER_NANOS);
@@ -316,9 +317,7 @@ public final class Handover {
       now.survey().readCounters();
       return new Emptying(plan, look.moves(), look.packets(), look.seconds(), true, 0);
     }
-    Set<InetAddress> addresses = now.announced();
-    AddressServices finder = now.readiness().finder();
-    long packets = now.survey().packets(service -> finder.isFor(service, addresses));
+    long packets = now.announcedPackets();
     AnnounceReports announced = now.announcements().reports();
     if (packets == look.packets() || announced == null) {
       return finish(plan, look.moves(), time);
@@ -395,6 +394,6 @@ public final class Handover {
 
   /** Whether addresses change hands, or have done so a moment ago. */
   public boolean handsOver() {
-    return lingers || (stage != null && !(stage instanceof Judging));
+    return lingers || stop.handsOver() || (stage != null && !(stage instanceof Judging));
   }
 }

@@ -62,6 +62,9 @@ record Plan(
   /** {@code drain site}. */
   record OfSite(String name) implements Drain {}
 
+  /** The same as {@link OfDirector}, but it ends with the daemon. */
+  record ForStop() implements Drain {}
+
   /** Of VRRP's instances alone. */
   static Plan of(Direction direction, Preparation preparation, Group group, @Nullable String fate) {
     return new Plan(
@@ -72,7 +75,7 @@ record Plan(
   boolean drainsDirectorOf(@Nullable String site) {
     return switch (drain) {
       case NoDrain _ -> false;
-      case OfDirector _ -> true;
+      case OfDirector _, ForStop _ -> true;
       case OfSite(String name) -> name.equals(site);
     };
   }
@@ -92,6 +95,21 @@ record Plan(
     List<Group> serving =
         groups.stream().filter(g -> known.contains(g) || g.in(states).terms() > g.terms()).toList();
     return new Plan(direction, preparation, groups, serving, drain, connections, addresses);
+  }
+
+  /** The longest advert interval of its instances, in nanoseconds. */
+  long longestInterval() {
+    return groups.stream()
+        .flatMap(group -> group.members().stream())
+        .mapToLong(member -> member.advertInterval().toNanos())
+        .max()
+        .orElse(0);
+  }
+
+  /** An instance of each group, by its present name. */
+  List<String> namesIn(List<Instance> now) {
+    var states = Group.byRouterId(now);
+    return groups.stream().flatMap(group -> group.in(states).names().stream().limit(1)).toList();
   }
 
   Move move() {

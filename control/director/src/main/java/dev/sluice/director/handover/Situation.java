@@ -14,6 +14,7 @@ import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.floating.FloatingAddresses;
+import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.site.SiteHealth;
@@ -65,6 +66,18 @@ public record Situation(
     return now == null
         ? Set.of()
         : now.addresses().stream().map(Announcement::address).collect(Collectors.toSet());
+  }
+
+  /** The packets that had come to these addresses when the counters were read. */
+  long announcedPackets() {
+    Set<InetAddress> addresses = announced();
+    AddressServices finder = readiness.finder();
+    return survey.packets(service -> finder.isFor(service, addresses));
+  }
+
+  /** Whether a master offers its addresses. */
+  boolean isOffering() {
+    return instances.all().stream().anyMatch(Instance::offering);
   }
 
   /** Whether a server of an announced address is reached by full NAT. */

@@ -286,14 +286,21 @@ public sealed interface Input {
   /** An order; {@link Effect.Answer} has the same number. */
   record Ordered(long number, Order order) implements Input {}
 
-  /** Floating addresses are to leave; {@link Stopping} follows when the view permits it. */
-  record StopRequested() implements Input {}
+  /**
+   * The daemon is to stop; {@link Stopping} follows when the view permits it. It comes only once.
+   *
+   * @param mayHandOver false: only floating addresses are waited for
+   */
+  record StopRequested(boolean mayHandOver) implements Input {}
 
   /** An operator waits for these servers; repeated every few seconds as long as that lasts. */
   record Watched(List<ServerUse.ServerId> servers) implements Input {}
 
   /** The daemon begins to stop: VRRP and the announcements end without the director's word. */
   record Stopping() implements Input {}
+
+  /** After {@link Stopping}: the virtual addresses have left this machine. */
+  record AddressesReleased() implements Input {}
 
   /** The checks have ended, and the services end now. */
   record Stopped() implements Input {}

@@ -22,6 +22,7 @@ public final class Drains {
   private @Nullable Site site;
   private @Nullable Instant directorSince;
   private SiteOrders orders = SiteOrders.NONE;
+  private boolean stopping;
 
   /** Begins without an order; {@code origin} is that of its {@link ChangeVersion}s. */
   public Drains(long origin, Outbox out) {
@@ -56,6 +57,11 @@ public final class Drains {
       directorSince = drained ? now.instant() : null;
       out.add(new Effect.StoreDrain(directorSince));
     }
+  }
+
+  /** Sends the clients of announced addresses away before the daemon ends. It is not stored. */
+  public void drainForStop() {
+    stopping = true;
   }
 
   /** {@code drain site}, or its end. */
@@ -120,6 +126,9 @@ public final class Drains {
 
   /** The order that sends the clients of announced addresses away, in words; null: none does. */
   public @Nullable String reason() {
+    if (stopping) {
+      return "the daemon stops";
+    }
     if (isSiteDrained()) {
       return "the site is drained, until 'undrain site " + siteName() + "'";
     }

@@ -22,9 +22,11 @@ public final class Cluster {
   final Observer observer;
   private final Reach reach;
   private final SplittableRandom wires;
+  private final SplittableRandom records;
   private final List<Machine> machines;
   private final Map<InetAddress, Machine> byAddress = new HashMap<>();
   private final long[][] lastArrival;
+  private long channels;
 
   /** A cluster at time 0: all machines have power, and none runs a daemon. */
   public Cluster(
@@ -33,6 +35,7 @@ public final class Cluster {
     this.reach = reach;
     this.observer = observer;
     this.wires = new SplittableRandom(seed);
+    this.records = new SplittableRandom(~seed);
     this.lastArrival = new long[specs.size()][specs.size()];
     List<Machine> all = new ArrayList<>();
     for (MachineSpec spec : specs) {
@@ -81,6 +84,24 @@ public final class Cluster {
 
   boolean carries(Machine from, Machine to, String link) {
     return from.linked() && to.linked() && reach.adverts(from, to, link);
+  }
+
+  boolean carriesRecords(Machine from, Machine to) {
+    return carries(from, to) && reach.records();
+  }
+
+  /** A number that no other channel of records has. */
+  long nextChannel() {
+    return ++channels;
+  }
+
+  long recordDelay(long mostNanos) {
+    return records.nextLong(mostNanos + 1);
+  }
+
+  /** As {@link #transmit}; it may overtake the packets of the daemon. */
+  void transmitRecord(Runnable arrival) {
+    scheduler.after(physics.wireNanos() + recordDelay(physics.wireJitterNanos()), arrival);
   }
 
   boolean answers(Machine from, InetAddress server) {

@@ -53,25 +53,29 @@ final class Daemon {
 
   /** Addresses go first, so that another director takes over at once; the services go last. */
   void stop() {
-    boolean first = !signalled;
+    if (signalled) {
+      return;
+    }
     signalled = true;
-    director.thread.post(() -> {
-      if (director.view().floating().isEmpty()) {
-        beginToStop();
-      } else if (first) {
-        director.give(new Input.StopRequested());
-        director.settle();
-        awaitProviders();
-      }
-    });
+    director.thread.post(
+        () -> {
+          boolean mayHandOver = sync.listens() && machine.mayHandOver;
+          if (director.view().floating().isEmpty() && !mayHandOver) {
+            beginToStop();
+          } else {
+            director.give(new Input.StopRequested(mayHandOver));
+            director.settle();
+            awaitOthers();
+          }
+        });
   }
 
-  private void awaitProviders() {
+  private void awaitOthers() {
     if (director.view().mayStop()) {
       beginToStop();
     } else {
       machine.cluster.scheduler.after(
-          50 * Scheduler.MILLI, () -> director.thread.run(this::awaitProviders));
+          50 * Scheduler.MILLI, () -> director.thread.run(this::awaitOthers));
     }
   }
 
@@ -79,7 +83,8 @@ final class Daemon {
     if (!stopping) {
       stopping = true;
       director.give(new Input.Stopping());
-      vrrp.stop(() -> director.thread.post(this::withdraw));
+      vrrp.stop(
+          director.view().successorWait().toNanos(), () -> director.thread.post(this::withdraw));
     }
   }
 
@@ -87,6 +92,7 @@ final class Daemon {
     routes = null;
     machine.kernel.announce(Map.of());
     bfd.stop();
+    director.give(new Input.AddressesReleased());
     sync.scanSoon();
     awaitWithheld(machine.cluster.now() + WITHHELD_NANOS);
   }

@@ -7,6 +7,7 @@ import dev.sluice.sync.machine.ReceivingLink.Step;
 import dev.sluice.sync.machine.Timing;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The socket and the timer of a {@link ReceivingLink}. */
@@ -14,6 +15,7 @@ final class IncomingConnections {
   private static final long SLOW_PAGE = 4 * Scheduler.SECOND;
 
   final ReceivingLink link;
+  final IncomingRecords records;
 
   private final SyncThread sync;
   private final Machine machine;
@@ -41,6 +43,7 @@ final class IncomingConnections {
     this.sync = sync;
     this.machine = sync.machine;
     this.link = new ReceivingLink(sync, address);
+    this.records = new IncomingRecords(sync);
     this.timer = sync.thread.timer(this::onTimer);
     await(Wait.NEXT_ATTEMPT, sync.thread.delay());
   }
@@ -101,6 +104,11 @@ final class IncomingConnections {
         if (message == null) {
           return;
         }
+        if (message instanceof Message.Hello hello) {
+          records.onGreeted(hello.director());
+        } else if (message instanceof Message.End) {
+          Optional.ofNullable(records.onRound(link.wantsRecords())).ifPresent(socket::write);
+        }
         follow(link.onMessage(message, socket));
       }
     } catch (IOException e) {
@@ -128,13 +136,14 @@ final class IncomingConnections {
   /** On the director's thread, which owns the plane. */
   private void enter(Step.Enter step) {
     Entered result = sync.enter(link.address(), step.connections());
-    sync.thread.post(() -> {
-      if (waitsFor == Wait.DIRECTOR) {
-        link.onEntered(step, result);
-        await(Wait.MESSAGE, Timing.SILENCE);
-        read();
-      }
-    });
+    sync.thread.post(
+        () -> {
+          if (waitsFor == Wait.DIRECTOR) {
+            link.onEntered(step, result);
+            await(Wait.MESSAGE, Timing.SILENCE);
+            read();
+          }
+        });
   }
 
   void storeChanged() {
@@ -156,6 +165,7 @@ final class IncomingConnections {
 
   private void fail(String reason) {
     close();
+    records.onLinkLost();
     await(Wait.NEXT_ATTEMPT, link.onClosed(reason, machine.random.nextDouble()));
   }
 

@@ -53,6 +53,7 @@ public final class Machine {
 
   boolean syncIsSlow;
   boolean refusesCopies;
+  boolean mayHandOver = true;
 
   Machine(Cluster cluster, int index, MachineSpec spec, SplittableRandom random) {
     this.cluster = cluster;
@@ -100,6 +101,11 @@ public final class Machine {
     if (daemon != null) {
       daemon.stop();
     }
+  }
+
+  /** Its stops are no handovers, as with {@code --keep-plane}; but the plane goes. */
+  public void skipHandovers() {
+    mayHandOver = false;
   }
 
   /** SIGKILL: the plane goes on forwarding, and the addresses stay until their leases end. */

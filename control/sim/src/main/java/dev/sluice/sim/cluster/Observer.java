@@ -48,6 +48,12 @@ public interface Observer {
   /** A connection leaves for a peer. */
   default void sent(Machine from, Machine to, SharedConnection connection) {}
 
+  /** The record of a new connection has reached the socket of the daemon that asked for it. */
+  default void recordArrived(Machine at, SharedConnection record) {}
+
+  /** That daemon has entered it into its plane, or else discarded it. */
+  default void recordRead(Machine at, SharedConnection record, boolean entered) {}
+
   /** A director calls the provider of a floating address, which may answer later. */
   default void called(Machine machine, Effect.CallProvider call, Consumer<ProviderAnswer> answer) {}
 }

@@ -1,5 +1,6 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.Message;
 import dev.sluice.sync.machine.SendingLink;
@@ -7,6 +8,7 @@ import dev.sluice.sync.machine.StoreReader.Scan;
 import dev.sluice.sync.machine.Timing;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The socket and the timer of a {@link SendingLink}. */
@@ -22,6 +24,9 @@ final class OutgoingConnections {
   private @Nullable SendingLink link;
 
   private boolean ended;
+
+  /** On which the peer has asked for records; 0: it wants none. */
+  private long channel;
 
   /** The true time of the last sign of life. */
   private long spoke;
@@ -78,6 +83,10 @@ final class OutgoingConnections {
       greet(message);
       return;
     }
+    if (message instanceof Message.WantRecords request) {
+      channel = request.channel();
+      sync.publishRecipients();
+    }
     link.onMessage(message);
     if (link.isAsked()) {
       patience.cancel();
@@ -97,6 +106,12 @@ final class OutgoingConnections {
     Scan last = sync.lastScan();
     link.start(last == null ? 0 : last.number());
     sync.scanSoon();
+  }
+
+  /** What sends the peer a record; null: it wants none. */
+  @Nullable Consumer<SharedConnection> recipient() {
+    long asked = channel;
+    return asked == 0 ? null : record -> IncomingRecords.send(machine, to, asked, record);
   }
 
   boolean hasUrgentChanges() {

@@ -11,11 +11,13 @@ import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sim.plane.MemoryPlane;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A daemon's hold on the plane in the kernel. */
@@ -26,6 +28,8 @@ final class PlaneAdapter {
   private PlaneSpec spec = PlaneSpec.NONE;
   private ResetHold hold = ResetHold.NONE;
   private long contests;
+  private boolean synced;
+  private List<Consumer<SharedConnection>> recipients = List.of();
 
   /** The setting of IP forwarding as it was last read. */
   private boolean routes = true;
@@ -53,6 +57,7 @@ final class PlaneAdapter {
     plane.configure(spec);
     plane.listen(this::onEvent);
     holdResets(hold);
+    record(synced, recipients);
     director.give(new Input.PlaneOpened(false));
     Objects.requireNonNull(machine.daemon()).sync.storeChanged();
     tickLater();
@@ -130,6 +135,14 @@ final class PlaneAdapter {
     hold = next;
     if (plane != null) {
       plane.awaitConnections(next.isOn(contests));
+    }
+  }
+
+  void record(boolean withSync, List<Consumer<SharedConnection>> to) {
+    synced = withSync;
+    recipients = to;
+    if (plane != null) {
+      plane.record(withSync, to);
     }
   }
 

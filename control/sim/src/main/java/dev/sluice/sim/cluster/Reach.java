@@ -8,6 +8,11 @@ public interface Reach {
   /** Whether packets of connection sync arrive. */
   boolean machines(Machine from, Machine to);
 
+  /** Whether records arrive where those packets do. */
+  default boolean records() {
+    return true;
+  }
+
   /** Whether adverts and BFD packets arrive. */
   default boolean adverts(Machine from, Machine to, String link) {
     return machines(from, to);

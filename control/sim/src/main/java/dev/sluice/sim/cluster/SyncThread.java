@@ -24,6 +24,7 @@ import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -73,9 +74,11 @@ final class SyncThread implements LinkHost {
   void configure(@Nullable ConnectionSync settings) {
     if (settings == null) {
       close();
+      daemon.director.plane().record(false, List.of());
       return;
     }
     listens = true;
+    daemon.director.plane().record(true, recipients());
     incoming.apply(
         settings.peers().stream()
             .filter(peer -> machine.cluster.machineAt(peer) != machine)
@@ -145,6 +148,32 @@ final class SyncThread implements LinkHost {
     }
     missing.note(peer, connections, nanos());
     return machine.refusesCopies ? new Entered(0, 0, connections.size()) : store.enter(connections);
+  }
+
+  /** Returns whether a plane has taken it. On the director's thread. */
+  boolean enterRecord(SharedConnection record) {
+    ConnectionStore store = daemon.director.plane().connections();
+    return store != null && !machine.refusesCopies && store.enter(List.of(record)).unknown() == 0;
+  }
+
+  /** Null: this daemon accepts no records of that channel. */
+  @Nullable IncomingRecords records(long channel) {
+    return incoming.all().stream()
+        .map(peer -> peer.records)
+        .filter(records -> records.channel() == channel)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Tells the plane who gets its records, unless the daemon ends. */
+  void publishRecipients() {
+    if (listens) {
+      daemon.director.thread.post(() -> daemon.director.plane().record(listens, recipients()));
+    }
+  }
+
+  private List<Consumer<SharedConnection>> recipients() {
+    return accepted.stream().flatMap(link -> Stream.ofNullable(link.recipient())).toList();
   }
 
   ConnectedReceivers<SyncSocket> receivers() {
@@ -240,6 +269,9 @@ final class SyncThread implements LinkHost {
 
   void ended(OutgoingConnections link) {
     accepted.remove(link);
+    if (link.recipient() != null) {
+      publishRecipients();
+    }
   }
 
   void scanSoon() {

@@ -20,12 +20,16 @@ final class Forwarder {
   private final ConnectionTable table;
   private final Consumer<Entry> onPacket;
   final Redispatcher redispatcher;
+  private final Sightings sightings = new Sightings();
   private boolean sloppy;
   private boolean expireNodest = true;
   private boolean expireQuiescent;
 
   /** Whether connections of another director are on their way here. */
   boolean awaiting;
+
+  /** Whether connection sync runs. */
+  boolean synced;
 
   /**
    * Makes one.
@@ -74,6 +78,9 @@ final class Forwarder {
     boolean opens = datagram || segment == Segment.SYN;
     boolean moved = false;
     Entry entry = table.find(flow, now);
+    if (entry == null && !opens && mayBeSent(service, segment) && sightings.waits(flow, now)) {
+      return DROPPED;
+    }
     if (entry != null && !isReusable(entry, segment)) {
       boolean stays = awaiting && !opens;
       boolean leaving = !entry.server.removed && !stays && isLeaving(entry.server, opens, datagram);
@@ -90,11 +97,17 @@ final class Forwarder {
       }
       moved = service.applied.features().lostServer() == LostServer.RESCHEDULE;
       table.remove(entry);
+      sightings.onEnded(flow, now);
     }
     if (!opens && !moved && !(sloppy && !awaiting && segment != Segment.RST)) {
       return awaiting ? DROPPED : RESET;
     }
     return service.removed ? new Verdict.Passed() : open(service, flow, segment, now);
+  }
+
+  /** Whether a peer may be about to send the connection of a segment. */
+  private boolean mayBeSent(Service service, Segment segment) {
+    return synced && segment != Segment.RST && !(sloppy && service.isFoundByHash());
   }
 
   private Verdict open(Service service, Flow flow, Segment segment, long now) {

@@ -1,9 +1,11 @@
 package dev.sluice.sim.plane;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A plane's connections for other directors. As in the eBPF plane, an entry is reported when it is
@@ -18,6 +21,7 @@ import java.util.function.LongSupplier;
  */
 final class MemoryConnections implements ConnectionStore {
   private static final int PAGE = 1_000;
+  private static final int SLOTS = 1 << 20;
 
   private static final long HUNDREDTH = 10_000_000L;
   private static final long HALF_OPEN_NANOS = 4_000_000_000L;
@@ -46,8 +50,12 @@ final class MemoryConnections implements ConnectionStore {
   /** Entries as other directors have sent them since the last look. */
   private final Map<Flow, Mark> entered = new HashMap<>();
 
+  private Set<VirtualServer.Key> unshared = Set.of();
   private long holding;
   private long look;
+
+  /** Whether the plane sends records, so that peers have a half-open entry of each connection. */
+  boolean recorded;
 
   /** Begins with no look, whatever a store before it has reported. */
   MemoryConnections(ConnectionTable table, ServiceSet services, LongSupplier clock, long number) {
@@ -67,6 +75,16 @@ final class MemoryConnections implements ConnectionStore {
   @Override
   public long holding() {
     return holding;
+  }
+
+  @Override
+  public long slots() {
+    return SLOTS;
+  }
+
+  /** The record of a handshake; null: the peers find its service's connections by their tables. */
+  @Nullable SharedConnection record(Entry entry, ConnectionState state) {
+    return unshared.contains(entry.flow.service()) ? null : shared(entry, state);
   }
 
   /** The connections of a service that was missing have to be sent again. */
@@ -96,6 +114,7 @@ final class MemoryConnections implements ConnectionStore {
   @Override
   public long look(Set<VirtualServer.Key> byTable) {
     look++;
+    unshared = byTable;
     long now = clock.getAsLong();
     for (Entry entry : table.all()) {
       Mark mark = entry.mark;
@@ -126,6 +145,7 @@ final class MemoryConnections implements ConnectionStore {
     }
     boolean endsUnknown =
         entry.state == ConnectionState.CLOSE
+            && !recorded
             && !(before != null && told && before.server == entry.server);
     return new Mark(entry.server, entry.state, look, now, foreign || endsUnknown);
   }
@@ -169,11 +189,30 @@ final class MemoryConnections implements ConnectionStore {
     return found;
   }
 
+  /** A closed entry comes to life with its client's next segment, and its time may lie ahead. */
+  @Override
+  public void keepOrphans(Duration youngest, Duration oldest) {
+    long now = clock.getAsLong();
+    long ahead = ConnectionState.ESTABLISHED.timeoutSeconds(table.timeouts) * 100 * HUNDREDTH;
+    for (Entry entry : table.all()) {
+      long age = now - entry.seen;
+      if (entry.isHalfOpen() && age >= youngest.toNanos() && age <= oldest.toNanos()) {
+        entry.state = ConnectionState.CLOSE;
+        entry.seen += ahead;
+        entered.put(entry.flow, new Mark(entry.server, entry.state, 0, now, true));
+      }
+    }
+  }
+
   private SharedConnection shared(Entry entry) {
+    return shared(entry, entry.state);
+  }
+
+  private SharedConnection shared(Entry entry, ConnectionState state) {
     Flow flow = entry.flow;
-    int idle = (int) ((clock.getAsLong() - entry.seen) / HUNDREDTH);
+    int idle = (int) (Math.max(0, clock.getAsLong() - entry.seen) / HUNDREDTH);
     return new SharedConnection(
-        entry.server.shared(), flow.high(), flow.low(), flow.port(), entry.state, idle, null);
+        entry.server.shared(), flow.high(), flow.low(), flow.port(), state, idle, null);
   }
 
   @Override
@@ -191,6 +230,10 @@ final class MemoryConnections implements ConnectionStore {
       var flow = new Flow(service.key, c.clientHigh(), c.clientLow(), c.clientPort());
       long seen = now - c.idle() * HUNDREDTH;
       boolean halfOpen = c.state().begins() && !c.state().refused();
+      ServiceTable.Persistence persistence = service.applied.persistence();
+      if (halfOpen && persistence.timeoutSeconds() > 0) {
+        enterTemplate(flow.template(persistence.clientPrefix()), server, seen, now);
+      }
       Entry here = table.find(flow, now);
       if (halfOpen && here != null && here.state.active() && !here.isHalfOpen()) {
         continue;
@@ -201,5 +244,14 @@ final class MemoryConnections implements ConnectionStore {
       entered.put(flow, new Mark(server, c.state(), 0, now, true));
     }
     return new Entered(connections.size() - unknown, unknown, 0);
+  }
+
+  /** The template that a persistent client's handshake has made at its director. */
+  private void enterTemplate(Flow flow, Server server, long seen, long now) {
+    Entry here = table.find(flow, now);
+    if (here == null || seen > here.seen) {
+      Entry _ = table.put(flow, server, ConnectionState.TEMPLATE, seen);
+      entered.put(flow, new Mark(server, ConnectionState.TEMPLATE, 0, now, true));
+    }
   }
 }

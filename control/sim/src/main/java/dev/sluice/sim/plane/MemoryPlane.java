@@ -21,6 +21,7 @@ import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.SharingPlane;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.SharedConnection;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -53,6 +54,7 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   private ServiceTable table = ServiceTable.empty();
   private Predicate<InetAddress> local = _ -> false;
   private Runnable onChange = () -> {};
+  private List<Consumer<SharedConnection>> recipients = List.of();
   private boolean refusesHooks;
   private boolean refusesTables;
   private boolean adopted;
@@ -80,9 +82,34 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   /** Takes a client's packet to a service. */
   public Verdict packet(VirtualServer.Key key, InetAddress client, int port, Segment segment) {
     Service service = services.get(key);
-    return service == null || refusesHooks || !isActive(service)
-        ? new Verdict.Passed()
-        : forwarder.packet(service, Flow.of(key, client, port), segment, clock.getAsLong());
+    if (service == null || refusesHooks || !isActive(service)) {
+      return new Verdict.Passed();
+    }
+    Flow flow = Flow.of(key, client, port);
+    Verdict verdict = forwarder.packet(service, flow, segment, clock.getAsLong());
+    if (segment == Segment.SYN && verdict instanceof Verdict.Forwarded) {
+      sendRecord(flow, false);
+    }
+    return verdict;
+  }
+
+  /** A server's SYN-ACK has passed. */
+  public void onSynAck(VirtualServer.Key key, InetAddress client, int port) {
+    sendRecord(Flow.of(key, client, port), true);
+  }
+
+  /** It goes with the last segment that passes before the client counts on the connection. */
+  private void sendRecord(Flow flow, boolean answered) {
+    Entry entry = recipients.isEmpty() ? null : connections.find(flow, clock.getAsLong());
+    if (entry != null
+        && entry.isHalfOpen()
+        && entry.server.real.method().translates() == answered) {
+      SharedConnection record =
+          store.record(entry, answered ? ConnectionState.SYNACK : ConnectionState.SYN_RECV);
+      if (record != null) {
+        recipients.forEach(recipient -> recipient.accept(record));
+      }
+    }
   }
 
   private boolean isActive(Service service) {
@@ -258,12 +285,13 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
         service.key,
         totals(service.opened, service.packets),
         service.present().stream()
-            .map(server ->
-                new RealCounters(
-                    server.real.key(),
-                    connections.count(server, ConnectionState::active),
-                    connections.count(server, state -> !state.active()),
-                    totals(server.opened, server.packets)))
+            .map(
+                server ->
+                    new RealCounters(
+                        server.real.key(),
+                        connections.count(server, ConnectionState::active),
+                        connections.count(server, state -> !state.active()),
+                        totals(server.opened, server.packets)))
             .toList());
   }
 
@@ -282,8 +310,9 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     services
         .present()
         .filter(service -> keys.contains(service.key))
-        .forEach(service ->
-            all.put(service.key, service.present().stream().map(this::handshakes).toList()));
+        .forEach(
+            service ->
+                all.put(service.key, service.present().stream().map(this::handshakes).toList()));
     return all;
   }
 
@@ -323,6 +352,22 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
   @Override
   public ConnectionStore connectionStore() {
     return store;
+  }
+
+  /**
+   * As {@link SharingPlane#record}; it goes on so without a daemon.
+   *
+   * @param to each of them gets the record of every new TCP connection
+   */
+  public void record(boolean synced, List<Consumer<SharedConnection>> to) {
+    forwarder.synced = synced;
+    recipients = to;
+    store.recorded = !to.isEmpty();
+  }
+
+  /** Changes only whether unknown connections wait. */
+  public void waitBeforeResets(boolean waits) {
+    forwarder.synced = waits;
   }
 
   @Override

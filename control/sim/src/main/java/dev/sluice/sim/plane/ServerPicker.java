@@ -53,6 +53,10 @@ final class ServerPicker {
     order = ServerOrder.of(kind, servers);
   }
 
+  boolean hashes() {
+    return kind.family() == SchedulerKind.Family.HASH;
+  }
+
   List<ServerOrder.Server<RealKey>> servers() {
     return order.servers();
   }

@@ -35,6 +35,14 @@ final class Service {
     return picker;
   }
 
+  /** Whether a client's server follows from client and servers alone, and no reply passes here. */
+  boolean isFoundByHash() {
+    return picker.hashes()
+        && applied.persistence().timeoutSeconds() == 0
+        && applied.reals().stream()
+            .allMatch(real -> real.upperThreshold() == 0 && !real.method().translates());
+  }
+
   /** Removals, then weights, then additions, in the order that IPVS's schedulers would see. */
   void change(ServiceTable.Service desired, long now, Consumer<Server> onRemoval) {
     if (removed) {

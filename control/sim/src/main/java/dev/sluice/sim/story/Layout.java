@@ -93,7 +93,9 @@ public record Layout(Kind kind, int directors, Set<Option> options, @Nullable In
     /** Servers come and go without a reload. */
     DISCOVERY,
     QUORUM_OF_TWO,
-    REDISPATCH
+    REDISPATCH,
+    /** Beside {@link #CONNECTION_SYNC}: a filter drops the records of new connections. */
+    NO_RECORDS
   }
 
   public Layout {

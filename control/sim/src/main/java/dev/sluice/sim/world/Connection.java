@@ -4,6 +4,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.plane.Segment;
@@ -11,6 +12,7 @@ import dev.sluice.sim.plane.Verdict;
 import dev.sluice.sim.story.Installation;
 import dev.sluice.sim.story.Time;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.OptionalDouble;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +97,18 @@ public final class Connection {
     return address;
   }
 
+  public int clientPort() {
+    return port;
+  }
+
+  /** Whether a director means this connection, with whichever server. */
+  public boolean is(SharedConnection shared) {
+    byte[] bytes = client.getAddress();
+    return shared.clientPort() == port
+        && (int) shared.clientLow() == ByteBuffer.wrap(bytes).getInt(bytes.length - Integer.BYTES)
+        && shared.server().service().equals(service);
+  }
+
   /** Whether its last packet was its FIN. */
   public boolean isClosing() {
     return closing;
@@ -162,7 +176,13 @@ public final class Connection {
   /** Whether a machine passes a server's reply on to the client. */
   boolean reply(Machine to, RealKey from) {
     MemoryPlane plane = to.plane();
-    return plane != null && to.routes() && plane.reply(service, client, port, from);
+    if (plane == null || !to.routes() || !plane.reply(service, client, port, from)) {
+      return false;
+    }
+    if (isNew()) {
+      plane.onSynAck(service, client, port);
+    }
+    return true;
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.sluice.sim.world;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.Reach;
 import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Story;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -60,6 +61,11 @@ public final class Network implements Reach {
       }
     }
     return true;
+  }
+
+  @Override
+  public boolean records() {
+    return !story.layout().has(Layout.Option.NO_RECORDS);
   }
 
   @Override
@@ -131,9 +137,11 @@ public final class Network implements Reach {
   private static boolean isOn(Machine machine, String device, InetAddress address) {
     return machine.setup().configuration().vrrpInstances().stream()
         .filter(instance -> device.equals(instance.interfaceName()))
-        .flatMap(instance ->
-            Stream.concat(
-                instance.held().addresses().stream(), instance.held().excludedAddresses().stream()))
+        .flatMap(
+            instance ->
+                Stream.concat(
+                    instance.held().addresses().stream(),
+                    instance.held().excludedAddresses().stream()))
         .anyMatch(held -> held.address().equals(address));
   }
 

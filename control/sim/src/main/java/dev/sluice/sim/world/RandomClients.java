@@ -37,6 +37,12 @@ final class RandomClients extends Clients {
     this.services =
         world.layout().virtualAddresses().stream().map(world.layout()::serviceAt).toList();
     world.cluster().at(2 * Time.SECOND, this::arrive);
+    for (Fault fault : world.story().faults()) {
+      // No scan finds these before their director fails.
+      if ((fault.kind().restarts() || fault.kind().cutsOff()) && fault.from() > 2 * Time.SECOND) {
+        world.cluster().at(fault.from() - 1 - random.nextLong(100 * Time.MILLI), this::connect);
+      }
+    }
   }
 
   private void arrive() {

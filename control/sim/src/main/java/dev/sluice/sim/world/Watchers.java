@@ -108,6 +108,20 @@ final class Watchers implements Watcher {
   }
 
   @Override
+  public void recordArrived(Machine at, SharedConnection record) {
+    for (Watcher watcher : all) {
+      watcher.recordArrived(at, record);
+    }
+  }
+
+  @Override
+  public void recordRead(Machine at, SharedConnection record, boolean entered) {
+    for (Watcher watcher : all) {
+      watcher.recordRead(at, record, entered);
+    }
+  }
+
+  @Override
   public void fault(Fault fault, boolean begins) {
     for (Watcher watcher : all) {
       watcher.fault(fault, begins);

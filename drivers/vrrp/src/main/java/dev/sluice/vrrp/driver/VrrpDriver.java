@@ -114,10 +114,11 @@ public final class VrrpDriver implements AutoCloseable {
 
   private void run() {
     try {
-      Supervisor.vital(() -> {
-        engine.enterThread();
-        loop.run();
-      });
+      Supervisor.vital(
+          () -> {
+            engine.enterThread();
+            loop.run();
+          });
     } finally {
       try {
         engine.close();
@@ -147,10 +148,11 @@ public final class VrrpDriver implements AutoCloseable {
    */
   public CompletableFuture<Void> apply(VrrpDesired desired) {
     HmacKeyFiles secrets = HmacKeyFiles.read(desired);
-    return inLoop(() -> {
-      engine.apply(desired, secrets);
-      return null;
-    });
+    return inLoop(
+        () -> {
+          engine.apply(desired, secrets);
+          return null;
+        });
   }
 
   /** Passes on the result of one run of a script; {@code evidence}: "exit status 1". */
@@ -299,14 +301,15 @@ public final class VrrpDriver implements AutoCloseable {
       result.completeExceptionally(new IllegalStateException("VRRP is stopping"));
       return result;
     }
-    loop.execute(() -> {
-      try {
-        result.complete(task.get());
-      } catch (RuntimeException e) {
-        result.completeExceptionally(e);
-        throw e;
-      }
-    });
+    loop.execute(
+        () -> {
+          try {
+            result.complete(task.get());
+          } catch (RuntimeException e) {
+            result.completeExceptionally(e);
+            throw e;
+          }
+        });
     return result;
   }
 
@@ -318,10 +321,11 @@ public final class VrrpDriver implements AutoCloseable {
    * @return completes when the others have been told
    */
   public CompletableFuture<Void> leave(String instance) {
-    return inLoop(() -> {
-      engine.leave(instance);
-      return null;
-    });
+    return inLoop(
+        () -> {
+          engine.leave(instance);
+          return null;
+        });
   }
 
   /**
@@ -330,10 +334,11 @@ public final class VrrpDriver implements AutoCloseable {
    * @return completes when that is decided
    */
   public CompletableFuture<Void> comeBack(String instance) {
-    return inLoop(() -> {
-      engine.comeBack(instance);
-      return null;
-    });
+    return inLoop(
+        () -> {
+          engine.comeBack(instance);
+          return null;
+        });
   }
 
   /** Instances that are to stand back from their start on, as under a predecessor; since when. */
@@ -348,14 +353,15 @@ public final class VrrpDriver implements AutoCloseable {
    * answering for its addresses until its successor speaks, for a tenth of a second at most. Then
    * {@link #stop} ends it.
    *
+   * @param successorWait a longer wait, for all masters; zero: none
    * @return completes when the addresses have gone
    */
-  public CompletableFuture<Void> handOver() {
+  public CompletableFuture<Void> handOver(Duration successorWait) {
     CompletableFuture<Void> gone = new CompletableFuture<>();
     if (stopping.get()) {
       gone.complete(null);
     } else {
-      loop.execute(() -> engine.handOver(() -> gone.complete(null)));
+      loop.execute(() -> engine.handOver(successorWait.toNanos(), () -> gone.complete(null)));
     }
     return gone;
   }
@@ -367,14 +373,15 @@ public final class VrrpDriver implements AutoCloseable {
    */
   public CompletableFuture<Void> stop() {
     if (stopping.compareAndSet(false, true)) {
-      loop.execute(() -> {
-        try {
-          engine.stopAll();
-          last = engine.snapshot();
-        } finally {
-          loop.stop();
-        }
-      });
+      loop.execute(
+          () -> {
+            try {
+              engine.stopAll();
+              last = engine.snapshot();
+            } finally {
+              loop.stop();
+            }
+          });
     }
     return ended.copy();
   }

@@ -367,8 +367,8 @@ final class VrrpEngine implements AutoCloseable {
    *
    * @param over is run when all addresses have gone
    */
-  void handOver(Runnable over) {
-    lifecycle.handOver(() -> afterwards(over));
+  void handOver(long successorNanos, Runnable over) {
+    lifecycle.handOver(successorNanos, () -> afterwards(over));
     rearm();
   }
 

@@ -6,17 +6,18 @@ import dev.sluice.vrrp.machine.VrrpTimers;
 
 /**
  * The last moment of the daemon's VRRP: every MASTER has said that it leaves, and with {@code
- * fast_release} its addresses stay until another router speaks. The state machines get no more
- * events but their end.
+ * fast_release} or in a handover its addresses stay until another router speaks. The state machines
+ * get no more events but their end.
  */
 final class GracefulStop<I extends ManagedInstance> {
   private final Dispatcher<I> machines;
   private final Runnable over;
-  private final MasterHandover handover = new MasterHandover();
+  private final MasterHandover handover;
   private boolean finished;
 
   /** {@code over} is run once, when the last address is released. */
-  GracefulStop(Dispatcher<I> machines, Runnable over) {
+  GracefulStop(Dispatcher<I> machines, long successorNanos, Runnable over) {
+    this.handover = new MasterHandover(successorNanos);
     this.machines = machines;
     this.over = over;
   }

@@ -270,11 +270,12 @@ public final class VrrpLifecycle<I extends ManagedInstance> {
   /**
    * Every MASTER sends priority 0, and keeps its addresses for a moment with {@code fast_release}.
    *
+   * @param successorNanos how long the addresses stay in any case, unless a successor speaks
    * @param over is run when all addresses are released; {@link #stopAll} is to follow
    */
-  public void handOver(Runnable over) {
+  public void handOver(long successorNanos, Runnable over) {
     if (gracefulStop == null) {
-      gracefulStop = new GracefulStop<>(machines, over);
+      gracefulStop = new GracefulStop<>(machines, successorNanos, over);
       gracefulStop.begin(host.nowNanos());
     }
   }

@@ -23,9 +23,17 @@ public final class MasterHandover {
   private static final long ANNOUNCES_NANOS = 10 * MILLI;
 
   private final Map<String, Long> ends = new HashMap<>();
+  private final long leastNanos;
 
   /** Nobody leaves yet. */
-  public MasterHandover() {}
+  public MasterHandover() {
+    this(0);
+  }
+
+  /** With a successor that is known to come: all addresses wait at least so long for it. */
+  public MasterHandover(long leastNanos) {
+    this.leastNanos = leastNanos;
+  }
 
   /** The time for which the addresses wait for a successor. */
   public static long patienceNanos(boolean fastRelease) {
@@ -34,7 +42,7 @@ public final class MasterHandover {
 
   /** An instance that is MASTER leaves. */
   public void leaves(String instance, boolean fastRelease, long nowNanos) {
-    ends.put(instance, nowNanos + patienceNanos(fastRelease));
+    ends.put(instance, nowNanos + Math.max(leastNanos, patienceNanos(fastRelease)));
   }
 
   /** Another router speaks for it with this priority. */
@@ -47,11 +55,12 @@ public final class MasterHandover {
   /** Those whose addresses go now; each is named once. */
   public List<String> due(long nowNanos) {
     List<String> due = new ArrayList<>();
-    ends.forEach((instance, end) -> {
-      if (end <= nowNanos) {
-        due.add(instance);
-      }
-    });
+    ends.forEach(
+        (instance, end) -> {
+          if (end <= nowNanos) {
+            due.add(instance);
+          }
+        });
     due.forEach(ends::remove);
     return due;
   }

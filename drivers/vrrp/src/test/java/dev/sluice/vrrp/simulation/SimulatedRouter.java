@@ -126,7 +126,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   /** Stops without waiting for a successor. */
   void stop() {
     if (daemon != null) {
-      daemon.handOver(() -> {});
+      daemon.handOver(0, () -> {});
       daemon.stopAll();
       kill();
     }

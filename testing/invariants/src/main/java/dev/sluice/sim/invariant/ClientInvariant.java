@@ -31,6 +31,7 @@ final class ClientInvariant implements Watcher {
   private final Windows windows;
   private final Handicaps handicaps;
   private final Placement placement;
+  private final Records records = new Records();
   private final Custodies custodies;
   private final ServerExcuses servers;
   private final DeliveryInvariant delivery;
@@ -68,9 +69,9 @@ final class ClientInvariant implements Watcher {
     this.handicaps = new Handicaps(world, windows);
     var masters = new Masters(world);
     this.placement = new Placement(world, windows, handicaps, orders, masters);
-    this.custodies = new Custodies(world, windows, orders, masters, placement, findings);
+    this.custodies = new Custodies(world, windows, orders, masters, placement, records, findings);
     this.servers = new ServerExcuses(world, windows, handicaps, serverOrders, placement);
-    List.of(placement, masters, custodies).forEach(world::watch);
+    List.of(placement, masters, records, custodies).forEach(world::watch);
   }
 
   @Override
@@ -140,7 +141,7 @@ final class ClientInvariant implements Watcher {
               : either(rescheduled.get(client), () -> ofBroken(client, at));
       case SERVER_UNREACHABLE, SERVER_REFUSES, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
-      case REPLY_LOST -> placement.ofReply(client, at);
+      case REPLY_LOST -> placement.ofReply(client, at, records);
     };
   }
 
@@ -150,7 +151,8 @@ final class ClientInvariant implements Watcher {
     boolean translates = story.layout().has(Option.NAT) || story.layout().has(Option.FULL_NAT);
     return sent != null
         && !(translates && world.now() - sent > STALE_HANDSHAKE)
-        && placement.mayBeSplit(at, world.now() + windows.failover - Contact.RECONNECT);
+        && placement.mayBeSplit(
+            at, world.now() + windows.failover - Contact.RECONNECT, records.isMissing(client, at));
   }
 
   private @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {

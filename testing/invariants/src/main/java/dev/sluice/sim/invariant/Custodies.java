@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows which director has each connection, and says why another one may not know it. There is no
- * reason if it had it itself, if sync had the time to bring it, or if it came from a living
- * director.
+ * reason if it had it itself, if its record has arrived, if sync had the time to bring it, or if it
+ * came from a living director.
  */
 final class Custodies implements Watcher {
   /** The time from an election to the last gateway that follows it. */
@@ -40,6 +40,7 @@ final class Custodies implements Watcher {
   private final Windows windows;
   private final Handicaps handicaps;
   private final Placement placement;
+  private final Records records;
   private final Findings findings;
 
   private final Map<Integer, Custody> custodies = new HashMap<>();
@@ -96,6 +97,7 @@ final class Custodies implements Watcher {
       Orders orders,
       Masters masters,
       Placement placement,
+      Records records,
       Findings findings) {
     this.world = world;
     this.story = world.story();
@@ -105,6 +107,7 @@ final class Custodies implements Watcher {
     this.windows = windows;
     this.handicaps = new Handicaps(world, windows);
     this.placement = placement;
+    this.records = records;
     this.findings = findings;
 
     this.hasPlane = new boolean[world.machines().size()];
@@ -260,19 +263,24 @@ final class Custodies implements Watcher {
     long now = world.now();
     long left = Math.min(last.until, now);
     int keeper = last.keeper.index();
+    if (hasRecord(connection, by, left) || handicaps.hasHandedOver(keeper, left)) {
+      return null;
+    }
+    boolean unrecorded = records.isMissing(connection, by);
     int origin = Objects.requireNonNull(origins.get(connection.number())).keeper.index();
     Predicate<Fault> interrupts =
         fault ->
             !handicaps.isHarmless(fault)
                 && (Contact.stopsSync(fault, keeper, by.index())
                     || Contact.stopsSync(fault, origin, by.index()));
-    if (story.any(
-        last.since,
-        now,
-        fault ->
-            interrupts.test(fault)
-                && fault.from() > last.since
-                && fault.from() - Contact.SCAN < last.established)) {
+    if (unrecorded
+        && story.any(
+            last.since,
+            now,
+            fault ->
+                interrupts.test(fault)
+                    && fault.from() > last.since
+                    && fault.from() - Contact.SCAN < last.established)) {
       return Excuse.TOO_YOUNG;
     }
     if (story.any(last.since - Contact.RECONNECT, now, interrupts)
@@ -286,7 +294,20 @@ final class Custodies implements Watcher {
           ? null
           : Excuse.REROUTED;
     }
-    return placement.mayBeSplit(by, last.since) ? Excuse.TWO_MASTERS : null;
+    return placement.mayBeSplit(by, last.since, unrecorded) ? Excuse.TWO_MASTERS : null;
+  }
+
+  /**
+   * A record that is still queued counts, too, unless the daemon stalls or the plane never waits.
+   */
+  private boolean hasRecord(Connection connection, Machine by, long since) {
+    return switch (records.of(connection, by)) {
+      case MISSING -> false;
+      case QUEUED ->
+          !story.layout().has(Layout.Option.SLOPPY_TCP)
+              && handicaps.of(by.index(), since, handicaps::stalls).isEmpty();
+      case ENTERED -> true;
+    };
   }
 
   private boolean shares() {

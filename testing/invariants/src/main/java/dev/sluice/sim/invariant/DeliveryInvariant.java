@@ -3,7 +3,7 @@ package dev.sluice.sim.invariant;
 import dev.sluice.announce.provider.ProviderAnswer;
 import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.config.model.address.FloatingAddress;
-import dev.sluice.director.handover.FloatingRules;
+import dev.sluice.director.handover.StopRules;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sim.cluster.Machine;
@@ -195,7 +195,7 @@ final class DeliveryInvariant implements Watcher {
   }
 
   private void onStop(Machine machine, Knowledge its) {
-    if (its.here && !hasPassed(its.stopRequestedAt, FloatingRules.STOP_LIMIT.toNanos())) {
+    if (its.here && !hasPassed(its.stopRequestedAt, StopRules.PROVIDER_LIMIT.toNanos())) {
       FloatingAddress block = machine.setup().configuration().floatingAddresses().getFirst();
       demand(
           !its.clings

@@ -12,7 +12,7 @@ public enum Excuse {
   NO_FAILOVER_CONFIGURED,
   /** A fault kept the master's gratuitous ARP from its gateway. */
   STALE_ARP,
-  /** A fault kept directors from hearing each other's adverts. */
+  /** A fault kept directors from hearing each other's adverts, or a plane alone sent no record. */
   TWO_MASTERS,
   /** Its server has failed, and the checks cannot have noticed yet. */
   CHECKS_PENDING,
@@ -26,7 +26,7 @@ public enum Excuse {
   FORCED,
   /** It changed directors without {@code connection_sync}. */
   NO_SYNC,
-  /** It was half-open or younger than a scan when its director failed. */
+  /** It was half-open or younger than a scan when its director failed, and had no record. */
   TOO_YOUNG,
   /** A fault kept sync from sending it. */
   SYNC_INTERRUPTED,

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.director.handover.StopRules;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
@@ -11,6 +12,8 @@ import java.util.function.Predicate;
 
 /** Says from a story's faults what a director cannot do, or cannot know yet. */
 final class Handicaps {
+  private static final long STOP = StopRules.HANDOVER_LIMIT.toNanos();
+
   private final World world;
   private final Story story;
   private final Windows windows;
@@ -26,8 +29,11 @@ final class Handicaps {
   /** The faults of a director, of these kinds, that it may not have got over at {@code since}. */
   List<Fault> of(int director, long since, Predicate<Fault> which) {
     return story.faults().stream()
-        .filter(fault ->
-            fault.director() == director && which.test(fault) && lasts(fault, since, world.now()))
+        .filter(
+            fault ->
+                fault.director() == director
+                    && which.test(fault)
+                    && lasts(fault, since, world.now()))
         .toList();
   }
 
@@ -102,10 +108,11 @@ final class Handicaps {
             fault ->
                 world.machines().stream()
                     .mapToInt(Machine::index)
-                    .anyMatch(peer ->
-                        peer != director
-                            && (fault.dropsAdverts(director, peer)
-                                || fault.dropsAdverts(peer, director))));
+                    .anyMatch(
+                        peer ->
+                            peer != director
+                                && (fault.dropsAdverts(director, peer)
+                                    || fault.dropsAdverts(peer, director))));
     return windows.fall + (split ? windows.checkTimeout : 0);
   }
 
@@ -127,8 +134,34 @@ final class Handicaps {
     return since;
   }
 
-  /** Whether a fault is an upgrade before which nothing stood in the way of a handover. */
+  /** Whether a director was in the middle of a stop then that had to be a handover. */
+  boolean hasHandedOver(int director, long at) {
+    return story.any(
+        at - STOP,
+        at,
+        fault ->
+            fault.is(Fault.Kind.STOP, director) && fault.from() > at - STOP && isHarmless(fault));
+  }
+
+  private boolean isUndisturbedStop(Fault stop) {
+    return story.layout().has(Option.CONNECTION_SYNC)
+        && stop.from()
+            > Story.STARTED
+                + Math.max(Contact.RECONNECT + story.answerNanos(), windows.start + windows.join)
+        && !story.any(
+            0,
+            stop.from() + STOP + windows.margin,
+            other ->
+                !other.equals(stop)
+                    && (other.kind().isOrder()
+                        || other.until() > stop.from() - Contact.PLANE_RETRY));
+  }
+
+  /** Whether a fault is a stop or an upgrade whose handover nothing stood in the way of. */
   boolean isHarmless(Fault fault) {
+    if (fault.kind() == Fault.Kind.STOP) {
+      return isUndisturbedStop(fault);
+    }
     if (!fault.isUpgrade() || !story.layout().has(Option.CONNECTION_SYNC)) {
       return false;
     }

@@ -66,7 +66,22 @@ public final class RandomStories {
 
   /** Always the same story for a seed. */
   public static Story of(long seed) {
-    return withRedispatch(new RandomStories(seed).story(seed));
+    return withFilteredRecords(withRedispatch(new RandomStories(seed).story(seed)));
+  }
+
+  /** Every fifth cluster with sync has to do without records, as with an older peer. */
+  private static Story withFilteredRecords(Story story) {
+    return story.seed() % 5 == 0 && story.layout().has(Option.CONNECTION_SYNC)
+        ? with(Option.NO_RECORDS, story)
+        : story;
+  }
+
+  private static Story with(Option option, Story story) {
+    Layout plain = story.layout();
+    Set<Option> options = EnumSet.of(option);
+    options.addAll(plain.options());
+    var layout = new Layout(plain.kind(), plain.directors(), options);
+    return new Story(story.seed(), layout, story.physics(), story.answerNanos(), story.faults());
   }
 
   /** Draws from a stream of its own, so the other stories do not depend on it. */
@@ -77,14 +92,8 @@ public final class RandomStories {
     if (plain.has(Option.UDP) || random.nextInt(100) >= (deaths ? 50 : 15)) {
       return story;
     }
-    Set<Option> options = EnumSet.of(Option.REDISPATCH);
-    options.addAll(plain.options());
-    return new Story(
-        story.seed(),
-        new Layout(plain.kind(), plain.directors(), options),
-        story.physics(),
-        story.answerNanos(),
-        story.faults().stream().map(f -> random.nextBoolean() ? f.refusing() : f).toList());
+    return with(Option.REDISPATCH, story)
+        .with(story.faults().stream().map(f -> random.nextBoolean() ? f.refusing() : f).toList());
   }
 
   private Story story(long seed) {
