@@ -68,11 +68,13 @@ public final class CheckCommand {
   }
 
   static LoadResult forPlane(LoadResult loaded, @Nullable PlaneKind plane) {
-    boolean ipvs =
-        plane == null
-            ? loaded.configuration().global().lvs().lvsPlane() == PlaneWish.IPVS
-            : plane == PlaneKind.IPVS;
-    return ipvs ? loaded.forIpvs() : loaded;
+    return isIpvs(loaded, plane) ? loaded.forIpvs() : loaded;
+  }
+
+  static boolean isIpvs(LoadResult loaded, @Nullable PlaneKind plane) {
+    return plane == null
+        ? loaded.configuration().global().lvs().lvsPlane() == PlaneWish.IPVS
+        : plane == PlaneKind.IPVS;
   }
 
   private static LoadResult withMachine(LoadResult loaded) {

@@ -115,10 +115,11 @@ public final class CheckVerb implements Verb {
     }
     LoadResult result = CheckCommand.load(file, configId, plane);
     ConfigEnvironment remote = director == null ? null : remote(director, file, result);
-    result =
-        remote == null
-            ? withPorts(result, context)
-            : CheckCommand.forPlane(ConfigLoader.load(file, remote), plane);
+    if (remote != null) {
+      result = CheckCommand.forPlane(ConfigLoader.load(file, remote), plane);
+    }
+    result = CheckWarnings.addTo(result, CheckCommand.isIpvs(result, plane));
+    result = remote == null ? withPorts(result, context) : result;
     int status =
         line.hasMatchedOption("--strict")
             ? result.verdict().strictExitStatus(result.diagnostics())

@@ -1,0 +1,81 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.config.Diagnostic;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.SourcePosition;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.VirtualServerGroup;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What {@code sluice check} says beyond the reader's diagnostics. The exit status stays. */
+final class CheckWarnings {
+  private CheckWarnings() {}
+
+  /**
+   * Adds them to a result.
+   *
+   * @param ipvs whether the kernel's IPVS forwards, which sees the firewall's marks
+   */
+  static LoadResult addTo(LoadResult loaded, boolean ipvs) {
+    List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
+    if (all.isEmpty() && loaded.text().blocksWith("", 1).lines().isEmpty()) {
+      all.add(
+          diagnostic(
+              Diagnostic.Severity.INFO, // the package installs such a file
+              "empty-file",
+              null,
+              "the file is empty, or has only comments",
+              "the daemon has no address and no service",
+              "check the file's name, or write one with 'sluice init'"));
+    }
+    for (SelectedService service : loaded.configuration().selectedServices()) {
+      String label = markLabel(service, loaded.configuration());
+      if (!ipvs && label != null && service.matches().isEmpty()) {
+        all.add(
+            diagnostic(
+                Diagnostic.Severity.WARNING,
+                "fwmark-without-match",
+                loaded.positions().of("virtual_server " + label).orElse(null),
+                "virtual_server " + label + " has no match line",
+                "it gets no traffic by its mark: the eBPF plane sees packets before the firewall"
+                    + " marks them",
+                "repeat the firewall's rule as 'match destination ADDRESS port N'; or 'lvs_plane"
+                    + " ipvs'"));
+      }
+    }
+    return new LoadResult(
+        loaded.configuration(),
+        all,
+        loaded.verdict(),
+        loaded.positions(),
+        loaded.onIpvs(),
+        loaded.text());
+  }
+
+  /** Null: no mark selects the service. */
+  private static @Nullable String markLabel(SelectedService service, Configuration in) {
+    return switch (service.selector()) {
+      case SelectedService.Selector.Mark(long mark, int _) -> "fwmark " + mark;
+      case SelectedService.Selector.Group(String name) ->
+          in.lvs().groups().stream()
+                  .filter(group -> group.name().equals(name))
+                  .flatMap(group -> group.entries().stream())
+                  .anyMatch(VirtualServerGroup.Entry.Mark.class::isInstance)
+              ? "group " + name
+              : null;
+    };
+  }
+
+  private static Diagnostic diagnostic(
+      Diagnostic.Severity severity,
+      String code,
+      @Nullable SourcePosition at,
+      String message,
+      String consequence,
+      String remedy) {
+    return new Diagnostic(severity, code, at, null, message, consequence, remedy, false, List.of());
+  }
+}
