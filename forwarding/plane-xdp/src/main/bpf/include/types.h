@@ -152,6 +152,8 @@ struct ring {
 #define SERVICE_PROXIED 2048 /* its clients first answer a cookie: stages/syn_proxy.h */
 #define SERVICE_CALM 4096    /* with it: for now they need not; cookies that are under way still count */
 #define SERVICE_REDISPATCH 8192 /* a handshake that fails goes to another server: stages/redispatch.h */
+#define SERVICE_MAY_RECOVER 65536 /* with it: a server is down or paused, and is checked when the others fail */
+#define SERVICE_PROBES_IDLE 131072 /* for Java: IdleClients.java */
 
 /*
  * First line: what a new connection needs. Second line: for Java. Third line: who it is, and what

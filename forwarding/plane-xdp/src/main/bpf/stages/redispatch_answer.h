@@ -146,6 +146,14 @@ __noinline int retry_at_once(struct opening *o, struct handshake *k, __u32 numbe
 	return 0;
 }
 
+/* The last server has refused for the first time. May another one be back when the client repeats its SYN? */
+static __always_inline int awaits_recovery(struct handshake *k, struct real *real)
+{
+	struct service *service = AT(services, real->service);
+
+	return service && service->flags & SERVICE_MAY_RECOVER && k->progress.refusals == 1 && !is_paused_or_down(real);
+}
+
 /*
  * The entry's server refuses; 1: that is withheld. A client that may not leave it tries it again, until the check has
  * paused it.
@@ -165,8 +173,13 @@ static __always_inline int withholds_refusal(struct opening *o, struct handshake
 		o->at_once &= may_leave(number);
 	}
 	k->refusers |= tried_bit(k, number);
-	if (k->progress.refusals >= SERVERS_TRIED || k->progress.tried >= SERVERS_TRIED || !next_server(o, k))
+	if (k->progress.refusals >= SERVERS_TRIED || k->progress.tried >= SERVERS_TRIED)
 		return 0;
+	if (!next_server(o, k)) {
+		if (!awaits_recovery(k, real))
+			return 0;
+		o->at_once = 0;
+	}
 	k->progress.state = HANDSHAKE_REFUSED;
 	if (o->at_once)
 		retry_at_once(o, k, number);

@@ -77,8 +77,9 @@ final class ClusterTest {
               virtual_router_id 51  virtual_ipaddress { 192.0.2.10/24 }
             }
             virtual_server 192.0.2.10 80 {
-              protocol TCP  lb_algo wlc  redispatch on  delay_loop 2  connect_timeout 2  lb_kind DR
-              real_server 192.0.2.21 80 { TCP_CHECK { } }
+              protocol TCP  lb_algo wlc  redispatch on  lost_server graceful
+              delay_loop 2  connect_timeout 2  lb_kind DR
+              real_server 192.0.2.21 80 { TCP_CHECK { half_open } }
             }
             connection_sync { key "/etc/sluice/sync.key"  peer 192.0.2.11  share_changes on }
             """);
@@ -106,6 +107,9 @@ final class ClusterTest {
           service  | lvs_sched rr                                   | wlc
           service  | delay_loop 9                                   | delay_loop 2
           service  | auto_check off                                 | TCP_CHECK
+          service  | lost_server drop                               | graceful
+          service  | protocol UDP                                   | graceful
+          end      | lvs_settings { expire_nodest_conn 1 }          | graceful
           end      | global_defs { vrrp_version 2 }                 | version 3
           end      | global_defs { vrrp_mcast_group4 224.0.0.99 }   | unicast
           end      | connection_sync { share_changes off }          | share_changes on
@@ -127,6 +131,18 @@ final class ClusterTest {
             FILE.replace(" 80", " 0").replace("#service", "persistence_timeout 9"))) {
       assertThat(expansion(text, "192.0.2.11")).doesNotContain("TCP_CHECK");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"53, DNS_CHECK", "514, PING_CHECK { } and", "1812, require_reply"})
+  void aUdpServiceGetsAnAdvisoryCheckAndTheNameOfABetterOne(String port, String better) {
+    String text = FILE.replace(" 80", " " + port).replace("#service", "protocol UDP");
+    assertThat(expansion(text, "192.0.2.11")).contains("UDP_CHECK { advisory }");
+    assertThat(load(text, "192.0.2.11").diagnostics())
+        .singleElement()
+        .satisfies(d -> assertThat(d.code() + d.remedy()).contains("silent-death", better));
+    assertThat(load(text.replace("{ }", "{ PING_CHECK { } }"), "192.0.2.11").diagnostics())
+        .isEmpty();
   }
 
   @Test
@@ -193,7 +209,13 @@ final class ClusterTest {
         REST.replace("#service", "protocol TCP\nlb_algo rr").replace("#instance", "interface eth1");
     Path path = folder.resolve("sluice.conf");
     var file = new ConfigFile(path);
-    for (String text : List.of(rest, BLOCK + rest, BLOCK + rest, rest)) {
+    for (String text :
+        List.of(
+            rest,
+            BLOCK + rest,
+            BLOCK + rest,
+            BLOCK + rest + "lvs_settings { expire_nodest_conn 0 }",
+            rest)) {
       Files.writeString(path, text);
       assertThat(file.read(machine("192.0.2.11")).configuration())
           .isEqualTo(load(text, "192.0.2.11").configuration());

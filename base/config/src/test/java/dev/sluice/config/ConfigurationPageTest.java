@@ -30,7 +30,9 @@ final class ConfigurationPageTest {
     String page = KeywordDocs.markdown();
     assertThat(section(page, "Common check keywords")).contains("| `bindto` |", "| `retry` |");
     assertThat(page).containsOnlyOnce("| `bindto` |");
-    assertThat(section(page, "TCP_CHECK")).contains("Takes all").doesNotContain("|");
+    assertThat(section(page, "TCP_CHECK"))
+        .contains("Takes all", "`half_open`")
+        .doesNotContain("`connect_port`");
     assertThat(section(page, "DNS_CHECK")).contains("| `retry` | 0..2147483647 | 3 |");
     assertThat(section(page, "FILE_CHECK")).contains("takes only `alpha`.");
   }

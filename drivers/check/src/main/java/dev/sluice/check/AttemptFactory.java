@@ -28,8 +28,7 @@ final class AttemptFactory {
       CheckResources tools, CheckDefinition definition, TlsSession session, int url, int number) {
     EventLoop loop = tools.loop();
     return switch (definition.checker()) {
-      case Checker.Tcp tcp ->
-          new ConnectionAttempt(loop, tools.scratch(), tcp.connection(), null, Long.MAX_VALUE / 4);
+      case Checker.Tcp tcp -> new ConnectionAttempt(loop, tools.scratch(), tcp);
       case Checker.Http http -> new WebAttempt(loop, tools, http, http.urls().get(url), session);
       case Checker.Greeting greeting -> GreetingAttempts.attempt(loop, tools, greeting, session);
       case Checker.Misc misc -> script(loop, definition, misc);

@@ -64,6 +64,7 @@ public final class CheckCycle {
    *
    * @param decidedNanos when the verdict was reached, or the check began
    * @param verifiedNanos as in {@link CheckResult}
+   * @param refusalLasts so many other failures end the last refusal; 0: there is none
    */
   private record Standing(
       CheckerState state,
@@ -73,12 +74,14 @@ public final class CheckCycle {
       long verifiedNanos,
       long runs,
       long failed,
-      CheckHistory history) {}
+      CheckHistory history,
+      long refusalLasts) {}
 
   private final Checker checker;
   private final Driver driver;
   private final CheckListener listener;
   private final Doubts doubts;
+  private final @Nullable AdvisoryFilter advisory;
 
   private List<CheckId> readers = List.of();
   private CheckerState state;
@@ -121,16 +124,26 @@ public final class CheckCycle {
     this.driver = driver;
     this.listener = listener;
     this.doubts = doubts;
+    this.advisory = AdvisoryFilter.of(checker, before == null ? null : before.advisory);
     long now = driver.nowNanos();
     if (before == null) {
       state = CheckerState.initial(checker);
-      standing = new Standing(state, null, now, now, CheckResult.NEVER, 0, 0, CheckHistory.EMPTY);
+      standing =
+          new Standing(state, null, now, now, CheckResult.NEVER, 0, 0, CheckHistory.EMPTY, 0);
     } else {
       Standing old = before.standing;
       state = before.state.restarted(checker);
       standing =
           new Standing(
-              state, old.outcome, now, old.decidedNanos, old.verifiedNanos, 0, 0, old.history);
+              state,
+              old.outcome,
+              now,
+              old.decidedNanos,
+              old.verifiedNanos,
+              0,
+              0,
+              old.history,
+              old.refusalLasts);
       reportFrom = now;
       urgent = before.urgent;
       doubt(before.doubted && isDown());
@@ -305,7 +318,7 @@ public final class CheckCycle {
     }
     if (valid) {
       discarded = 0;
-      count(judged);
+      count(advisory == null ? judged : advisory.apply(judged));
     }
     endTry();
   }
@@ -364,9 +377,18 @@ public final class CheckCycle {
             verified,
             old.runs + 1,
             passed ? old.failed : old.failed + 1,
-            history);
+            history,
+            refusalLasts(outcome, old.refusalLasts));
     boolean awaited = old.runs == 0 || old.verifiedNanos < reportFrom;
     reportAll(changed, passed && !changed && !awaited && old.state.samePhase(state));
+  }
+
+  /** A lost packet must not end the connections of a server that refuses, so it has its retries. */
+  private long refusalLasts(CheckOutcome outcome, long before) {
+    if (outcome.passed()) {
+      return state.up() ? 0 : before;
+    }
+    return outcome.refused() ? checker.pace().retry() + 1L : Math.max(0, before - 1);
   }
 
   /** Returns whether there is a new verdict. */
@@ -479,6 +501,7 @@ public final class CheckCycle {
         s.failures(),
         at.outcome,
         at.atNanos,
-        at.verifiedNanos);
+        at.verifiedNanos,
+        s.decided() && !s.up() && at.refusalLasts > 0);
   }
 }

@@ -31,9 +31,14 @@ public record CheckOutcome(
     return new CheckOutcome(false, null, evidence, -1, -1, totalNanos);
   }
 
+  /** Whether it failed because nothing listens on the port. */
+  boolean refused() {
+    return !passed && evidence.equals(Errno.text(Errno.ECONNREFUSED));
+  }
+
   /** The same, but a refused connection passes with weight 0. */
   CheckOutcome toleratingClosedPort() {
-    return !passed && evidence.equals(Errno.text(Errno.ECONNREFUSED))
+    return refused()
         ? new CheckOutcome(
             true, 0, "the node answers, but its health port is closed", -1, -1, totalNanos)
         : this;

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param atNanos when, on the scale of {@link System#nanoTime}
  * @param verifiedNanos when the last check began that reached or confirmed the verdict: a pass of
  *     all URLs, or a failure with no retry left; {@link #NEVER}: there was none
+ * @param refusing it is down, and the port is closed while the machine answers
  */
 public record CheckResult(
     CheckId id,
@@ -29,9 +30,38 @@ public record CheckResult(
     int failures,
     @Nullable CheckOutcome outcome,
     long atNanos,
-    long verifiedNanos) {
+    long verifiedNanos,
+    boolean refusing) {
   /** Earlier than any time. */
   public static final long NEVER = Long.MIN_VALUE;
+
+  /** One that is not refusing. */
+  public CheckResult(
+      CheckId id,
+      Checker checker,
+      CheckPhase phase,
+      boolean decided,
+      boolean up,
+      boolean changed,
+      @Nullable Integer dynamicWeight,
+      int failures,
+      @Nullable CheckOutcome outcome,
+      long atNanos,
+      long verifiedNanos) {
+    this(
+        id,
+        checker,
+        phase,
+        decided,
+        up,
+        changed,
+        dynamicWeight,
+        failures,
+        outcome,
+        atNanos,
+        verifiedNanos,
+        false);
+  }
 
   /** The last try in words; empty before the first one. */
   public String evidence() {

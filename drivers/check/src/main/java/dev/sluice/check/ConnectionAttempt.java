@@ -53,6 +53,7 @@ final class ConnectionAttempt extends LoopAttempt {
   private EventLoop.@Nullable Watch watch;
   private boolean connected;
   private boolean peerClosed;
+  private boolean halfOpen;
   private long received;
 
   /** Whether a RST ends the connection. */
@@ -82,6 +83,15 @@ final class ConnectionAttempt extends LoopAttempt {
     this.timer = loop.timer(guarded(this::late));
   }
 
+  /**
+   * Creates a try that only connects. With {@code half_open} the kernel holds the last ACK of the
+   * handshake back for 200 ms, and a reset leaves in its place.
+   */
+  ConnectionAttempt(EventLoop loop, SharedBuffer scratch, Checker.Tcp check) {
+    this(loop, scratch, check.connection(), null, Long.MAX_VALUE / 4);
+    halfOpen = check.halfOpen();
+  }
+
   @Override
   void begin() {
     if (conversation != null) {
@@ -93,7 +103,7 @@ final class ConnectionAttempt extends LoopAttempt {
     StreamSocket s;
     try {
       s =
-          speakFirst
+          speakFirst || halfOpen
               ? StreamSocket.connectToAsk(target.address(), target.port(), options())
               : StreamSocket.connect(target.address(), target.port(), options());
     } catch (SyscallException e) {
@@ -185,7 +195,7 @@ final class ConnectionAttempt extends LoopAttempt {
         return;
       }
       stands();
-      if (target.tells().isHeader() && !introduce(s)) {
+      if (target.tells().isHeader() && !halfOpen && !introduce(s)) {
         return;
       }
       if (conversation == null) {
@@ -359,7 +369,7 @@ final class ConnectionAttempt extends LoopAttempt {
     // After a complete answer a RST saves both sides the closing handshake.
     boolean answered = conversation != null && conversation.speakFirst() && !peerClosed;
     boolean failed = how instanceof End.Judged(CheckOutcome outcome) && !outcome.passed();
-    abruptly = connected && (answered || failed);
+    abruptly = halfOpen || (connected && (answered || failed));
     finish(how);
   }
 

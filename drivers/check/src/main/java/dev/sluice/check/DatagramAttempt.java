@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *            answers ARP; else what silence means to the exchange
  * </pre>
  *
- * <p>Nothing is sent again within a try: {@code retry} is what the operator set for loss.
+ * <p>Only {@link Exchange#copies} are sent within a try: {@code retry} is what the operator set for
+ * loss.
  */
 final class DatagramAttempt extends LoopAttempt {
   /** Limit of datagrams read in one turn, so that a flood does not hold up the other checks. */
@@ -44,6 +45,7 @@ final class DatagramAttempt extends LoopAttempt {
   private @Nullable ConnectedDatagram socket;
   private EventLoop.@Nullable Watch watch;
   private long sentNanos = -1;
+  private int sent;
 
   DatagramAttempt(
       EventLoop loop,
@@ -56,7 +58,7 @@ final class DatagramAttempt extends LoopAttempt {
     this.target = target;
     this.opener = opener;
     this.exchange = exchange;
-    this.timer = loop.timer(guarded(this::late));
+    this.timer = loop.timer(guarded(this::onTimer));
   }
 
   @Override
@@ -89,15 +91,29 @@ final class DatagramAttempt extends LoopAttempt {
       refused(errno, s.failedCall());
       return;
     }
-    byte[] request = exchange.request();
-    int n = s.write(scratch.memory(), 0, scratch.fill(ByteBuffer.wrap(request)));
+    if (send(s)) {
+      sentNanos = System.nanoTime() - startedNanos();
+      watch = loop.watch(s.fd(), EventLoop.READ, whenReady(this::ready));
+    }
+  }
+
+  /** False: the try has ended. */
+  private boolean send(ConnectedDatagram s) {
+    int n = s.write(scratch.memory(), 0, scratch.fill(ByteBuffer.wrap(exchange.request())));
     if (n < 0) {
       refused(-n, "send");
-      return;
+      return false;
     }
-    sentNanos = System.nanoTime() - startedNanos();
-    watch = loop.watch(s.fd(), EventLoop.READ, whenReady(this::ready));
-    timer.at(startedNanos() + target.timeout().toNanos());
+    timer.at(startedNanos() + target.timeout().toNanos() / exchange.copies() * ++sent);
+    return true;
+  }
+
+  private void onTimer() {
+    if (socket != null && sent < exchange.copies()) {
+      boolean _ = send(socket);
+    } else {
+      late();
+    }
   }
 
   private void refused(int errno, String call) {

@@ -271,4 +271,33 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
     cycle.expedite();
     assertThat(due).isEqualTo(planned);
   }
+
+  private boolean refusesAfter(String evidence) {
+    begin();
+    trying = false;
+    cycle.onEnded(new CheckOutcome(false, null, evidence, -1, -1, 0));
+    return reported.getLast().refusing();
+  }
+
+  @Test
+  void aRefusingServerHasItsRetriesBeforeItCountsAsSilent() {
+    passing(Checks.tcp(80, Checks.pace(HOUR, 1, HOUR, false)));
+    assertThat(refusesAfter("connection refused")).as("it is still up").isFalse();
+    assertThat(refusesAfter("connection refused")).isTrue();
+    assertThat(refusesAfter("no connection")).isTrue();
+    assertThat(refusesAfter("no connection")).isFalse();
+  }
+
+  @Test
+  void anAdvisoryCheckTakesOnlyAServerDownThatHasPassed() {
+    var check =
+        new Checker.Udp(
+            Checks.to(53, HOUR), null, false, null, 0, 0, Checker.Advisory.ON, NO_RETRY);
+    cycle = new CheckCycle(check, null, this, this, new Doubts());
+    cycle.start(new Random(1));
+    tries(false, false);
+    assertThat(cycle.isDown()).isFalse();
+    tries(true, true, false);
+    assertThat(cycle.isDown()).isTrue();
+  }
 }

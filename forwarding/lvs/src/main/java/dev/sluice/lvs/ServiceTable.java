@@ -25,11 +25,12 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     services = List.copyOf(services);
     rules = List.copyOf(rules);
     Set<VirtualServer.Key> seen = HashSet.newHashSet(services.size());
-    services.forEach(s -> {
-      if (!seen.add(s.key())) {
-        throw new IllegalArgumentException("service twice in one table: " + s.key());
-      }
-    });
+    services.forEach(
+        s -> {
+          if (!seen.add(s.key())) {
+            throw new IllegalArgumentException("service twice in one table: " + s.key());
+          }
+        });
   }
 
   /** Without firewall marks. */
@@ -47,9 +48,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         || (rules.equals(other.rules)
             && services.size() == other.services.size()
             && IntStream.range(0, services.size())
-                .allMatch(i ->
-                    services.get(i) == other.services.get(i)
-                        || services.get(i).hasSameRoutes(other.services.get(i))));
+                .allMatch(
+                    i ->
+                        services.get(i) == other.services.get(i)
+                            || services.get(i).hasSameRoutes(other.services.get(i))));
   }
 
   /** The table without these services. */
@@ -225,6 +227,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    * @param synProxy when a server hears of a client only after it has answered a cookie
    * @param force whether its packets are for it; else they pass as if there were no service
    * @param redispatch a TCP handshake that fails goes to another server, and is reported
+   * @param probesIdle idle TCP clients of a removed or {@link Lost#FAILED} server are made to send
+   *     a segment, with which they learn what has become of their connection
+   * @param mayRecover with {@code redispatch}: a server is down or paused, and may be back by the
+   *     time that a client which the others refuse repeats its SYN
    */
   public record Features(
       boolean onePacket,
@@ -235,7 +241,9 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
       int newConnections,
       SynProxy synProxy,
       Force force,
-      boolean redispatch) {
+      boolean redispatch,
+      boolean probesIdle,
+      boolean mayRecover) {
     /** Nothing. */
     public static final Features NONE =
         new Features(
@@ -274,7 +282,9 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
               newConnections,
               synProxy,
               now,
-              redispatch);
+              redispatch,
+              probesIdle,
+              mayRecover);
     }
 
     /** Without {@code redispatch}. */
@@ -287,7 +297,18 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         int newConnections,
         SynProxy synProxy,
         Force force) {
-      this(onePacket, engine, timeouts, lostServer, access, newConnections, synProxy, force, false);
+      this(
+          onePacket,
+          engine,
+          timeouts,
+          lostServer,
+          access,
+          newConnections,
+          synProxy,
+          force,
+          false,
+          false,
+          false);
     }
 
     /** Without a SYN proxy. */
@@ -313,13 +334,57 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
           newConnections,
           wanted,
           force,
-          redispatch);
+          redispatch,
+          probesIdle,
+          mayRecover);
     }
 
     /** These features with {@code redispatch}, or without. */
     public Features withRedispatch(boolean wanted) {
       return new Features(
-          onePacket, engine, timeouts, lostServer, access, newConnections, synProxy, force, wanted);
+          onePacket,
+          engine,
+          timeouts,
+          lostServer,
+          access,
+          newConnections,
+          synProxy,
+          force,
+          wanted,
+          probesIdle,
+          mayRecover);
+    }
+
+    /** These features with {@link #probesIdle}, or without. */
+    public Features withProbesIdle(boolean wanted) {
+      return new Features(
+          onePacket,
+          engine,
+          timeouts,
+          lostServer,
+          access,
+          newConnections,
+          synProxy,
+          force,
+          redispatch,
+          wanted,
+          mayRecover);
+    }
+
+    /** These features with {@link #mayRecover}, or without. */
+    public Features withMayRecover(boolean wanted) {
+      return new Features(
+          onePacket,
+          engine,
+          timeouts,
+          lostServer,
+          access,
+          newConnections,
+          synProxy,
+          force,
+          redispatch,
+          probesIdle,
+          wanted);
     }
   }
 

@@ -78,11 +78,12 @@ public final class AddressTable {
     // by its instance's name.
     owners
         .byAddress()
-        .forEach((address, names) -> {
-          if (!others.contains(address) && !Collections.disjoint(masters, names)) {
-            next.add(address);
-          }
-        });
+        .forEach(
+            (address, names) -> {
+              if (!others.contains(address) && !Collections.disjoint(masters, names)) {
+                next.add(address);
+              }
+            });
     if (!next.equals(mastered)) {
       mastered = next;
       roleChanges++;
@@ -176,10 +177,11 @@ public final class AddressTable {
     HostAddresses known = host;
     return known != null
         && known.held().stream()
-            .anyMatch(address ->
-                network.contains(address)
-                    && !virtual.contains(address)
-                    && owners.of(address).isEmpty());
+            .anyMatch(
+                address ->
+                    network.contains(address)
+                        && !virtual.contains(address)
+                        && owners.of(address).isEmpty());
   }
 
   /** Whether another director serves a service, and tells of its connections. */
@@ -231,11 +233,24 @@ public final class AddressTable {
    */
   public ServiceTable.Service applied(ServiceTable.Service service) {
     return switch (serving(service.key())) {
-      case BY_MARK, MASTER, HELD, LOCAL, STANDBY, WITHDRAWN, UNKNOWN -> service.in(Force.ALWAYS);
-      case ELSEWHERE -> service.in(mayAskRouting(service) ? Force.BY_ROUTE : Force.NEVER);
-      case ABSENT -> service.in(Force.BY_ROUTE);
+      case BY_MARK, MASTER, HELD, LOCAL -> service.in(Force.ALWAYS);
+      case STANDBY, WITHDRAWN, UNKNOWN -> quiet(service).in(Force.ALWAYS);
+      case ELSEWHERE -> quiet(service).in(mayAskRouting(service) ? Force.BY_ROUTE : Force.NEVER);
+      case ABSENT -> quiet(service).in(Force.BY_ROUTE);
       case UNROUTED -> closed(service);
     };
+  }
+
+  /** The clients are another director's, so this one sends them nothing of its own accord. */
+  private static ServiceTable.Service quiet(ServiceTable.Service s) {
+    return !s.features().probesIdle()
+        ? s
+        : new ServiceTable.Service(
+            s.key(),
+            s.scheduling(),
+            s.persistence(),
+            s.features().withProbesIdle(false),
+            s.reals());
   }
 
   /**

@@ -185,6 +185,21 @@ final class CheckPlan {
         hurried);
   }
 
+  /**
+   * When the last server begins to fail, and again at its verdict, those that are down are checked
+   * at once: one may be back. To be called before the pool has the result.
+   */
+  void onFailureOfLast(CheckResult result) {
+    if (!(result.up() ? result.failures() == 1 : result.changed())) {
+      return;
+    }
+    CheckId id = result.id();
+    ServicePool pool = catalog.pool(id.service());
+    if (pool != null && pool.isLast(new RealKey(id.address(), id.port()))) {
+      verify(Map.of(pool.key(), pool.recoverable()));
+    }
+  }
+
   /** Starts the checks of some servers of some pools at once. */
   void verify(Map<VirtualServer.Key, Set<RealKey>> byService) {
     verify(byService, Set.of());
@@ -192,16 +207,17 @@ final class CheckPlan {
 
   private void verify(Map<VirtualServer.Key, Set<RealKey>> byService, Set<CheckId> except) {
     Set<CheckId> due = new HashSet<>();
-    byService.forEach((pool, servers) -> {
-      Targets targets = byPool.get(pool);
-      if (targets != null && !servers.isEmpty() && !suspended.contains(pool)) {
-        targets.checks().stream()
-            .map(CheckTarget::id)
-            .filter(id -> servers.contains(new RealKey(id.address(), id.port())))
-            .filter(id -> !except.contains(id))
-            .forEach(due::add);
-      }
-    });
+    byService.forEach(
+        (pool, servers) -> {
+          Targets targets = byPool.get(pool);
+          if (targets != null && !servers.isEmpty() && !suspended.contains(pool)) {
+            targets.checks().stream()
+                .map(CheckTarget::id)
+                .filter(id -> servers.contains(new RealKey(id.address(), id.port())))
+                .filter(id -> !except.contains(id))
+                .forEach(due::add);
+          }
+        });
     if (!due.isEmpty()) {
       hurried.addAll(due);
       out.add(new Effect.Recheck(0, due));

@@ -59,8 +59,9 @@ public final class Pauses {
     PoolPauses its = pools.get(report.id().service());
     if (its != null
         && (report.kind() == ProbeReport.Kind.PASSED
-            || report.beganNanos() >= services.returnedNanos())) {
-      its.on(report);
+            || report.beganNanos() >= services.returnedNanos())
+        && its.on(report)) {
+      services.checkRecoverable(its.pool());
     }
   }
 
@@ -110,10 +111,11 @@ public final class Pauses {
         catalog.plan().members(pool).stream().filter(catalog::keepsClients).toList();
     return server ->
         affected.stream()
-            .anyMatch(service -> {
-              RealKey place = place(pool, service, server);
-              return catalog.isSilent(service, place) || catalog.isLooping(service, place);
-            });
+            .anyMatch(
+                service -> {
+                  RealKey place = place(pool, service, server);
+                  return catalog.isSilent(service, place) || catalog.isLooping(service, place);
+                });
   }
 
   private RealKey place(VirtualServer.Key pool, VirtualServer.Key service, RealKey server) {

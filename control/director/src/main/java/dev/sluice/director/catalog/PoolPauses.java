@@ -95,7 +95,8 @@ final class PoolPauses {
   /** Returns whether that starts a probe. */
   boolean suspect(RealKey key) {
     boolean fresh = !probed.containsKey(key);
-    if (!isChecked(key) || serving.size() < 2 || pool.failsOpen()) {
+    boolean alone = serving.size() < 2 && pool.recoverable().isEmpty();
+    if (!isChecked(key) || alone || pool.failsOpen()) {
       return false;
     }
     ProbedServer server = probe(key);
@@ -119,10 +120,11 @@ final class PoolPauses {
         });
   }
 
-  void on(ProbeReport report) {
+  /** Returns whether the last server that gets clients has begun to fail with this report. */
+  boolean on(ProbeReport report) {
     ProbedServer server = probed.get(new RealKey(report.id().address(), report.id().port()));
     if (server == null) {
-      return;
+      return false;
     }
     boolean wasFailing = server.isFailing();
     server.on(report);
@@ -139,6 +141,17 @@ final class PoolPauses {
       }
     }
     due = true;
+    boolean wasLast = !wasFailing && server.isFailing() && allFail();
+    if (wasLast) {
+      probed.values().stream()
+          .filter(other -> other.paused)
+          .forEach(other -> toProbe.addAll(other.openChecks(pool.key())));
+    }
+    return wasLast;
+  }
+
+  private boolean allFail() {
+    return probed.values().stream().filter(ProbedServer::isFailing).count() == serving.size();
   }
 
   private void onAnswer(long beganNanos) {

@@ -142,7 +142,8 @@ final class Pools {
             result.dynamicWeight(),
             result.evidence(),
             result.verifiedNanos(),
-            returnedNanos),
+            returnedNanos,
+            result.refusing()),
         result.atNanos());
   }
 
@@ -197,6 +198,7 @@ final class Pools {
     boolean differs = step.pool() != pool;
     boolean waitingChanged = differs && followWaiting(pool, step.pool());
     if (waitingChanged
+        || (differs && !pool.finishing().equals(step.pool().finishing()))
         || !step.events().isEmpty()
         || (differs && input instanceof PoolInput.Tick)) {
       needsTable.run();

@@ -67,14 +67,7 @@ final class ProbedServer {
   }
 
   private boolean connectsToService(Checker checker) {
-    Checker.Connection to =
-        switch (checker) {
-          case Checker.Tcp tcp -> tcp.connection();
-          case Checker.Http http -> http.connection();
-          case Checker.Greeting greeting -> greeting.connection();
-          case Checker.Smtp smtp when smtp.hosts().size() == 1 -> smtp.hosts().getFirst();
-          default -> null;
-        };
+    Checker.Connection to = checker.tcpTarget();
     return to != null && key.equals(new RealKey(to.address(), to.port()));
   }
 

@@ -166,6 +166,25 @@ public final class ServiceCatalog {
                         ? servers.get(r.key()).applyTo(r, s.key().protocol())
                         : r)
             .toList();
+    return new ServiceTable.Service(
+        s.key(), s.scheduling(), s.persistence(), s.features().withMayRecover(true), reals);
+  }
+
+  /** IPVS refuses the clients that it hashes to a server of weight 0, so none stays to finish. */
+  private ServiceTable.Service desired(ServicePool pool) {
+    ServiceTable.Service s = pool.desired();
+    String scheduler = s.scheduling().name();
+    if (!loader.behindFirewall()
+        || !(scheduler.equals("dh")
+            || (!s.scheduling().fallback()
+                && (scheduler.equals("sh") || scheduler.equals("mh"))))) {
+      return s;
+    }
+    Set<RealKey> finishing = pool.finishing();
+    List<ServiceTable.Real> reals =
+        s.reals().stream()
+            .filter(r -> r.lost() != ServiceTable.Lost.FAILED || !finishing.contains(r.key()))
+            .toList();
     return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), s.features(), reals);
   }
 
@@ -187,7 +206,7 @@ public final class ServiceCatalog {
         .all()
         .forEach(
             pool -> {
-              List<ServiceTable.Service> services = plan.services(withPauses(pool.desired()));
+              List<ServiceTable.Service> services = plan.services(withPauses(desired(pool)));
               for (ServiceTable.Service s : services) {
                 // An entry of a group may also be a service of its own, which then wins.
                 if (services.size() == 1

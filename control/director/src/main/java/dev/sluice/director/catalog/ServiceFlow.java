@@ -113,6 +113,7 @@ public final class ServiceFlow {
     checks.on(checked);
     if (checks.counts(checked)) {
       checks.logFailure(checked);
+      checks.onFailureOfLast(checked);
       catalog.pools().on(checked, verdicts.returnedNanos());
     }
   }
@@ -360,6 +361,11 @@ public final class ServiceFlow {
   /** Has the servers that are only presumed alive tried at once. */
   public void tryPresumed() {
     checks.tryPresumed();
+  }
+
+  /** Has a pool's servers that are down checked at once. */
+  void checkRecoverable(ServicePool pool) {
+    checks.verify(Map.of(pool.key(), pool.recoverable()));
   }
 
   /** The checks that {@code ha_suspend} has just resumed, of servers that count as down. */

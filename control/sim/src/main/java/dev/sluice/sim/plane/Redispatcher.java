@@ -55,7 +55,12 @@ final class Redispatcher {
     if (isPersistent(entry) && entry.tried.size() < MOST_TRIES) {
       return new Verdict.Dropped();
     }
-    return Objects.requireNonNullElse(move(entry, now), new Verdict.Reset());
+    boolean waits =
+        entry.server.service.applied.features().mayRecover()
+            && entry.server.real.lost() == Lost.NO
+            && entry.tried.size() == 1;
+    return Objects.requireNonNullElse(
+        move(entry, now), waits ? new Verdict.Dropped() : new Verdict.Reset());
   }
 
   private @Nullable Verdict move(Entry entry, long now) {

@@ -77,6 +77,11 @@ final class ScriptedPair {
   /** The servers that fail their checks, and go on serving. */
   final Set<InetAddress> shuttingDown = new HashSet<>();
 
+  /** The servers whose port refuses, and those that are without power. */
+  final Set<InetAddress> refusing = new HashSet<>();
+
+  final Set<InetAddress> dead = new HashSet<>();
+
   /** The changes of state so far, as "a web MASTER: CAUSE". */
   final List<String> changes = new ArrayList<>();
 
@@ -179,6 +184,13 @@ final class ScriptedPair {
     for (InetAddress server : shuttingDown) {
       wanted.add(
           new Fault(Fault.Kind.SERVER_SHUTS_DOWN, 0, SERVERS.indexOf(server), 0, Time.NEVER));
+    }
+    for (InetAddress server : refusing) {
+      int index = SERVERS.indexOf(server);
+      wanted.add(new Fault(Fault.Kind.SERVER_DIES, 0, index, 0, Time.NEVER).refusing());
+    }
+    for (InetAddress server : dead) {
+      wanted.add(new Fault(Fault.Kind.SERVER_DIES, 0, SERVERS.indexOf(server), 0, Time.NEVER));
     }
     wanted.stream().filter(one -> !faults.contains(one)).forEach(one -> world.turn(one, true));
     faults.stream().filter(one -> !wanted.contains(one)).forEach(one -> world.turn(one, false));

@@ -8,6 +8,11 @@ public interface Exchange {
   /** The datagram to send. */
   byte[] request();
 
+  /** How often the datagram is sent within one try, while nothing comes back. */
+  default int copies() {
+    return 1;
+  }
+
   /** Judges a received datagram; null: it is not the answer, wait on. */
   @Nullable AnswerVerdict received(byte[] datagram);
 

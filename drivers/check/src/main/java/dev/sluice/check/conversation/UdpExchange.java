@@ -28,7 +28,17 @@ public final class UdpExchange implements Exchange {
   @Override
   public byte[] request() {
     Checker.Bytes payload = check.payload();
-    return payload == null ? GREETING.clone() : payload.bytes();
+    if (payload != null) {
+      return payload.bytes();
+    }
+    // Servers discard an empty datagram, where a syslog would store the text.
+    return check.isAdvisory() ? new byte[0] : GREETING.clone();
+  }
+
+  /** Retries follow only failures, so they do not help where a lost error passes the check. */
+  @Override
+  public int copies() {
+    return check.isAdvisory() ? 3 : 1;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.sluice.lvs.pool;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,8 +10,10 @@ import org.jspecify.annotations.Nullable;
  * @param held alpha and no verdict yet: counts as down
  * @param last null: never heard of
  * @param verifiedNanos a check that began at this time or later has ended
+ * @param spared it is down and counts as up: see {@link LastServer}
  */
-record Check(Checker checker, boolean held, @Nullable Said last, long verifiedNanos) {
+record Check(
+    Checker checker, boolean held, @Nullable Said last, long verifiedNanos, boolean spared) {
   static final long NEVER = Long.MIN_VALUE;
 
   /** The part of a {@link PoolInput.Verdict} that is kept. */
@@ -19,9 +22,11 @@ record Check(Checker checker, boolean held, @Nullable Said last, long verifiedNa
       boolean up,
       boolean turning,
       @Nullable Integer dynamicWeight,
-      String evidence) {
+      String evidence,
+      boolean refusing) {
     static Said of(PoolInput.Verdict v) {
-      return new Said(v.decided(), v.up(), v.turning(), v.dynamicWeight(), v.evidence());
+      return new Said(
+          v.decided(), v.up(), v.turning(), v.dynamicWeight(), v.evidence(), v.refusing());
     }
 
     /** Whether the checker has not tried yet: as if nobody had said anything. */
@@ -33,6 +38,27 @@ record Check(Checker checker, boolean held, @Nullable Said last, long verifiedNa
   /** One without a verdict. */
   Check(Checker checker, boolean held) {
     this(checker, held, null, NEVER);
+  }
+
+  /** One that is not spared. */
+  Check(Checker checker, boolean held, @Nullable Said last, long verifiedNanos) {
+    this(checker, held, last, verifiedNanos, false);
+  }
+
+  /** Spared or not, as far as it is advisory and down. */
+  Check sparing(boolean wanted) {
+    boolean now = wanted && checker.isAdvisory() && last != null && last.decided() && !last.up();
+    return now == spared ? this : new Check(checker, held, last, verifiedNanos, now);
+  }
+
+  /** Whether it is down because this port refuses; port 0 stands for any. */
+  boolean isRefusedBy(RealKey server) {
+    Checker.Connection to = checker.tcpTarget();
+    return last != null
+        && last.refusing()
+        && to != null
+        && to.address().equals(server.address())
+        && (server.port() == 0 || to.port() == server.port());
   }
 
   /** Whether it asks the server, and has not done so to the end since that time. */
@@ -49,10 +75,10 @@ record Check(Checker checker, boolean held, @Nullable Said last, long verifiedNa
     if (last == null || !last.decided()) {
       return !held;
     }
-    return last.up();
+    return last.up() || spared;
   }
 
   boolean turning() {
-    return last != null && last.turning();
+    return spared || (last != null && last.turning());
   }
 }

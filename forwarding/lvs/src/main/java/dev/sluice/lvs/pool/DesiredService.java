@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * traffic with their weights.
  *
  * <p>A server that is not alive is absent, or there with weight 0 and as lost under {@code
- * inhibit_on_failure}. While the sorry server is in, that holds for every real server. One that an
- * operator has taken out stays with weight 0, whatever its checks say, and so does one on
- * probation.
+ * inhibit_on_failure}, or while it refuses under {@code lost_server graceful}. While the sorry
+ * server is in, that holds for every real server. One that an operator has taken out stays with
+ * weight 0, whatever its checks say, and so does one on probation.
  */
 final class DesiredService {
   private DesiredService() {}
@@ -36,8 +36,14 @@ final class DesiredService {
         config.key(),
         ServiceTable.Scheduling.of(config.scheduling().scheduler(), config.scheduling().flags()),
         persistence(config),
-        features(config, reals.stream().anyMatch(r -> r.weight() > 0) && !unchecked),
+        features(config, reals.stream().anyMatch(r -> r.weight() > 0), unchecked, members),
         reals);
+  }
+
+  /** Not with {@code fo}: two servers would have clients, where there is to be one. */
+  static boolean letsFinish(VirtualServer config) {
+    return config.limits().lostServer() == ConnectionLimits.LostServer.GRACEFUL
+        && !config.scheduling().scheduler().equals("fo");
   }
 
   private static List<Real> reals(VirtualServer config, List<Member> members, Quorum quorum) {
@@ -53,7 +59,7 @@ final class DesiredService {
       Real real =
           sorry != null && isSorry && quorum.sorry() != null
               ? real(m.key(), 1, sorry)
-              : real(drained, quorum.reserves(config, m), m, quorum, scale);
+              : real(config, drained, m, quorum, scale);
       if (real != null && real.lost() == Lost.DRAINED && config.keepsFlowsInDrain()) {
         real = real.as(Lost.DRAINED_WITH_FLOWS);
       }
@@ -82,10 +88,10 @@ final class DesiredService {
    * Null: it is not in the table.
    *
    * @param drained whether an operator drains one of the service's servers
-   * @param reserve it is another site's, and this one has enough servers
    */
   private static @Nullable Real real(
-      boolean drained, boolean reserve, Member m, Quorum quorum, int scale) {
+      VirtualServer config, boolean drained, Member m, Quorum quorum, int scale) {
+    boolean reserve = quorum.reserves(config, m);
     AdminState admin = m.config().admin();
     if (admin == AdminState.LEFT) {
       return null;
@@ -115,7 +121,7 @@ final class DesiredService {
       // The sorry server is in because of an operator, who wants no connection to end.
       return real(m, 0).as(Lost.DRAINED);
     }
-    if (!m.config().inhibitOnFailure()) {
+    if (!m.config().inhibitOnFailure() && !(letsFinish(config) && m.refuses())) {
       return null;
     }
     // A server that was not checked yet may have clients of the previous daemon.
@@ -163,20 +169,30 @@ final class DesiredService {
   /**
    * The options.
    *
-   * @param serves whether new clients find a server, and none is missing only for lack of a check.
-   *     If not, those of a dead one are not reset: they would gain nothing, and may go on when it
-   *     comes back. Perhaps only this director's cable is out.
+   * @param serves whether new clients find a server. If not, those of a dead one are not reset:
+   *     they would gain nothing, and may go on when it comes back. Perhaps only this director's
+   *     cable is out.
+   * @param unchecked a server is missing only for lack of a check, so they are not reset either
    */
-  private static ServiceTable.Features features(VirtualServer config, boolean serves) {
+  private static ServiceTable.Features features(
+      VirtualServer config, boolean serves, boolean unchecked, List<Member> members) {
     ConnectionLimits own = config.limits();
+    boolean probesIdle =
+        switch (own.lostServer()) {
+          case STANDARD, DROP -> false;
+          case GRACEFUL -> serves;
+          case RESET, RESCHEDULE -> true;
+        };
     var features =
         new ServiceTable.Features(
             config.scheduling().onePacket(),
             config.scheduling().persistenceEngine(),
             new ServiceTable.Timeouts(own.tcpSeconds(), own.tcpFinSeconds(), own.udpSeconds()),
             switch (own.lostServer()) {
-              case STANDARD ->
-                  serves ? ServiceTable.LostServer.PLANE : ServiceTable.LostServer.DROP;
+              case STANDARD, GRACEFUL ->
+                  serves && !unchecked
+                      ? ServiceTable.LostServer.PLANE
+                      : ServiceTable.LostServer.DROP;
               case DROP -> ServiceTable.LostServer.DROP;
               case RESET -> ServiceTable.LostServer.RESET;
               case RESCHEDULE -> ServiceTable.LostServer.RESCHEDULE;
@@ -185,7 +201,9 @@ final class DesiredService {
             own.newConnections(),
             own.synProxy(),
             ServiceTable.Force.ALWAYS,
-            own.redispatch());
+            own.redispatch(),
+            probesIdle && !unchecked && config.key().protocol() == Protocol.TCP,
+            own.redispatch() && members.stream().anyMatch(Member::recoverable));
     return features.equals(ServiceTable.Features.NONE) ? ServiceTable.Features.NONE : features;
   }
 

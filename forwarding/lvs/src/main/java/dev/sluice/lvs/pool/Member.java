@@ -183,8 +183,9 @@ record Member(
     }
     List<Check> next =
         checks.stream()
-            .map(c ->
-                !c.up() && c.unverifiedSince(returnedNanos) ? new Check(c.checker(), false) : c)
+            .map(
+                c ->
+                    !c.up() && c.unverifiedSince(returnedNanos) ? new Check(c.checker(), false) : c)
             .toList();
     return changed(config, next, null, nowNanos);
   }
@@ -202,10 +203,29 @@ record Member(
     return false;
   }
 
+  /** Whether it has failed, and a passed check would bring it back. */
+  boolean recoverable() {
+    return unusable == null && config.admin() == null && failed();
+  }
+
+  /** Whether it is down only because its service port refuses: it may be finishing requests. */
+  boolean refuses() {
+    return unusable == null
+        && !alive()
+        && checks.stream().allMatch(c -> c.up() || c.isRefusedBy(key));
+  }
+
+  /** With the failures of its advisory checks ignored, or not; itself when nothing changes. */
+  Member sparing(boolean wanted, long nowNanos) {
+    List<Check> next = checks.stream().map(c -> c.sparing(wanted)).toList();
+    return next.equals(checks) ? this : changed(config, next, probation, nowNanos);
+  }
+
   /** Whether clients notice no difference to what it was; its configuration is the same. */
   boolean isSameToClients(Member before) {
     return alive() == before.alive()
         && failed() == before.failed()
+        && refuses() == before.refuses()
         && waiting() == before.waiting()
         && effectiveWeight() == before.effectiveWeight()
         && tenths == before.tenths
@@ -281,7 +301,10 @@ record Member(
         best = c;
       }
     }
-    return best == null || best.last() == null ? "" : best.last().evidence();
+    if (best == null || best.last() == null) {
+      return "";
+    }
+    return best.last().evidence() + (best.spared() ? "; it stays, as no other server is up" : "");
   }
 
   private static int rank(Check c) {
@@ -320,7 +343,7 @@ record Member(
         Math.max(verdict.returnedNanos(), probation == null ? Check.NEVER : probation.sinceNanos());
     long verified =
         before.verifiedNanos() <= awaited ? verdict.verifiedNanos() : before.verifiedNanos();
-    var after = new Check(before.checker(), before.held(), said, verified);
+    var after = new Check(before.checker(), before.held(), said, verified).sparing(before.spared());
     if (after.equals(before) || (before.last() == null && said.nothing())) {
       return this;
     }
@@ -366,7 +389,8 @@ record Member(
                         last.up(),
                         last.turning(),
                         dynamic ? last.dynamicWeight() : null,
-                        last.evidence()),
+                        last.evidence(),
+                        last.refusing()),
                 old.verifiedNanos()));
       } else {
         // After maintenance nobody knows how the server is.

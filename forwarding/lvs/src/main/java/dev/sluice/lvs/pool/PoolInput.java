@@ -38,6 +38,7 @@ public sealed interface PoolInput {
    * @param verifiedNanos when the last check began that reached or confirmed the verdict; {@link
    *     Long#MIN_VALUE}: there was none
    * @param returnedNanos when this director last returned: an earlier check takes no server out
+   * @param refusing it is down, and the checked port is closed while the machine answers
    */
   record Verdict(
       ServiceTable.RealKey real,
@@ -49,7 +50,8 @@ public sealed interface PoolInput {
       @Nullable Integer dynamicWeight,
       String evidence,
       long verifiedNanos,
-      long returnedNanos)
+      long returnedNanos,
+      boolean refusing)
       implements PoolInput {
     /** One of a check that has just been made. */
     public Verdict(
@@ -71,7 +73,8 @@ public sealed interface PoolInput {
           dynamicWeight,
           evidence,
           decided && !turning ? Long.MAX_VALUE : Check.NEVER,
-          Check.NEVER);
+          Check.NEVER,
+          false);
     }
   }
 

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  *                 weights are multiplied by ten meanwhile
  *   fail_open     fewer alive than its first number, each other one seen failed: FailOpenBegan,
  *                 all servers are in the table; as many as its second one: FailOpenEnded
+ *   advisory      such checks leave one server alive: {@link LastServer}
  *   site          fewer own servers than borrow_below: BorrowingBegan, those of other sites have
  *                 their weights; else BorrowingEnded, they have weight 0
  *   Reconfigured  removed servers that were alive: RealDown; kept servers keep their verdicts;
@@ -212,6 +213,30 @@ public final class ServicePool {
   /** The servers that keep their connections, and get no new ones until a check has passed. */
   public Set<RealKey> waiting() {
     return members.stream().filter(Member::waiting).map(Member::key).collect(Collectors.toSet());
+  }
+
+  /** The servers that are down, and that only {@code lost_server graceful} keeps in the table. */
+  public Set<RealKey> finishing() {
+    return !DesiredService.letsFinish(config)
+        ? Set.of()
+        : members.stream()
+            .filter(m -> m.refuses() && !m.config().inhibitOnFailure())
+            .map(Member::key)
+            .collect(Collectors.toSet());
+  }
+
+  /** The servers that have failed, and that a passed check would bring back. */
+  public Set<RealKey> recoverable() {
+    return members.stream()
+        .filter(Member::recoverable)
+        .map(Member::key)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether this server is alive, and no other one is fit for new clients. */
+  public boolean isLast(RealKey server) {
+    return members.stream()
+        .allMatch(m -> m.key().equals(server) ? m.alive() : !m.alive() || m.effectiveWeight() == 0);
   }
 
   /** The servers that stay in the table whatever their checks say, and whether those pass. */
@@ -475,13 +500,31 @@ public final class ServicePool {
       List<PoolEvent> events,
       boolean initial,
       long nowNanos) {
-    List<Member> next = NodeChoice.apply(now, checked, events, nowNanos);
+    List<Member> next = NodeChoice.apply(now, spare(checked, events, nowNanos), events, nowNanos);
     Quorum settled = quorum.settle(now, next, initial, events);
     var pool = new ServicePool(now, next, settled, true, false, sinceNanos);
     if (pool.state() != state() || !started) {
       pool = new ServicePool(now, pool.members, settled, true, false, nowNanos);
     }
     return new Step(pool, events);
+  }
+
+  /** Applies {@link LastServer}. A change that it undoes is not reported. */
+  @SuppressWarnings("ReferenceEquality") // most pools get their own list back
+  private List<Member> spare(List<Member> checked, List<PoolEvent> events, long nowNanos) {
+    List<Member> next = LastServer.apply(members, checked, nowNanos);
+    for (int i = 0; next != checked && i < next.size(); i++) {
+      Member m = next.get(i);
+      if (m.alive() != checked.get(i).alive() && !events.removeIf(e -> isUpOrDown(e, m.key()))) {
+        events.add(m.alive() ? up(m, m.evidence()) : down(m, m.evidence()));
+      }
+    }
+    return next;
+  }
+
+  private static boolean isUpOrDown(PoolEvent event, RealKey server) {
+    return (event instanceof PoolEvent.RealUp up && up.real().equals(server))
+        || (event instanceof PoolEvent.RealDown down && down.real().equals(server));
   }
 
   private Step removed(long nowNanos) {

@@ -16,8 +16,10 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -184,6 +186,43 @@ class LostServerTest {
         assertThat(rig.send(hook, datagram()).server()).as("without the option").isEqualTo(12);
         rig.forgetConnections();
       }
+    }
+  }
+
+  /** The ticks, from 0 to 39, in which the one idle client is probed after such a change. */
+  private static List<Integer> probes(boolean wanted, Real... after) {
+    Features features = Features.NONE.withProbesIdle(wanted);
+    try (Rig rig = Rig.open()) {
+      rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST));
+      connect(rig, Hook.TC, 4000);
+      rig.plane.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, List.of(after)))));
+      List<Integer> ticks = new ArrayList<>();
+      for (int tick = 0; tick < 40; tick++) {
+        long before = rig.plane.probed();
+        rig.plane.tick();
+        if (rig.plane.probed() > before) {
+          ticks.add(tick);
+        }
+      }
+      rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST, SECOND));
+      assertThat(rig.send(Hook.TC, packet(4000, Frame.ACK)).server())
+          .as("a probe ends no connection")
+          .isEqualTo(11);
+      return ticks;
+    }
+  }
+
+  @Test
+  void idleClientsOfARemovedOrFailedServerAreProbedAFewTimes() {
+    assertThat(probes(true, SECOND)).containsExactly(1, 2, 4, 8, 16);
+    assertThat(probes(true, DEAD, SECOND)).containsExactly(1, 2, 4, 8, 16);
+    assertThat(probes(false, SECOND)).isEmpty();
+    for (Lost why : List.of(Lost.NO, Lost.DRAINED, Lost.PAUSED)) {
+      assertThat(probes(true, FIRST.as(why), SECOND)).as("%s", why).isEmpty();
     }
   }
 }

@@ -133,6 +133,26 @@ class RedispatchTest {
   }
 
   @Test
+  void theLastServersFirstRefusalIsWithheldWhileAnotherMayRecover() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.features = r.features.withMayRecover(true);
+          r.serve(1);
+          Segment refused = r.syn(1000);
+          Segment served = r.syn(1001);
+          assertThat(r.send(refusal(r.forward(refused)))).isNull();
+          assertThat(r.send(refusal(r.forward(served)))).isNull();
+          r.pass(1);
+          assertThat(r.forward(refusal(r.forward(refused))).flags()).isEqualTo(REFUSED);
+          r.serve(2);
+          Segment moved = r.forward(served);
+          assertThat(server(moved)).isEqualTo(2);
+          assertConnects(r, moved);
+        });
+  }
+
+  @Test
   void withoutTheLineNothingMoves() {
     with(
         TRANSLATING,

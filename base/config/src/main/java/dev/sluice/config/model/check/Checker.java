@@ -28,6 +28,22 @@ public sealed interface Checker {
         && http.urls.getFirst().statusCodes.get(Url.CLOSED_PORT);
   }
 
+  /** Whether it has {@code advisory}. */
+  default boolean isAdvisory() {
+    return this instanceof Udp udp && udp.advisory != Advisory.OFF;
+  }
+
+  /** Where all its tries open a TCP connection to; null: there is no such place. */
+  default @Nullable Connection tcpTarget() {
+    return switch (this) {
+      case Tcp tcp -> tcp.connection;
+      case Http http -> http.connection;
+      case Greeting greeting -> greeting.connection;
+      case Smtp smtp -> smtp.hosts.size() == 1 ? smtp.hosts.getFirst() : null;
+      case Dns _, Udp _, Ping _, FileValue _, Misc _ -> null;
+    };
+  }
+
   /**
    * When a check runs and how many failures count.
    *
@@ -103,8 +119,17 @@ public sealed interface Checker {
     }
   }
 
-  /** {@code TCP_CHECK}: a connection can be made. */
-  record Tcp(Connection connection, Pace pace) implements Checker {}
+  /**
+   * {@code TCP_CHECK}: a connection can be made.
+   *
+   * @param halfOpen a reset answers the server's SYN-ACK, so that its program sees nothing
+   */
+  record Tcp(Connection connection, boolean halfOpen, Pace pace) implements Checker {
+    /** One that completes the handshake. */
+    public Tcp(Connection connection, Pace pace) {
+      this(connection, false, pace);
+    }
+  }
 
   /**
    * {@code HTTP_GET} and {@code SSL_GET}: every URL passes.
@@ -276,7 +301,7 @@ public sealed interface Checker {
   /**
    * {@code UDP_CHECK}: no ICMP error, or a reply that fits.
    *
-   * @param payload null: a text of ours
+   * @param payload null: a text of ours, or an empty datagram if the check is advisory
    * @param reply what a required reply begins with; null: anything
    */
   record Udp(
@@ -286,8 +311,37 @@ public sealed interface Checker {
       @Nullable Bytes reply,
       int minReplyLength,
       int maxReplyLength,
+      Advisory advisory,
       Pace pace)
-      implements Checker {}
+      implements Checker {
+    /** One that is not advisory. */
+    public Udp(
+        Connection connection,
+        @Nullable Bytes payload,
+        boolean requireReply,
+        @Nullable Bytes reply,
+        int minReplyLength,
+        int maxReplyLength,
+        Pace pace) {
+      this(
+          connection,
+          payload,
+          requireReply,
+          reply,
+          minReplyLength,
+          maxReplyLength,
+          Advisory.OFF,
+          pace);
+    }
+  }
+
+  /** {@code advisory}: failures count only after passes, and never against the last server. */
+  enum Advisory {
+    OFF,
+    ON,
+    /** On, for a server that may listen on the virtual address alone: DR and tunnels. */
+    DIRECT
+  }
 
   /** {@code PING_CHECK}: an echo reply. The port means nothing. */
   record Ping(Connection connection, Pace pace) implements Checker {}

@@ -88,6 +88,11 @@ public record ConnectionLimits(
   public enum LostServer {
     /** As {@code expire_nodest_conn} says. */
     STANDARD,
+    /**
+     * The same, and idle clients are reset too. But a server that is down only because its service
+     * port refuses keeps its established connections, unless the scheduler is {@code fo}.
+     */
+    GRACEFUL,
     /** Packets are dropped until the entry expires: the kernel's default. */
     DROP,
     /** The client is reset. */

@@ -24,7 +24,7 @@ final class CheckerCopy {
 
   private Checker copy(Checker checker) {
     return switch (checker) {
-      case Checker.Tcp c -> new Checker.Tcp(copy(c.connection()), c.pace());
+      case Checker.Tcp c -> new Checker.Tcp(copy(c.connection()), c.halfOpen(), c.pace());
       case Checker.Http c ->
           new Checker.Http(
               copy(c.connection()),
@@ -55,6 +55,7 @@ final class CheckerCopy {
               c.reply(),
               c.minReplyLength(),
               c.maxReplyLength(),
+              c.advisory(),
               c.pace());
       case Checker.Ping c -> new Checker.Ping(copy(c.connection()), c.pace());
       case Checker.FileValue _, Checker.Misc _ -> checker;

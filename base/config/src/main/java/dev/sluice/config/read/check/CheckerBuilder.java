@@ -2,6 +2,7 @@ package dev.sluice.config.read.check;
 
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.script.ScriptUser;
+import dev.sluice.config.table.Context;
 import dev.sluice.config.table.ScriptCommand;
 import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
@@ -85,11 +86,23 @@ public final class CheckerBuilder {
   @Nullable Boolean logAllFailures;
   @Nullable CheckSettings checkSettings;
   @Nullable Boolean throughVip;
+  boolean halfOpen;
+  boolean advisory;
   private @Nullable Details details;
 
   public CheckerBuilder(Kind kind, TextSpan at) {
     this.kind = kind;
     this.at = at;
+  }
+
+  /** The check of {@code auto_check}, a TCP_CHECK or a UDP_CHECK; null: the default is not used. */
+  public static @Nullable CheckerBuilder automatic(
+      Kind kind, Object server, TextSpan at, Context context) {
+    var check = new CheckerBuilder(kind, at);
+    check.halfOpen = kind == Kind.TCP;
+    check.advisory = kind == Kind.UDP;
+    String block = check.halfOpen ? "{\nhalf_open\n}" : "{\nadvisory\n}";
+    return context.useDefault(server, kind.keyword, block) ? check : null;
   }
 
   /** Options that its servers may give, too; made when the first one is written. */

@@ -87,11 +87,11 @@ public final class CheckerCompletion {
       Checker.Pace pace = pace(c, settings);
       Written written = new Written(b, r, c, port, settings);
       switch (c.kind) {
-        case TCP -> checkers.add(new Checker.Tcp(connection(written), pace));
+        case TCP -> checkers.add(new Checker.Tcp(connection(written), c.halfOpen, pace));
         case HTTP, SSL -> add(checkers, http(written, pace));
         case MISC -> add(checkers, misc(c, pace));
         case SMTP -> checkers.add(smtp(written, pace));
-        case DNS, UDP, PING -> checkers.add(datagram(connection(written), c, pace));
+        case DNS, UDP, PING -> checkers.add(datagram(written, pace));
         case FILE -> add(checkers, file(c, pace));
         case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC ->
             add(checkers, greeting(written, pace));
@@ -128,8 +128,9 @@ public final class CheckerCompletion {
     return new Checker.Smtp(hosts, d.heloName, pace);
   }
 
-  private static Checker datagram(
-      Checker.Connection connection, CheckerBuilder c, Checker.Pace pace) {
+  private Checker datagram(Written written, Checker.Pace pace) {
+    Checker.Connection connection = connection(written);
+    CheckerBuilder c = written.check();
     CheckerBuilder.Details d = c.details();
     if (c.kind == Kind.DNS) {
       return new Checker.Dns(connection, d.dnsType, d.dnsName, pace);
@@ -138,7 +139,23 @@ public final class CheckerCompletion {
       return new Checker.Ping(connection, pace);
     }
     return new Checker.Udp(
-        connection, d.payload, d.requireReply, d.reply, d.minReplyLength, d.maxReplyLength, pace);
+        connection,
+        d.payload,
+        d.requireReply,
+        d.reply,
+        d.minReplyLength,
+        d.maxReplyLength,
+        advisory(written),
+        pace);
+  }
+
+  private static Checker.Advisory advisory(Written written) {
+    if (!written.check().advisory) {
+      return Checker.Advisory.OFF;
+    }
+    ForwardingMethod method =
+        written.real().method != null ? written.real().method : written.service().method;
+    return method == null || method.translates() ? Checker.Advisory.ON : Checker.Advisory.DIRECT;
   }
 
   private @Nullable Checker greeting(Written written, Checker.Pace pace) {

@@ -52,7 +52,8 @@ public final class CheckerTables {
       case UDP -> DatagramCheckTable.udp(block);
       case FILE -> LocalCheckTable.file(block);
       case BFD -> LocalCheckTable.bfd(block);
-      case TCP, PING -> {}
+      case TCP -> halfOpen(block);
+      case PING -> {}
       case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC ->
           GreetingCheckTable.greeting(block, kind);
     }
@@ -124,6 +125,16 @@ public final class CheckerTables {
         .standard("0")
         .fromOutside()
         .meaning("Firewall mark of the check's packets.");
+  }
+
+  private static void halfOpen(Block<CheckerBuilder> table) {
+    table
+        .row("half_open", Types.optionalBool(), (b, v) -> b.halfOpen = v)
+        .since(OWN)
+        .standard("off")
+        .fromOutside()
+        .meaning(
+            "Answer the server's SYN-ACK with a reset, so that its program sees no connection.");
   }
 
   /** The keyword {@code through_vip}, for checks over TCP. */

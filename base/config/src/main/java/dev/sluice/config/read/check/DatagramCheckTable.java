@@ -80,6 +80,14 @@ final class DatagramCheckTable {
         .standard("255")
         .fromOutside()
         .meaning("Maximum length of the reply in bytes, if require_reply has a pattern.");
+    table
+        .row("advisory", Types.optionalBool(), (b, v) -> b.advisory = v)
+        .since("sluice")
+        .standard("off")
+        .fromOutside()
+        .meaning(
+            "Failures count only against a server that has passed before, and never against the"
+                + " last one. Without payload, the datagram is empty.");
   }
 
   /** Hexadecimal digits, blanks between bytes allowed. */

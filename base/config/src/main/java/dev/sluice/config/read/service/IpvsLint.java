@@ -121,7 +121,8 @@ public final class IpvsLint {
 
   private void ignored(VirtualServerBuilder b, VirtualServer server) {
     ConnectionLimits limits = server.limits();
-    if (limits.lostServer() != ConnectionLimits.LostServer.STANDARD) {
+    if (limits.lostServer() != ConnectionLimits.LostServer.STANDARD
+        && limits.lostServer() != ConnectionLimits.LostServer.GRACEFUL) {
       ignored(b, "lost_server", "expire_nodest_conn in lvs_settings, for all services");
     }
     if (limits.tcpSeconds() + limits.tcpFinSeconds() + limits.udpSeconds() > 0) {
@@ -168,15 +169,16 @@ public final class IpvsLint {
     config.virtualServers.stream()
         .filter(b -> b.server != null && b.server.limits().redispatch() && !b.isRedispatchWritten())
         .findFirst()
-        .ifPresent(b ->
-            found.add(
-                Diagnostic.Severity.INFO,
-                Diagnostics.Effect.NONE,
-                "ipvs-redispatch",
-                b.at,
-                "the kernel's IPVS does not support redispatch, which is the default in a cluster",
-                NO_REDISPATCH,
-                "'redispatch off' in each virtual_server" + OR_XDP));
+        .ifPresent(
+            b ->
+                found.add(
+                    Diagnostic.Severity.INFO,
+                    Diagnostics.Effect.NONE,
+                    "ipvs-redispatch",
+                    b.at,
+                    "the kernel's IPVS does not support redispatch, which is the default in a cluster",
+                    NO_REDISPATCH,
+                    "'redispatch off' in each virtual_server" + OR_XDP));
   }
 
   private void settings(ConfigurationBuilder config, Configuration built) {

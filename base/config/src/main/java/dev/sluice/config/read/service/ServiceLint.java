@@ -70,14 +70,45 @@ public final class ServiceLint {
       b.unchecked = judge(b);
       b.unremarkable = context.remarks() == remarks;
     }
+    VirtualServer server = b.known != null ? b.known.server() : b.server;
     if (b.unchecked) {
       diagnostics.info(
           b.at,
           "no-check",
           "virtual_server " + b.label() + " has no health check",
           "a dead real server keeps its share of connections",
-          "TCP_CHECK { } in every real_server");
+          (server != null && server.protocol() == Protocol.UDP && server.port() != 0
+                  ? checkOfUdp(server)
+                  : "TCP_CHECK { }")
+              + " in every real_server");
+    } else if (server != null
+        && server.protocol() == Protocol.UDP
+        && server.writtenServers().stream().anyMatch(ServiceLint::passesInSilence)) {
+      diagnostics.info(
+          b.at,
+          "silent-death",
+          "the check of virtual_server " + b.label() + " takes silence for health",
+          "a server keeps its share if it hangs, if a firewall drops its ICMP errors, or if it"
+              + " loses power behind a router",
+          checkOfUdp(server) + " in every real_server");
     }
+  }
+
+  private static boolean passesInSilence(RealServer real) {
+    return !real.checkers().isEmpty()
+        && real.bfdChecks().isEmpty()
+        && real.checkers().stream()
+            .allMatch(c -> c instanceof Checker.Udp udp && udp.isAdvisory() && !udp.requireReply());
+  }
+
+  /** The check that sees a silent death, by the service's port. */
+  private static String checkOfUdp(VirtualServer server) {
+    return switch (server.port()) {
+      case 53 -> "DNS_CHECK { name NAME }";
+      // Syslog, SNMP traps, NetFlow, IPFIX, sFlow and StatsD never reply.
+      case 514, 162, 2055, 4739, 6343, 8125 -> "PING_CHECK { } and UDP_CHECK { advisory }";
+      default -> "UDP_CHECK with payload and require_reply, or PING_CHECK if nothing replies,";
+    };
   }
 
   /** Says what is odd about one, and returns whether it lacks a health check. */
@@ -136,8 +167,9 @@ public final class ServiceLint {
         && b.isRedispatchWritten()
         && server.limits().redispatch()
         && server.realServers().stream()
-            .anyMatch(real ->
-                !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
+            .anyMatch(
+                real ->
+                    !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
       diagnostics.lint(
           b.redispatchAt,
           "redispatch",
@@ -165,10 +197,11 @@ public final class ServiceLint {
 
   private static boolean isWeb(RealServer real) {
     return real.checkers().stream()
-        .anyMatch(c ->
-            c instanceof Checker.Http http
-                && http.tls() == null // HTTP/3 has TLS
-                && http.connection().port() == real.port());
+        .anyMatch(
+            c ->
+                c instanceof Checker.Http http
+                    && http.tls() == null // HTTP/3 has TLS
+                    && http.connection().port() == real.port());
   }
 
   /** A real server that is the service itself, and a web service for UDP. */

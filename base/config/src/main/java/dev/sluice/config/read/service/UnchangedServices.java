@@ -30,6 +30,7 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
   /** Settings elsewhere in the file that virtual servers inherit. */
   private record Defaults(
       boolean cluster,
+      boolean expireNodest,
       boolean alerts,
       boolean logAllFailures,
       @Nullable ClientCertificate own,
@@ -37,6 +38,7 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
     static Defaults of(ConfigurationBuilder config) {
       return new Defaults(
           config.cluster != null,
+          ServiceDefaults.setsExpireNodest(config),
           config.global.checkerAlerts(),
           config.global.logAllFailures,
           config.certificate,

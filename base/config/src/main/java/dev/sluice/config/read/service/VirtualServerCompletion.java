@@ -181,7 +181,7 @@ public final class VirtualServerCompletion {
 
   private @Nullable VirtualServer virtualServer(VirtualServerBuilder b) {
     ServiceAddresses front = ServiceAddresses.of(config, b);
-    ServiceDefaults.apply(b, front, config.cluster != null, context);
+    ServiceDefaults.apply(b, front, config, context);
     if (b.protocol == null && front.addresses()) {
       diagnostics.error(
           b.at,

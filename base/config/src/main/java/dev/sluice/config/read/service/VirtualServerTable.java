@@ -404,7 +404,8 @@ public final class VirtualServerTable {
         .since("sluice")
         .standard("on in a cluster")
         .faultMeans("it is off, unless the file has a cluster block")
-        .meaning("Real servers of a TCP service that have no check get a TCP_CHECK.");
+        .meaning(
+            "Real servers that have no check get a TCP_CHECK with half_open, or in a UDP service a UDP_CHECK with advisory.");
     TABLE
         .rowAt(
             "through_vip",
@@ -476,6 +477,8 @@ public final class VirtualServerTable {
                 Map.of(
                     "drop",
                     ConnectionLimits.LostServer.DROP,
+                    "graceful",
+                    ConnectionLimits.LostServer.GRACEFUL,
                     "reset",
                     ConnectionLimits.LostServer.RESET,
                     "reschedule",
@@ -487,7 +490,8 @@ public final class VirtualServerTable {
         .meaning(
             "What happens to connections whose server was removed or died: packets are"
                 + " dropped until the entry expires, the client is reset, or another server is"
-                + " chosen. By default no client is reset while all servers are down, because"
+                + " chosen. graceful, the default in a cluster, resets clients unless their server"
+                + " only refuses new connections. With it and by default no client is reset while all servers are down, because"
                 + " they may come back.");
     TABLE
         .row(

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EndedServers {
   /** Limits the time that a tick takes. */
-  private static final int MOST_PER_TICK = 10_000;
+  static final int MOST_PER_TICK = 10_000;
 
   private final ConnectionTable table;
   private final TrafficCounters counting;
@@ -63,18 +63,21 @@ public final class EndedServers {
                   && entry.state().active()
                   && table.delete(entry)
                   && isProbed(service)) {
-                probes.add(
-                    new TcpProbe(
-                        new InetSocketAddress(service.address(), service.port()),
-                        new InetSocketAddress(entry.client(), entry.clientPort())));
+                probes.add(probe(service, entry));
               }
               return probes.size() < MOST_PER_TICK;
             });
     return probes;
   }
 
+  static TcpProbe probe(VirtualServer.Key service, ConnectionTable.Entry entry) {
+    return new TcpProbe(
+        new InetSocketAddress(service.address(), service.port()),
+        new InetSocketAddress(entry.client(), entry.clientPort()));
+  }
+
   /** An entry of a firewall mark, or of all ports, does not say where its client has connected. */
-  private static boolean isProbed(VirtualServer.Key service) {
+  static boolean isProbed(VirtualServer.Key service) {
     return service.mark() == 0 && service.port() != 0 && service.protocol() == Protocol.TCP;
   }
 }

@@ -69,6 +69,8 @@ public final class Layout {
   public static final int SERVICE_PROXIED = 2048;
   public static final int SERVICE_CALM = 4096;
   public static final int SERVICE_REDISPATCH = 8192;
+  public static final int SERVICE_MAY_RECOVER = 65536;
+  public static final int SERVICE_PROBES_IDLE = 131072;
   public static final int TELLS_SOURCE = 4;
 
   /** A counter for each verdict. */

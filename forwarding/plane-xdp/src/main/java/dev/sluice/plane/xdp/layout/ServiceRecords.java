@@ -185,6 +185,8 @@ public final class ServiceRecords {
         | (features.engine() == null ? 0 : Layout.SERVICE_SIP)
         | (features.force() == Force.BY_ROUTE ? Layout.SERVICE_BY_ROUTE : 0)
         | (features.redispatch() ? Layout.SERVICE_REDISPATCH : 0)
+        | (features.mayRecover() ? Layout.SERVICE_MAY_RECOVER : 0)
+        | (features.probesIdle() ? Layout.SERVICE_PROBES_IDLE : 0)
         | (features.onePacket() ? Layout.SERVICE_ONE_PACKET : 0)
         | (features.access().everybody() ? 0 : Layout.SERVICE_LISTED)
         | (features.access().allow().isEmpty() ? Layout.SERVICE_STRANGERS : 0)

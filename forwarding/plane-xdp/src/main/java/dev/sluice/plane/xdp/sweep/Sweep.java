@@ -6,6 +6,7 @@ import dev.sluice.plane.xdp.connection.ConnectionTable;
 import dev.sluice.plane.xdp.connection.EndedServers;
 import dev.sluice.plane.xdp.connection.ExpiryIndex;
 import dev.sluice.plane.xdp.connection.FtpSessions;
+import dev.sluice.plane.xdp.connection.IdleClients;
 import dev.sluice.plane.xdp.connection.KeyCollisions;
 import dev.sluice.plane.xdp.inspect.TableReader;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -15,6 +16,7 @@ import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.TableResizer;
 import dev.sluice.plane.xdp.service.TrafficCounters;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,6 +55,7 @@ public final class Sweep implements AutoCloseable {
   private final KeyCollisions collisions;
   private final EndedServers ended;
   private final FtpSessions sessions;
+  private final IdleClients idle;
   private final LoadSurvey survey;
   private final ServiceActivity activity;
   private final SweepPace pace = new SweepPace();
@@ -84,6 +87,7 @@ public final class Sweep implements AutoCloseable {
     collisions = new KeyCollisions(maps.config, main);
     ended = new EndedServers(main, counting, maps.reals);
     sessions = new FtpSessions(maps, main, embryonic);
+    idle = new IdleClients(main, maps);
     survey = new LoadSurvey(maps);
     activity = new ServiceActivity(maps, readings, counting, main.counts(), embryonic.counts());
   }
@@ -195,8 +199,14 @@ public final class Sweep implements AutoCloseable {
         clock.now(), settings.timeouts, clock.perSecond(), aheadSeconds * clock.perSecond());
   }
 
-  /** After {@link #run}: ends the connections of servers whose drain deadline is over. */
-  public List<TcpProbe> endConnections() {
+  /** After {@link #run}: the probes for idle clients whose server is lost, or past its deadline. */
+  public List<TcpProbe> probeClients() {
+    var probes = new ArrayList<>(endConnections());
+    probes.addAll(idle.tick(survey.loadedServers(), number -> readings.names().service(number)));
+    return probes;
+  }
+
+  private List<TcpProbe> endConnections() {
     if (!ended.isDue(survey.loadedServers())) {
       return List.of();
     }

@@ -206,6 +206,8 @@ class LayoutTest {
     put(e, "TOLD_ALL", Layout.TOLD_ALL);
     put(e, "PROXY_WAITING", Layout.PROXY_WAITING);
     put(e, "SERVICE_CALM", Layout.SERVICE_CALM);
+    put(e, "SERVICE_MAY_RECOVER", Layout.SERVICE_MAY_RECOVER);
+    put(e, "SERVICE_PROBES_IDLE", Layout.SERVICE_PROBES_IDLE);
     put(e, "TELLS_SOURCE", Layout.TELLS_SOURCE);
     put(e, "REAL_FULL", Layout.REAL_FULL);
     put(e, "FEATURE_FULL", Layout.FEATURE_FULL);
