@@ -75,7 +75,8 @@ final class Configurations {
             family.withLength(family.gateway()));
   }
 
-  static String haproxy(List<Family> families) {
+  /** It connects from the address with this number: the servers take the VIP for their own. */
+  static String haproxy(List<Family> families, int number) {
     var text =
         new StringBuilder(
             """
@@ -94,6 +95,7 @@ final class Configurations {
           """
           listen %1$s
             bind %2$s:%3$d transparent
+            source %6$s:0
             server web1 %4$s:%3$d check
             server web2 %5$s:%3$d check
           """
@@ -102,7 +104,8 @@ final class Configurations {
                   family.vip(),
                   Column.HAPROXY.port(),
                   Column.HAPROXY.server(family, 1),
-                  Column.HAPROXY.server(family, 2)));
+                  Column.HAPROXY.server(family, 2),
+                  family.front + number));
     }
     return text.toString();
   }

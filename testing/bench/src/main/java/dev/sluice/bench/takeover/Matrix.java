@@ -106,6 +106,10 @@ final class Matrix {
   private void play(Event event, Table table) {
     Tally first = loop.call(() -> load.start(services));
     Run.pass(BEFORE);
+    if (columns.contains(Column.HAPROXY)
+        && !loop.call(() -> first.cell(Column.HAPROXY).failures.isEmpty())) {
+      throw new IllegalStateException("HAProxy fails requests before the event:\n" + lab.logs(20));
+    }
     Row row = happen(event.title, first, () -> pair.cause(event));
     if (!event.returnTitle.isEmpty()) {
       Tally second = loop.call(load::nextTally);

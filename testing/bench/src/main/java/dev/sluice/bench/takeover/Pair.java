@@ -142,13 +142,14 @@ final class Pair {
 
   private void boot(Director director) {
     if (!sluice) {
-      Path file = folder.resolve("haproxy.cfg");
+      Host host = director.host();
+      int number = 11 + network.directors.indexOf(host);
+      Path file = folder.resolve(host.name() + ".cfg");
       try {
-        Files.writeString(file, Configurations.haproxy(network.families));
+        Files.writeString(file, Configurations.haproxy(network.families, number));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      Host host = director.host();
       proxies.put(
           director, host.start("haproxy", List.of("haproxy", "-db", "-f", file.toString())));
       network.lab.await(

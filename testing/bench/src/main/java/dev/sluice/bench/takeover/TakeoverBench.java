@@ -12,8 +12,12 @@ public final class TakeoverBench {
   private static final List<Event> ALL_EVENTS = List.of(Event.values());
   private static final List<Event> HAPROXY_EVENTS = List.of(Event.POWER, Event.STOP, Event.KILL);
   private static final List<Column> METHODS = List.of(Column.DR, Column.NAT, Column.FULLNAT);
-  private static final List<Column> FEATURES =
-      Stream.of(Column.values()).filter(c -> !METHODS.contains(c) && c != Column.HAPROXY).toList();
+
+  /** Three at a time, as all clients and servers have one thread. */
+  private static final List<List<Column>> FEATURES =
+      List.of(
+          List.of(Column.TUNNEL, Column.MAGLEV, Column.PERSISTENCE),
+          List.of(Column.PROXY, Column.SYN_PROXY_NAT, Column.SYN_PROXY_FULLNAT));
 
   private final Run run;
   private final List<Family> families;
@@ -77,7 +81,9 @@ public final class TakeoverBench {
         String.join(" and ", families.stream().map(Family::word).toList()),
         DelayLine.ROUND_TRIP_MILLIS);
     List<String> findings = new ArrayList<>(table(METHODS, ALL_EVENTS));
-    findings.addAll(table(FEATURES, named ? ALL_EVENTS : List.of(Event.KILL)));
+    for (List<Column> some : FEATURES) {
+      findings.addAll(table(some, named ? ALL_EVENTS : List.of(Event.KILL)));
+    }
     List<String> _ = table(List.of(Column.HAPROXY), HAPROXY_EVENTS);
     return findings;
   }
