@@ -193,7 +193,7 @@ final class MemoryConnections implements ConnectionStore {
   @Override
   public void keepOrphans(Duration youngest, Duration oldest) {
     long now = clock.getAsLong();
-    long ahead = ConnectionState.ESTABLISHED.timeoutSeconds(table.timeouts) * 100 * HUNDREDTH;
+    long ahead = ConnectionState.ESTABLISHED.timeoutSeconds(table.timeouts) * 100L * HUNDREDTH;
     for (Entry entry : table.all()) {
       long age = now - entry.seen;
       if (entry.isHalfOpen() && age >= youngest.toNanos() && age <= oldest.toNanos()) {
