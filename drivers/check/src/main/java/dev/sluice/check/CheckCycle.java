@@ -311,6 +311,9 @@ public final class CheckCycle {
   /** The try has a result. */
   public void onEnded(CheckOutcome outcome) {
     CheckOutcome judged = checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome;
+    if (advisory != null) {
+      judged = advisory.apply(judged); // also for a probe, whose failure pauses the server
+    }
     boolean valid = outcome.passed() || stage != Stage.DISCARDING;
     responseTime.add(outcome);
     if (endProbe(valid ? judged : null)) {
@@ -318,7 +321,7 @@ public final class CheckCycle {
     }
     if (valid) {
       discarded = 0;
-      count(advisory == null ? judged : advisory.apply(judged));
+      count(judged);
     }
     endTry();
   }

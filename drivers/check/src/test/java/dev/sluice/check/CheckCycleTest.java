@@ -295,8 +295,12 @@ class CheckCycleTest implements CheckCycle.Driver, CheckListener {
             Checks.to(53, HOUR), null, false, null, 0, 0, Checker.Advisory.ON, NO_RETRY);
     cycle = new CheckCycle(check, null, this, this, new Doubts());
     cycle.start(new Random(1));
+    cycle.readers(List.of(Checks.id(53, 0)));
     tries(false, false);
     assertThat(cycle.isDown()).isFalse();
+    cycle.probe();
+    end(false);
+    assertThat(probed).containsExactly(Kind.PASSED);
     tries(true, true, false);
     assertThat(cycle.isDown()).isTrue();
   }
