@@ -1,6 +1,7 @@
 package dev.sluice.bench.takeover;
 
 import dev.sluice.bench.takeover.Tally.Outcome;
+import dev.sluice.linux.Addresses;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -202,7 +203,7 @@ final class Client {
     waiting = false;
     String detail =
         "%s; %s from %s port %d, after %d answers"
-            .formatted(why, kind, local.getAddress().getHostAddress(), local.getPort(), answers);
+            .formatted(why, kind, Addresses.text(local.getAddress()), local.getPort(), answers);
     cell.failures.add(new Tally.Failure(outcome, detail, openedNanos, System.nanoTime()));
     close();
   }
