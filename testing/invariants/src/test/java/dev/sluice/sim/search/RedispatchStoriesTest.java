@@ -18,6 +18,8 @@ class RedispatchStoriesTest {
   @CsvSource({
     "CONNECTION_SYNC, SLOPPY_TCP, false",
     "NAT, IPV6, false",
+    "NAT, SLOPPY_TCP, false",
+    "NAT, SLOPPY_TCP, true",
     "FULL_NAT, CONNECTION_SYNC, true",
     "NAT, PERSISTENCE, true"
   })
