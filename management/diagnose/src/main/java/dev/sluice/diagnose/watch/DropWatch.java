@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * burst does not matter.
  */
 final class DropWatch {
+  private static final System.Logger LOG = System.getLogger(DropWatch.class.getName());
+
   private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** The weight of a second's packets in the next one's share, which so covers about 20 s. */
@@ -43,6 +46,7 @@ final class DropWatch {
   private final Map<VirtualServer.Key, Map<String, Long>> totals = new HashMap<>();
 
   private final Map<VirtualServer.Key, Dropping> dropping = new HashMap<>();
+  private Map<Problem.Key, Problem> logged = Map.of();
   private long updatedAt;
 
   /** A service with recent drops. */
@@ -56,6 +60,10 @@ final class DropWatch {
 
   private record Series(
       DropVerdict verdict, Fault fault, long firstAt, long lastAt, int seconds, long packets) {
+    boolean isLasting() {
+      return seconds >= fault.seconds();
+    }
+
     Series plus(Series next) {
       return new Series(verdict, fault, firstAt, next.lastAt, seconds + 1, packets + next.packets);
     }
@@ -181,7 +189,7 @@ final class DropWatch {
           Subject subject = names.subject(service);
           List<Series> lasting =
               its.series.values().stream()
-                  .filter(s -> s.seconds >= s.fault.seconds() && !isIn(reported, s.fault, subject))
+                  .filter(s -> s.isLasting() && !isIn(reported, s.fault, subject))
                   .sorted(Comparator.comparingLong(Series::packets).reversed())
                   .toList();
           if (!lasting.isEmpty()) {
@@ -197,6 +205,28 @@ final class DropWatch {
           }
         });
     return all;
+  }
+
+  /** Logs the beginning and the end of each problem; {@code all} has those of {@link #problems}. */
+  void log(Supplier<List<Problem>> all) {
+    Map<Problem.Key, Problem> now = new HashMap<>();
+    if (dropping.values().stream()
+        .anyMatch(service -> service.series.values().stream().anyMatch(Series::isLasting))) {
+      all.get().stream()
+          .filter(p -> p.is(ProblemCode.PACKETS_DROPPED))
+          .forEach(p -> now.put(p.key(), p));
+    }
+    now.forEach(
+        (key, problem) -> {
+          if (!logged.containsKey(key)) {
+            LOG.log(System.Logger.Level.WARNING, "{0}", problem.sentence());
+          }
+        });
+    logged.keySet().stream()
+        .filter(key -> !now.containsKey(key))
+        .forEach(
+            key -> LOG.log(System.Logger.Level.INFO, "{0}: packets_dropped has ended", key.id()));
+    logged = now;
   }
 
   private static boolean isIn(Set<Problem.Key> reported, Fault fault, Subject service) {

@@ -101,6 +101,7 @@ public final class ServiceWatch {
       director.accept(new Input.Looping(signs.looping()));
     }
     clients.update(signs.standing(), plane, now);
+    drops.log(() -> problems(plane));
   }
 
   /** Tells the director at once what a new table needs and the machine lacks. */
