@@ -397,13 +397,40 @@ static __always_inline int screen_return(HOOK_CTX *ctx, struct opening *o, struc
 	return is_awaited_at(ctx, o, at) && screen_answer(o, at->real);
 }
 
+/*
+ * Has the port's connection been over for a while? A peer may have given the port out again, and its last client would
+ * reset the new one's server.
+ */
+__noinline int is_port_outdated(struct local_port *at)
+{
+	__u32 now = clock_now(), state;
+	struct holder h = {};
+	struct flow f = {};
+
+	if (!at || at->protocol != IPPROTO_TCP || sees_client(at->real))
+		return 0;
+	recall_flow(&f, at, READ(at->key));
+	if (!find_holder(&f, &h))
+		return 1;
+	state = state_of(READ(h.conn->meta));
+	return (state == ST_TIME_WAIT || state == ST_CLOSE) && (__s32)(now - READ(h.conn->seen)) > (__s32)config.settle;
+}
+
+/* STAGE_OK, or the verdict for a server's segment that may belong to a connection on its way here. */
+static __always_inline __u32 screen_outdated(struct local_port *at)
+{
+	if (!is_synced() || !(is_migrating() || are_peers_opening(clock_now())) || !is_port_outdated(at))
+		return STAGE_OK;
+	return is_migrating() ? VERDICT_CONTENDED : is_return_awaited() ? VERDICT_AWAITED : STAGE_OK;
+}
+
 /* Finds the client's connection: STAGE_OK or the verdict. The client is in nat_lookup_space(). */
 static __always_inline __u32 find_return(struct packet *p, struct local_port *at)
 {
 	struct nat_lookup *a = nat_lookup_space();
 	struct opening *o = opening_space();
 	__u64 key = READ(at->key);
-	__u32 number = at->real, service;
+	__u32 number = at->real, service, verdict;
 	struct real *real;
 
 	if (!a || !o)
@@ -415,6 +442,9 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	a->key.protocol = p->protocol;
 	if (!is_still_port(at, key))
 		return VERDICT_CONTENDED; /* the port has just got another flow */
+	verdict = screen_outdated(at);
+	if (verdict != STAGE_OK)
+		return verdict;
 	if (is_stale_syn_ack(p->ctx, at) || !admit_reply(p->ctx, at))
 		return VERDICT_UNSOLICITED;
 	*o = (struct opening){
@@ -427,7 +457,7 @@ static __always_inline __u32 find_return(struct packet *p, struct local_port *at
 	if (config.features & FEATURE_REDISPATCH && screen_return(p->ctx, o, at))
 		return withhold(p, o, number);
 	if (!is_reply_of(o, number, service))
-		return is_migrating() ? VERDICT_CONTENDED : is_return_awaited() ? VERDICT_AWAITED : VERDICT_NO_CONNECTION;
+		return is_migrating() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
 	if (o->ripe)
 		promote(o);
 	real = AT(reals, number);

@@ -78,15 +78,20 @@ __noinline int is_request_early(__u64 key, __u32 now, __u32 event)
 	return note_sighting(key, now, 0);
 }
 
+static __always_inline int are_peers_opening(__u32 now)
+{
+	struct recording *r = recording_space();
+
+	return r && is_within(READ(r->entered_at), now, 2 * WAIT);
+}
+
 /*
  * A server's segment. It may as well belong to a client that has connected to the server directly. So it waits only
  * while peers are opening connections, and not if we have passed its SYN-ACK on.
  */
 __noinline int is_reply_early(__u64 key, __u32 now, __u32 event)
 {
-	struct recording *r = recording_space();
-
-	if (!r || event == EV_RST || !is_within(READ(r->entered_at), now, 2 * WAIT))
+	if (event == EV_RST || !are_peers_opening(now))
 		return 0;
 	return note_sighting(key, now, event == EV_SYN);
 }

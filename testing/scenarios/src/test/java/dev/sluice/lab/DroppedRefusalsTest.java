@@ -2,6 +2,10 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.socket.StreamSocket;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DroppedRefusalsTest {
   @ParameterizedTest
   @CsvSource({"192.0.2.10, 10.93.0., 24", "2001:db8::10, 2001:db8:93::, 64"})
-  void onlyTheNamedPortsAreSilent(String vip, String network, int length, Lab lab) {
+  void onlyTheNamedPortsAreSilent(String vip, String network, int length, Lab lab)
+      throws Exception {
     Requirements.tool("nft", "nftables");
     Segment lan = lab.segment("lan");
     Host client = lan.join(lab.host("client"), "10.94.0.1/24");
@@ -35,6 +40,7 @@ class DroppedRefusalsTest {
     assertRefused(client, network + "2", 80);
     assertRefused(server, vip, 80);
     assertThat(failure(client, vip, 80, 500)).startsWith("timeout");
+    assertThat(errorOfCheck(client, vip)).as("through_vip").isEqualTo(Errno.ECONNREFUSED);
     assertThat(server.exec("nft", "list", "ruleset"))
         .containsOnlyOnce(" drop\n")
         .containsPattern("counter packets [1-9]");
@@ -44,6 +50,19 @@ class DroppedRefusalsTest {
     assertThat(realserver(server, "add", vip, "--drop-refusals", "80")).contains("80: dropped");
     assertThat(realserver(server, "remove", vip)).contains("port 80: sent again");
     assertThat(server.exec("nft", "list", "ruleset")).isEmpty();
+  }
+
+  /** Connects with a priority, as a check with {@code through_vip} does. */
+  private static int errorOfCheck(Host from, String vip) throws Exception {
+    var options = new StreamSocket.Options(null, 0, null, 0, 1);
+    try (StreamSocket socket =
+        NetworkNamespace.in(
+            from.namespaceFile(),
+            () -> StreamSocket.connect(InetAddress.ofLiteral(vip), 80, options))) {
+      int[] error = new int[1];
+      from.lab().await("a refusal", () -> (error[0] = socket.connectError()) != 0);
+      return error[0];
+    }
   }
 
   private static void assertRefused(Host from, String address, int port) {

@@ -2,6 +2,7 @@ package dev.sluice.cli.realserver;
 
 import dev.sluice.diagnose.symptom.ServerProbe;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.socket.StreamSocket;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
@@ -15,7 +16,8 @@ import java.util.stream.Stream;
  * SYN and redispatch can move it: docs/reference/redispatch.md#drop-refusals-on-the-servers.
  *
  * <p>A refusal is a reset with sequence number 0 (RFC 9293, 3.10.7.1). Resets of established
- * connections pass, and so do refusals of local programs and of the director's diagnostic probe.
+ * connections pass, and so do refusals of local programs, of the director's diagnostic probe, and
+ * of its checks with {@code through_vip}, whose DSCP a reset repeats.
  *
  * @param ports in ascending order; none: there is to be no rule
  */
@@ -46,11 +48,12 @@ record RefusalRule(InetAddress vip, List<Integer> ports) {
         removal,
         "add table " + table,
         "add chain " + table + " output { type filter hook output priority 0; }",
-        "add rule %s output oif != lo %s saddr %s tcp sport { %s }"
+        "add rule %1$s output oif != lo %2$s saddr %3$s %2$s dscp != %4$d tcp sport { %5$s }"
                 .formatted(
                     table,
                     vip instanceof Inet4Address ? "ip" : "ip6",
                     Addresses.text(vip),
+                    StreamSocket.Options.DSCP_WITH_PRIORITY,
                     portList(", "))
             + " tcp flags & rst == rst tcp sequence 0 tcp ackseq != %d counter drop"
                 .formatted(ServerProbe.SYN_SEQUENCE + 1));

@@ -4,11 +4,13 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.ThreadBuffers;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 
 /** Binds and connects a fresh non-blocking socket as {@link StreamSocket.Options} say. */
 final class SocketSetup {
   private static final int IPPROTO_IP = 0;
+  private static final int IP_TOS = 1;
   private static final int IP_BIND_ADDRESS_NO_PORT = 24;
 
   private SocketSetup() {}
@@ -27,6 +29,14 @@ final class SocketSetup {
     if (options.mark() != 0) {
       step = "setsockopt(SO_MARK " + options.mark() + ")";
       result = Sockets.intOption(fd, Sockets.SOL_SOCKET, Sockets.SO_MARK, options.mark());
+    }
+    if (result >= 0 && options.priority() != 0) {
+      step = "setsockopt(IP_TOS)"; // first, as it changes the priority
+      int tos = StreamSocket.Options.DSCP_WITH_PRIORITY << 2;
+      result =
+          address instanceof Inet4Address
+              ? Sockets.intOption(fd, IPPROTO_IP, IP_TOS, tos)
+              : Sockets.intOption(fd, RawIpSocket.SOL_IPV6, PacketBuffer.IPV6_TCLASS, tos);
     }
     if (result >= 0 && options.priority() != 0) {
       step = "setsockopt(SO_PRIORITY)";

@@ -52,6 +52,12 @@ public final class StreamSocket implements AutoCloseable {
       @Nullable String bindDevice,
       int mark,
       int priority) {
+    /**
+     * The DSCP of packets that have a priority, by which the other machine's rules recognize them
+     * and their resets. It is one for local use (RFC 2474, 6).
+     */
+    public static final int DSCP_WITH_PRIORITY = 7;
+
     /** Packets with the kernel's priority. */
     public Options(
         @Nullable InetAddress bindAddress, int bindPort, @Nullable String bindDevice, int mark) {

@@ -52,6 +52,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A backup knows a new connection from its record alone, and resets none that may yet get one. */
 @Tag("xdp")
@@ -507,6 +508,26 @@ class RecordsTest {
                     RecordRig.NONE);
             assertThat(r.send(r.backup, direct).passed(hook)).isTrue();
           }
+        });
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPortsLastClientDoesNotGetItsNextOnesReplies(boolean contest) {
+    run(
+        r -> {
+          r.apply(table(ForwardingMethod.FULLNAT));
+          Opened last = open(r, r.master, 1);
+          assertThat(r.share()).hasSize(1);
+          byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+          byte[] _ = r.forward(r.backup, r.request(1, RST, 0));
+          r.backup.plane.setClock(contest ? 1005 : 1001);
+          r.backup.plane.awaitConnections(contest);
+          assertThat(r.send(r.backup, last.reply()).dropped(hook)).isTrue();
+
+          r.backup.plane.setClock(1006);
+          r.backup.plane.awaitConnections(false);
+          byte[] _ = r.forward(r.backup, last.reply());
         });
   }
 }
