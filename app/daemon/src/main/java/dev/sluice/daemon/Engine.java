@@ -245,12 +245,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
   private final class ReloadTarget implements Reloader.Target {
     @Override
     public Reloader.Running running() {
-      return core.take(
-          () ->
-              new Reloader.Running(
-                  Objects.requireNonNull(configuration.loaded()),
-                  configuration.keys(),
-                  configuration.generation()));
+      return core.take(() ->
+          new Reloader.Running(
+              Objects.requireNonNull(configuration.loaded()),
+              configuration.keys(),
+              configuration.generation()));
     }
 
     @Override

@@ -92,21 +92,20 @@ final class Orders implements BusService.Daemon, AutoCloseable {
   /** Whether an order to stop is pending. */
   boolean endWaits() {
     return queue.stream()
-        .anyMatch(
-            order ->
-                switch (order) {
-                  case LifeOrder.Stop _ -> true;
-                  case LifeOrder.Reload _,
-                      LifeOrder.Diff _,
-                      LifeOrder.Inspect<?> _,
-                      LifeOrder.Dump _,
-                      LifeOrder.Apply _,
-                      LifeOrder.Rollback _,
-                      LifeOrder.EndTrial _ ->
-                      false;
-                  case LifeOrder.Signalled(DaemonSignal signal) ->
-                      signal == DaemonSignal.TERM || signal == DaemonSignal.INT;
-                });
+        .anyMatch(order ->
+            switch (order) {
+              case LifeOrder.Stop _ -> true;
+              case LifeOrder.Reload _,
+                  LifeOrder.Diff _,
+                  LifeOrder.Inspect<?> _,
+                  LifeOrder.Dump _,
+                  LifeOrder.Apply _,
+                  LifeOrder.Rollback _,
+                  LifeOrder.EndTrial _ ->
+                  false;
+              case LifeOrder.Signalled(DaemonSignal signal) ->
+                  signal == DaemonSignal.TERM || signal == DaemonSignal.INT;
+            });
   }
 
   /** Waits for the next order. */

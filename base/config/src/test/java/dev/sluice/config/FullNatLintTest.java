@@ -100,12 +100,11 @@ final class FullNatLintTest {
     for (String kind : List.of("DR", "TUN")) {
       assertThat(read(machine, service(kind, "TCP", "syn_proxy")))
           .singleElement()
-          .satisfies(
-              d -> {
-                assertThat(d.code()).isEqualTo("syn-proxy");
-                assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
-                assertThat(d.remedy()).startsWith("lb_kind NAT or FNAT");
-              });
+          .satisfies(d -> {
+            assertThat(d.code()).isEqualTo("syn-proxy");
+            assertThat(d.message()).endsWith("10.0.0.1 has " + kind);
+            assertThat(d.remedy()).startsWith("lb_kind NAT or FNAT");
+          });
     }
     assertThat(
             read(machine, service("FNAT", "UDP", "syn_proxy").replace("TCP_CHECK", "PING_CHECK")))
@@ -135,12 +134,11 @@ final class FullNatLintTest {
     String global = "global_defs {\n enable_script_security\n}\n";
     assertThat(read(machine, global + pair + service("NAT", "TCP", "")))
         .singleElement()
-        .satisfies(
-            d -> {
-              assertThat(d.code()).isEqualTo("masquerade");
-              assertThat(d.message()).contains("/opt/master", "-d 10.0.0.0/24 -j MASQUERADE");
-              assertThat(d.remedy()).startsWith("lb_kind FNAT");
-            });
+        .satisfies(d -> {
+          assertThat(d.code()).isEqualTo("masquerade");
+          assertThat(d.message()).contains("/opt/master", "-d 10.0.0.0/24 -j MASQUERADE");
+          assertThat(d.remedy()).startsWith("lb_kind FNAT");
+        });
     assertThat(read(machine, global + pair + service("FNAT", "TCP", ""))).isEmpty();
   }
 }

@@ -204,12 +204,11 @@ public final class DirectorView {
         .drains()
         .orders()
         .bySite()
-        .forEach(
-            (name, order) -> {
-              if (order.drained()) {
-                sites.put(name, Instant.ofEpochMilli(order.millis()));
-              }
-            });
+        .forEach((name, order) -> {
+          if (order.drained()) {
+            sites.put(name, Instant.ofEpochMilli(order.millis()));
+          }
+        });
     return sites;
   }
 

@@ -25,12 +25,11 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     services = List.copyOf(services);
     rules = List.copyOf(rules);
     Set<VirtualServer.Key> seen = HashSet.newHashSet(services.size());
-    services.forEach(
-        s -> {
-          if (!seen.add(s.key())) {
-            throw new IllegalArgumentException("service twice in one table: " + s.key());
-          }
-        });
+    services.forEach(s -> {
+      if (!seen.add(s.key())) {
+        throw new IllegalArgumentException("service twice in one table: " + s.key());
+      }
+    });
   }
 
   /** Without firewall marks. */
@@ -48,10 +47,9 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
         || (rules.equals(other.rules)
             && services.size() == other.services.size()
             && IntStream.range(0, services.size())
-                .allMatch(
-                    i ->
-                        services.get(i) == other.services.get(i)
-                            || services.get(i).hasSameRoutes(other.services.get(i))));
+                .allMatch(i ->
+                    services.get(i) == other.services.get(i)
+                        || services.get(i).hasSameRoutes(other.services.get(i))));
   }
 
   /** The table without these services. */

@@ -82,7 +82,8 @@ record NewCluster(
           Then paste this into a root shell there. It survives a reboot,
              and is what 'sluice realserver script %s --drop-refusals %s' prints:
 
-          %s"""
+          %s\
+          """
               .formatted(
                   Addresses.text(vip.address),
                   ports.stream().map(String::valueOf).collect(Collectors.joining(",")),

@@ -129,7 +129,7 @@ final class WhyRealText {
     }
     if (r.checks().stream().anyMatch(c -> timesOutThroughVip(c, r))) {
       text.append(
-              "    the check connects to the VIP on this server (through_vip): if the service is running, the server has probably lost the VIP.\n")
+              "    the check connects to the VIP on this server (through_vip): if the service is running, the server has probably lost the VIP\n")
           .append(
               "      remedy    on " + r.address() + ": sluice realserver add " + p.vip() + "\n");
     }

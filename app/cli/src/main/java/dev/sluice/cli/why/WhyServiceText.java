@@ -156,11 +156,10 @@ final class WhyServiceText {
         + s.reals().stream()
             .filter(r -> r.state().equals("down"))
             .findFirst()
-            .map(
-                r ->
-                    "  history and details: sluice why real "
-                        + Addresses.endpoint(r.address(), r.port())
-                        + "\n")
+            .map(r ->
+                "  history and details: sluice why real "
+                    + Addresses.endpoint(r.address(), r.port())
+                    + "\n")
             .orElse("");
   }
 

@@ -70,7 +70,8 @@ class InitTest {
   void onlyServersOfDirectRoutingDropRefusals() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21 --port 80,443";
     assertThat(interview(options, null).remainingSteps(folder))
-        .contains("--drop-refusals 80,443", "ip saddr 192.0.2.10 ip dscp != 7 tcp sport { 80, 443 }");
+        .contains(
+            "--drop-refusals 80,443", "ip saddr 192.0.2.10 ip dscp != 7 tcp sport { 80, 443 }");
     assertThat(interview(options + " --method NAT", null).remainingSteps(folder))
         .doesNotContain("refusals");
   }

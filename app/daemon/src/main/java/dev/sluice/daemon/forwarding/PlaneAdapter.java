@@ -89,18 +89,16 @@ public final class PlaneAdapter {
     attempting = true;
     failure = null;
     PlaneSpec wanted = spec;
-    opening.begin(
-        () -> {
-          Plane next = choice.open(wanted, core);
-          try {
-            next.inherit(
-                () -> CompletableFuture.supplyAsync(() -> expectedTable(next), core).join());
-            return next;
-          } catch (RuntimeException e) {
-            next.close();
-            throw e;
-          }
-        });
+    opening.begin(() -> {
+      Plane next = choice.open(wanted, core);
+      try {
+        next.inherit(() -> CompletableFuture.supplyAsync(() -> expectedTable(next), core).join());
+        return next;
+      } catch (RuntimeException e) {
+        next.close();
+        throw e;
+      }
+    });
   }
 
   private ServiceTable expectedTable(Plane next) {
@@ -214,13 +212,12 @@ public final class PlaneAdapter {
   /** The servers among these that no packet can reach. */
   public Input.Unusable unusable(Map<VirtualServer.Key, List<ServiceTable.Real>> servers) {
     Map<VirtualServer.Key, Map<RealKey, Diagnosis>> found = new HashMap<>();
-    servers.forEach(
-        (service, reals) -> {
-          Map<RealKey, Diagnosis> its = opened().unusable(service, reals);
-          if (!its.isEmpty()) {
-            found.put(service, its);
-          }
-        });
+    servers.forEach((service, reals) -> {
+      Map<RealKey, Diagnosis> its = opened().unusable(service, reals);
+      if (!its.isEmpty()) {
+        found.put(service, its);
+      }
+    });
     return new Input.Unusable(found);
   }
 

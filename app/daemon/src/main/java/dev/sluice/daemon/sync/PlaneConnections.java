@@ -83,13 +83,12 @@ final class PlaneConnections implements ConnectionAccess {
 
   @Override
   public void keepOrphans(Duration youngest, Duration oldest) {
-    onCore(
-        current -> {
-          ConnectionStore store = current.connectionStore();
-          if (store != null) {
-            store.keepOrphans(youngest, oldest);
-          }
-        });
+    onCore(current -> {
+      ConnectionStore store = current.connectionStore();
+      if (store != null) {
+        store.keepOrphans(youngest, oldest);
+      }
+    });
   }
 
   private void onCore(Consumer<Plane> task) {

@@ -78,12 +78,11 @@ public final class AddressTable {
     // by its instance's name.
     owners
         .byAddress()
-        .forEach(
-            (address, names) -> {
-              if (!others.contains(address) && !Collections.disjoint(masters, names)) {
-                next.add(address);
-              }
-            });
+        .forEach((address, names) -> {
+          if (!others.contains(address) && !Collections.disjoint(masters, names)) {
+            next.add(address);
+          }
+        });
     if (!next.equals(mastered)) {
       mastered = next;
       roleChanges++;
@@ -177,11 +176,10 @@ public final class AddressTable {
     HostAddresses known = host;
     return known != null
         && known.held().stream()
-            .anyMatch(
-                address ->
-                    network.contains(address)
-                        && !virtual.contains(address)
-                        && owners.of(address).isEmpty());
+            .anyMatch(address ->
+                network.contains(address)
+                    && !virtual.contains(address)
+                    && owners.of(address).isEmpty());
   }
 
   /** Whether another director serves a service, and tells of its connections. */

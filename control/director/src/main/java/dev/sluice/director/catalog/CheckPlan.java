@@ -207,17 +207,16 @@ final class CheckPlan {
 
   private void verify(Map<VirtualServer.Key, Set<RealKey>> byService, Set<CheckId> except) {
     Set<CheckId> due = new HashSet<>();
-    byService.forEach(
-        (pool, servers) -> {
-          Targets targets = byPool.get(pool);
-          if (targets != null && !servers.isEmpty() && !suspended.contains(pool)) {
-            targets.checks().stream()
-                .map(CheckTarget::id)
-                .filter(id -> servers.contains(new RealKey(id.address(), id.port())))
-                .filter(id -> !except.contains(id))
-                .forEach(due::add);
-          }
-        });
+    byService.forEach((pool, servers) -> {
+      Targets targets = byPool.get(pool);
+      if (targets != null && !servers.isEmpty() && !suspended.contains(pool)) {
+        targets.checks().stream()
+            .map(CheckTarget::id)
+            .filter(id -> servers.contains(new RealKey(id.address(), id.port())))
+            .filter(id -> !except.contains(id))
+            .forEach(due::add);
+      }
+    });
     if (!due.isEmpty()) {
       hurried.addAll(due);
       out.add(new Effect.Recheck(0, due));

@@ -111,11 +111,10 @@ public final class Pauses {
         catalog.plan().members(pool).stream().filter(catalog::keepsClients).toList();
     return server ->
         affected.stream()
-            .anyMatch(
-                service -> {
-                  RealKey place = place(pool, service, server);
-                  return catalog.isSilent(service, place) || catalog.isLooping(service, place);
-                });
+            .anyMatch(service -> {
+              RealKey place = place(pool, service, server);
+              return catalog.isSilent(service, place) || catalog.isLooping(service, place);
+            });
   }
 
   private RealKey place(VirtualServer.Key pool, VirtualServer.Key service, RealKey server) {

@@ -125,19 +125,17 @@ public final class RefusedDatagrams {
 
   /** Once a second. */
   public void tick(Moment now) {
-    watches.forEach(
-        (server, watch) -> {
-          if (now.nanos() >= watch.untilNanos) {
-            advance(server, watch, now);
-          }
-        });
+    watches.forEach((server, watch) -> {
+      if (now.nanos() >= watch.untilNanos) {
+        advance(server, watch, now);
+      }
+    });
     watches
         .values()
-        .removeIf(
-            watch ->
-                watch.stage == Stage.WATCHED
-                    && now.nanos() >= watch.untilNanos
-                    && now.nanos() - watch.lastErrorNanos > GAP);
+        .removeIf(watch ->
+            watch.stage == Stage.WATCHED
+                && now.nanos() >= watch.untilNanos
+                && now.nanos() - watch.lastErrorNanos > GAP);
   }
 
   private void advance(Server server, Watch watch, Moment now) {

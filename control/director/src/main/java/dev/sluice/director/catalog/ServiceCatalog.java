@@ -66,10 +66,8 @@ public final class ServiceCatalog {
     List<VirtualServer> changed = plan.changedSince(before);
     if (changed != null
         && changed.stream()
-            .allMatch(
-                vs ->
-                    vs.pool()
-                        .equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
+            .allMatch(vs ->
+                vs.pool().equals(Objects.requireNonNull(before.pools().get(vs.key())).pool()))) {
       return pools.reconfigure(changed, now);
     }
     passive.configure(plan.pools().values(), plan.groups());
@@ -160,11 +158,10 @@ public final class ServiceCatalog {
     }
     List<ServiceTable.Real> reals =
         s.reals().stream()
-            .map(
-                r ->
-                    servers.containsKey(r.key())
-                        ? servers.get(r.key()).applyTo(r, s.key().protocol())
-                        : r)
+            .map(r ->
+                servers.containsKey(r.key())
+                    ? servers.get(r.key()).applyTo(r, s.key().protocol())
+                    : r)
             .toList();
     return new ServiceTable.Service(
         s.key(), s.scheduling(), s.persistence(), s.features().withMayRecover(true), reals);
@@ -204,18 +201,17 @@ public final class ServiceCatalog {
     Set<VirtualServer.Key> seen = new HashSet<>();
     pools
         .all()
-        .forEach(
-            pool -> {
-              List<ServiceTable.Service> services = plan.services(withPauses(desired(pool)));
-              for (ServiceTable.Service s : services) {
-                // An entry of a group may also be a service of its own, which then wins.
-                if (services.size() == 1
-                    || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
-                        && seen.add(s.key()))) {
-                  all.add(s);
-                }
-              }
-            });
+        .forEach(pool -> {
+          List<ServiceTable.Service> services = plan.services(withPauses(desired(pool)));
+          for (ServiceTable.Service s : services) {
+            // An entry of a group may also be a service of its own, which then wins.
+            if (services.size() == 1
+                || ((s.key().equals(pool.key()) || pools.get(s.key()) == null)
+                    && seen.add(s.key()))) {
+              all.add(s);
+            }
+          }
+        });
     all.addAll(manual());
     all.replaceAll(s -> without(passive.applied(s), looping.getOrDefault(s.key(), Set.of())));
     if (!loader.behindFirewall()) {

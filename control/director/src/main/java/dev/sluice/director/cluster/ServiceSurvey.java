@@ -188,12 +188,11 @@ public final class ServiceSurvey {
     Map<RealKey, Boolean> alive = new HashMap<>(up);
     if (pool != null && !unknown) {
       pool.kept()
-          .forEach(
-              (server, passes) ->
-                  alive.merge(
-                      catalog.plan().groups().place(pool.key(), key, server),
-                      passes,
-                      Boolean::logicalAnd));
+          .forEach((server, passes) ->
+              alive.merge(
+                  catalog.plan().groups().place(pool.key(), key, server),
+                  passes,
+                  Boolean::logicalAnd));
       scheduled.removeAll(catalog.plan().groups().failedOpen(pool, key));
       // They look drained in the table, but a peer must not conclude that they can serve.
       pool.waiting()
@@ -208,15 +207,14 @@ public final class ServiceSurvey {
         plane.unforwarded(key) == null,
         quorum,
         up.entrySet().stream()
-            .map(
-                e ->
-                    new ServiceHealth.Server(
-                        e.getKey(),
-                        e.getValue(),
-                        busy.contains(e.getKey()),
-                        presumed.contains(e.getKey()),
-                        scheduled.contains(e.getKey()),
-                        alive.getOrDefault(e.getKey(), false)))
+            .map(e ->
+                new ServiceHealth.Server(
+                    e.getKey(),
+                    e.getValue(),
+                    busy.contains(e.getKey()),
+                    presumed.contains(e.getKey()),
+                    scheduled.contains(e.getKey()),
+                    alive.getOrDefault(e.getKey(), false)))
             .toList(),
         plane.lacksDefaultRoute(key));
   }

@@ -108,11 +108,10 @@ final class DirectorRules {
   /** With --force an obstacle is only named. */
   private static List<SwitchoverAnswer> possible(List<SwitchoverAnswer> moves) {
     return moves.stream()
-        .map(
-            m ->
-                m.reason() == null
-                    ? m
-                    : new SwitchoverAnswer("possible", m.instances(), null, null, m.reason()))
+        .map(m ->
+            m.reason() == null
+                ? m
+                : new SwitchoverAnswer("possible", m.instances(), null, null, m.reason()))
         .toList();
   }
 
@@ -179,11 +178,10 @@ final class DirectorRules {
     return others.stream()
         .filter(peer -> peer.giving().stage() != Stage.IN_STEP)
         .findFirst()
-        .map(
-            peer ->
-                Addresses.text(peer.address())
-                    + " does not know all connections from here: 'sluice get peers' says why"
-                    + SiteMove.FORCE)
+        .map(peer ->
+            Addresses.text(peer.address())
+                + " does not know all connections from here: 'sluice get peers' says why"
+                + SiteMove.FORCE)
         .orElse(null);
   }
 

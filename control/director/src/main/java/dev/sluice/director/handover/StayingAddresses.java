@@ -28,15 +28,14 @@ final class StayingAddresses {
     for (Plane.LocalPorts ports : now.survey().localPorts()) {
       ports
           .seen()
-          .forEach(
-              (service, locals) -> {
-                for (InetAddress local : locals) {
-                  if (!virtual.contains(local) && inquiry.isOf(service, moving)) {
-                    services.add(names.label(service));
-                    staying.add(Addresses.text(local));
-                  }
-                }
-              });
+          .forEach((service, locals) -> {
+            for (InetAddress local : locals) {
+              if (!virtual.contains(local) && inquiry.isOf(service, moving)) {
+                services.add(names.label(service));
+                staying.add(Addresses.text(local));
+              }
+            }
+          });
     }
     return services.isEmpty()
         ? null

@@ -59,9 +59,8 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
         Inquiry.Findings found =
             Inquiry.Findings.of(
                 possible.stream()
-                    .flatMap(
-                        peer ->
-                            Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
+                    .flatMap(peer ->
+                        Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
                     .toList());
         String refusal = found.refusal();
         if (refusal != null && !order.force()) {

@@ -194,10 +194,8 @@ public final class TestDirector {
         view().inForce().services().stream()
             .filter(s -> s.key().equals(service))
             .flatMap(s -> s.reals().stream())
-            .map(
-                r ->
-                    new Plane.RealCounters(
-                        r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
+            .map(r ->
+                new Plane.RealCounters(r.key(), busy.contains(r.key()) ? 1 : 0, closing, counted))
             .toList());
   }
 

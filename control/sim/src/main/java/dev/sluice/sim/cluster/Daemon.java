@@ -57,17 +57,16 @@ final class Daemon {
       return;
     }
     signalled = true;
-    director.thread.post(
-        () -> {
-          boolean mayHandOver = sync.listens() && machine.mayHandOver;
-          if (director.view().floating().isEmpty() && !mayHandOver) {
-            beginToStop();
-          } else {
-            director.give(new Input.StopRequested(mayHandOver));
-            director.settle();
-            awaitOthers();
-          }
-        });
+    director.thread.post(() -> {
+      boolean mayHandOver = sync.listens() && machine.mayHandOver;
+      if (director.view().floating().isEmpty() && !mayHandOver) {
+        beginToStop();
+      } else {
+        director.give(new Input.StopRequested(mayHandOver));
+        director.settle();
+        awaitOthers();
+      }
+    });
   }
 
   private void awaitOthers() {

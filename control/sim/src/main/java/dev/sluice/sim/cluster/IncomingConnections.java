@@ -136,14 +136,13 @@ final class IncomingConnections {
   /** On the director's thread, which owns the plane. */
   private void enter(Step.Enter step) {
     Entered result = sync.enter(link.address(), step.connections());
-    sync.thread.post(
-        () -> {
-          if (waitsFor == Wait.DIRECTOR) {
-            link.onEntered(step, result);
-            await(Wait.MESSAGE, Timing.SILENCE);
-            read();
-          }
-        });
+    sync.thread.post(() -> {
+      if (waitsFor == Wait.DIRECTOR) {
+        link.onEntered(step, result);
+        await(Wait.MESSAGE, Timing.SILENCE);
+        read();
+      }
+    });
   }
 
   void storeChanged() {

@@ -43,14 +43,13 @@ final class IncomingRecords {
     if (!cluster.carriesRecords(from, to)) {
       return;
     }
-    cluster.transmitRecord(
-        () -> {
-          Daemon daemon = to.daemon();
-          IncomingRecords records = daemon == null ? null : daemon.sync.records(channel);
-          if (records != null) {
-            records.arrive(record, sentAt);
-          }
-        });
+    cluster.transmitRecord(() -> {
+      Daemon daemon = to.daemon();
+      IncomingRecords records = daemon == null ? null : daemon.sync.records(channel);
+      if (records != null) {
+        records.arrive(record, sentAt);
+      }
+    });
   }
 
   long channel() {
@@ -114,13 +113,12 @@ final class IncomingRecords {
     var youngest = Duration.ofNanos(Math.max(now - recordAt - Scheduler.SECOND / 10, HANDSHAKE));
     var oldest = Duration.ofNanos(now - orphanedFrom);
     if (recordAt >= orphanedFrom) {
-      sync.daemon.director.thread.post(
-          () -> {
-            ConnectionStore store = sync.daemon.director.plane().connections();
-            if (store != null) {
-              store.keepOrphans(youngest, oldest);
-            }
-          });
+      sync.daemon.director.thread.post(() -> {
+        ConnectionStore store = sync.daemon.director.plane().connections();
+        if (store != null) {
+          store.keepOrphans(youngest, oldest);
+        }
+      });
     }
     orphanedFrom = Scheduler.NEVER;
   }

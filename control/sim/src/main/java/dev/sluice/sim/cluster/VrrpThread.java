@@ -94,25 +94,23 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
     configured = true;
     VrrpDesired desired = VrrpDesired.of(wanted.configuration(), wanted.planeNeeds());
     long earliest = startedNanos + desired.startupDelay().toNanos();
-    thread.post(
-        () -> {
-          addresses.reload(() -> lifecycle.apply(RouterPlan.of(desired), earliest));
-          lifecycle.revision(wanted.revision());
-        });
+    thread.post(() -> {
+      addresses.reload(() -> lifecycle.apply(RouterPlan.of(desired), earliest));
+      lifecycle.revision(wanted.revision());
+    });
   }
 
   void move(Effect.MoveInstances order) {
-    thread.post(
-        () -> {
-          for (String name : order.instances()) {
-            switch (order.move()) {
-              case LEAVE -> lifecycle.leave(name, machine.clock.moment().instant());
-              case COME_BACK -> lifecycle.comeBack(name);
-              case GIVE_WAY -> lifecycle.giveWay(name);
-            }
-          }
-          lifecycle.revision(order.revision());
-        });
+    thread.post(() -> {
+      for (String name : order.instances()) {
+        switch (order.move()) {
+          case LEAVE -> lifecycle.leave(name, machine.clock.moment().instant());
+          case COME_BACK -> lifecycle.comeBack(name);
+          case GIVE_WAY -> lifecycle.giveWay(name);
+        }
+      }
+      lifecycle.revision(order.revision());
+    });
   }
 
   void announce(List<String> names) {
@@ -138,11 +136,10 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
 
   /** A neighbour says by BFD that it no longer hears this machine. */
   void neighbourAsks(InetAddress neighbour) {
-    thread.run(
-        () -> {
-          turn();
-          lifecycle.onNeighbourAsks(neighbour);
-        });
+    thread.run(() -> {
+      turn();
+      lifecycle.onNeighbourAsks(neighbour);
+    });
   }
 
   void letLeasesRunOut() {
@@ -151,23 +148,21 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
 
   /** After a standstill: adverts that wait count first, then lost addresses are restored. */
   void repair() {
-    thread.post(
-        () -> {
-          turn();
-          addresses.restore(lifecycle::isWaking);
-        });
+    thread.post(() -> {
+      turn();
+      addresses.restore(lifecycle::isWaking);
+    });
   }
 
   /** Each MASTER says that it leaves; {@code done} runs when its addresses have gone. */
   void stop(long successorNanos, Runnable done) {
-    thread.post(
-        () ->
-            lifecycle.handOver(
-                successorNanos,
-                () -> {
-                  lifecycle.stopAll();
-                  done.run();
-                }));
+    thread.post(() ->
+        lifecycle.handOver(
+            successorNanos,
+            () -> {
+              lifecycle.stopAll();
+              done.run();
+            }));
   }
 
   private void turn() {

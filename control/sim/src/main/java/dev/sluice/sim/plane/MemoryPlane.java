@@ -285,13 +285,12 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
         service.key,
         totals(service.opened, service.packets),
         service.present().stream()
-            .map(
-                server ->
-                    new RealCounters(
-                        server.real.key(),
-                        connections.count(server, ConnectionState::active),
-                        connections.count(server, state -> !state.active()),
-                        totals(server.opened, server.packets)))
+            .map(server ->
+                new RealCounters(
+                    server.real.key(),
+                    connections.count(server, ConnectionState::active),
+                    connections.count(server, state -> !state.active()),
+                    totals(server.opened, server.packets)))
             .toList());
   }
 
@@ -310,9 +309,8 @@ public final class MemoryPlane implements ForwardingPlane, SharingPlane {
     services
         .present()
         .filter(service -> keys.contains(service.key))
-        .forEach(
-            service ->
-                all.put(service.key, service.present().stream().map(this::handshakes).toList()));
+        .forEach(service ->
+            all.put(service.key, service.present().stream().map(this::handshakes).toList()));
     return all;
   }
 

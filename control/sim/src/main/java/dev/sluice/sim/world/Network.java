@@ -137,11 +137,9 @@ public final class Network implements Reach {
   private static boolean isOn(Machine machine, String device, InetAddress address) {
     return machine.setup().configuration().vrrpInstances().stream()
         .filter(instance -> device.equals(instance.interfaceName()))
-        .flatMap(
-            instance ->
-                Stream.concat(
-                    instance.held().addresses().stream(),
-                    instance.held().excludedAddresses().stream()))
+        .flatMap(instance ->
+            Stream.concat(
+                instance.held().addresses().stream(), instance.held().excludedAddresses().stream()))
         .anyMatch(held -> held.address().equals(address));
   }
 

@@ -116,12 +116,11 @@ public final class MemoryStore implements ConnectionStore {
   /** The last change of each connection whose packets come here. */
   synchronized Map<Long, Integer> ours() {
     var all = new TreeMap<Long, Integer>();
-    byClient.forEach(
-        (client, row) -> {
-          if (row.ours) {
-            all.put(client, row.connection.idle());
-          }
-        });
+    byClient.forEach((client, row) -> {
+      if (row.ours) {
+        all.put(client, row.connection.idle());
+      }
+    });
     return all;
   }
 

@@ -114,11 +114,10 @@ public final class VrrpDriver implements AutoCloseable {
 
   private void run() {
     try {
-      Supervisor.vital(
-          () -> {
-            engine.enterThread();
-            loop.run();
-          });
+      Supervisor.vital(() -> {
+        engine.enterThread();
+        loop.run();
+      });
     } finally {
       try {
         engine.close();
@@ -148,11 +147,10 @@ public final class VrrpDriver implements AutoCloseable {
    */
   public CompletableFuture<Void> apply(VrrpDesired desired) {
     HmacKeyFiles secrets = HmacKeyFiles.read(desired);
-    return inLoop(
-        () -> {
-          engine.apply(desired, secrets);
-          return null;
-        });
+    return inLoop(() -> {
+      engine.apply(desired, secrets);
+      return null;
+    });
   }
 
   /** Passes on the result of one run of a script; {@code evidence}: "exit status 1". */
@@ -301,15 +299,14 @@ public final class VrrpDriver implements AutoCloseable {
       result.completeExceptionally(new IllegalStateException("VRRP is stopping"));
       return result;
     }
-    loop.execute(
-        () -> {
-          try {
-            result.complete(task.get());
-          } catch (RuntimeException e) {
-            result.completeExceptionally(e);
-            throw e;
-          }
-        });
+    loop.execute(() -> {
+      try {
+        result.complete(task.get());
+      } catch (RuntimeException e) {
+        result.completeExceptionally(e);
+        throw e;
+      }
+    });
     return result;
   }
 
@@ -321,11 +318,10 @@ public final class VrrpDriver implements AutoCloseable {
    * @return completes when the others have been told
    */
   public CompletableFuture<Void> leave(String instance) {
-    return inLoop(
-        () -> {
-          engine.leave(instance);
-          return null;
-        });
+    return inLoop(() -> {
+      engine.leave(instance);
+      return null;
+    });
   }
 
   /**
@@ -334,11 +330,10 @@ public final class VrrpDriver implements AutoCloseable {
    * @return completes when that is decided
    */
   public CompletableFuture<Void> comeBack(String instance) {
-    return inLoop(
-        () -> {
-          engine.comeBack(instance);
-          return null;
-        });
+    return inLoop(() -> {
+      engine.comeBack(instance);
+      return null;
+    });
   }
 
   /** Instances that are to stand back from their start on, as under a predecessor; since when. */
@@ -373,15 +368,14 @@ public final class VrrpDriver implements AutoCloseable {
    */
   public CompletableFuture<Void> stop() {
     if (stopping.compareAndSet(false, true)) {
-      loop.execute(
-          () -> {
-            try {
-              engine.stopAll();
-              last = engine.snapshot();
-            } finally {
-              loop.stop();
-            }
-          });
+      loop.execute(() -> {
+        try {
+          engine.stopAll();
+          last = engine.snapshot();
+        } finally {
+          loop.stop();
+        }
+      });
     }
     return ended.copy();
   }

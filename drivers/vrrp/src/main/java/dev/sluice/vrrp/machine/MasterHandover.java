@@ -55,12 +55,11 @@ public final class MasterHandover {
   /** Those whose addresses go now; each is named once. */
   public List<String> due(long nowNanos) {
     List<String> due = new ArrayList<>();
-    ends.forEach(
-        (instance, end) -> {
-          if (end <= nowNanos) {
-            due.add(instance);
-          }
-        });
+    ends.forEach((instance, end) -> {
+      if (end <= nowNanos) {
+        due.add(instance);
+      }
+    });
     due.forEach(ends::remove);
     return due;
   }

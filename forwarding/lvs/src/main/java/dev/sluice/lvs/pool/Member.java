@@ -183,9 +183,8 @@ record Member(
     }
     List<Check> next =
         checks.stream()
-            .map(
-                c ->
-                    !c.up() && c.unverifiedSince(returnedNanos) ? new Check(c.checker(), false) : c)
+            .map(c ->
+                !c.up() && c.unverifiedSince(returnedNanos) ? new Check(c.checker(), false) : c)
             .toList();
     return changed(config, next, null, nowNanos);
   }

@@ -71,12 +71,11 @@ class CollisionTest {
           var r = new RedispatchRig(ports, hook, family, NAT);
           r.otherServices =
               Stream.of(81, 82)
-                  .map(
-                      port ->
-                          new ServiceTable.Service(
-                              Rig.key(protocol, family.vip, port),
-                              "rr",
-                              List.of(new Real(r.key(1), 1, NAT))))
+                  .map(port ->
+                      new ServiceTable.Service(
+                          Rig.key(protocol, family.vip, port),
+                          "rr",
+                          List.of(new Real(r.key(1), 1, NAT))))
                   .toList();
           r.serve(0);
           test.accept(r);

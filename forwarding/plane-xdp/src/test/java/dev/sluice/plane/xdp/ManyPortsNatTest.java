@@ -71,11 +71,10 @@ class ManyPortsNatTest {
     ForwardPlane p = plane;
     if (p != null) {
       net()
-          .inDirector(
-              () -> {
-                p.close();
-                return true;
-              });
+          .inDirector(() -> {
+            p.close();
+            return true;
+          });
     }
   }
 
@@ -92,14 +91,13 @@ class ManyPortsNatTest {
 
   private XdpPlane apply(XdpMode mode, ServiceTable table) {
     return net()
-        .inDirector(
-            () -> {
-              ForwardPlane p = ForwardPlane.open(mode);
-              plane = p;
-              assertThat(p.plane().unsupported(table)).isEmpty();
-              var _ = p.plane().apply(table);
-              return p.plane();
-            });
+        .inDirector(() -> {
+          ForwardPlane p = ForwardPlane.open(mode);
+          plane = p;
+          assertThat(p.plane().unsupported(table)).isEmpty();
+          var _ = p.plane().apply(table);
+          return p.plane();
+        });
   }
 
   private static List<Real> servers(int port, String... addresses) {

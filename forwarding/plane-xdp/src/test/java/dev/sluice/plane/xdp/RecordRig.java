@@ -62,14 +62,13 @@ final class RecordRig implements AutoCloseable {
   /** Runs a test in the director's namespace. */
   static void run(ForwardNet net, Hook hook, Family family, Consumer<RecordRig> test) {
     boolean _ =
-        net.inDirector(
-            () -> {
-              try (var rig = new RecordRig(net, hook, family)) {
-                var _ = rig.records(); // those that the test before has left
-                test.accept(rig);
-              }
-              return true;
-            });
+        net.inDirector(() -> {
+          try (var rig = new RecordRig(net, hook, family)) {
+            var _ = rig.records(); // those that the test before has left
+            test.accept(rig);
+          }
+          return true;
+        });
   }
 
   /** Has the records sent to an address of this family. */

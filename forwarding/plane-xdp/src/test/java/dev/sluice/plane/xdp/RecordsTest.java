@@ -139,395 +139,371 @@ class RecordsTest {
   @ParameterizedTest
   @EnumSource(names = {"DR", "TUN"})
   void theSynIsRecordedWhereNoReplyPasses(ForwardingMethod method) {
-    run(
-        r -> {
-          r.apply(table(method));
-          byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
-          byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
-          assertThat(r.share()).hasSize(2);
-          for (int client = 2; client > 0; client--) {
-            Segment data = r.request(client, ACK, 501, DATA);
-            assertThat(r.send(r.backup, data).server()).isEqualTo(r.send(r.master, data).server());
-          }
-          assertThat(states(r.backup)).containsExactly("ESTABLISHED", "ESTABLISHED");
+    run(r -> {
+      r.apply(table(method));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      assertThat(r.share()).hasSize(2);
+      for (int client = 2; client > 0; client--) {
+        Segment data = r.request(client, ACK, 501, DATA);
+        assertThat(r.send(r.backup, data).server()).isEqualTo(r.send(r.master, data).server());
+      }
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED", "ESTABLISHED");
 
-          byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
-          assertThat(r.records()).as("of established connections").isEmpty();
-        });
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.records()).as("of established connections").isEmpty();
+    });
   }
 
   @ParameterizedTest
   @CsvSource({"NAT, HIDDEN", "FULLNAT, HIDDEN", "FULLNAT, PROXY_V1", "FULLNAT, TOA"})
   void theSynAckIsRecordedWithPortAndOffsets(ForwardingMethod method, ClientAddress told) {
-    run(
-        r -> {
-          r.apply(table("rr", Persistence.NONE, Features.NONE, servers(method, told)));
-          byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
-          assertThat(r.records()).as("before the server has answered").isEmpty();
-          Opened opened = open(r, r.master, 2);
-          assertThat(r.share()).hasSize(1);
+    run(r -> {
+      r.apply(table("rr", Persistence.NONE, Features.NONE, servers(method, told)));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      assertThat(r.records()).as("before the server has answered").isEmpty();
+      Opened opened = open(r, r.master, 2);
+      assertThat(r.share()).hasSize(1);
 
-          Segment data = r.request(2, ACK, opened.synAck().sequence() + 1, DATA);
-          assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
-          assertThat(r.forward(r.backup, opened.reply()))
-              .isEqualTo(r.forward(r.master, opened.reply()));
-        });
+      Segment data = r.request(2, ACK, opened.synAck().sequence() + 1, DATA);
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+      assertThat(r.forward(r.backup, opened.reply()))
+          .isEqualTo(r.forward(r.master, opened.reply()));
+    });
   }
 
   @ParameterizedTest
   @EnumSource(names = {"NAT", "FULLNAT"})
   void theServerMaySpeakFirst(ForwardingMethod method) {
-    run(
-        r -> {
-          r.apply(table(method));
-          r.sendTo(family == Family.IPV4 ? Family.IPV6 : Family.IPV4);
-          Opened opened = open(r, r.master, 1);
-          assertThat(r.share()).hasSize(1);
-          r.backup.plane.awaitConnections(true);
-          r.backup.plane.setClock(1002);
-          assertThat(Segment.of(r.forward(r.backup, opened.reply())).from()).isEqualTo(family.vip);
-        });
+    run(r -> {
+      r.apply(table(method));
+      r.sendTo(family == Family.IPV4 ? Family.IPV6 : Family.IPV4);
+      Opened opened = open(r, r.master, 1);
+      assertThat(r.share()).hasSize(1);
+      r.backup.plane.awaitConnections(true);
+      r.backup.plane.setClock(1002);
+      assertThat(Segment.of(r.forward(r.backup, opened.reply())).from()).isEqualTo(family.vip);
+    });
   }
 
   @ParameterizedTest
   @EnumSource(names = {"NAT", "FULLNAT"})
   void theSynProxysConnectionIsRecordedWhenItsServerAccepts(ForwardingMethod method) {
-    run(
-        r -> {
-          Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
-          r.apply(table("rr", Persistence.NONE, proxied, servers(method, ClientAddress.HIDDEN)));
-          long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
-          Segment syn = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
-          assertThat(r.records()).isEmpty();
-          Segment synAck = syn.answer(500, syn.sequence() + 1, SYN | ACK);
-          var opened = new Opened(syn, Segment.of(r.forward(r.master, synAck)));
-          assertThat(r.share()).hasSize(1);
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      r.apply(table("rr", Persistence.NONE, proxied, servers(method, ClientAddress.HIDDEN)));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment syn = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      assertThat(r.records()).isEmpty();
+      Segment synAck = syn.answer(500, syn.sequence() + 1, SYN | ACK);
+      var opened = new Opened(syn, Segment.of(r.forward(r.master, synAck)));
+      assertThat(r.share()).hasSize(1);
 
-          Segment data = r.request(1, ACK, cookie + 1, DATA);
-          assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
-          assertThat(Segment.of(r.forward(r.backup, opened.reply())).sequence())
-              .isEqualTo((cookie + 1) & 0xffffffffL);
-        });
+      Segment data = r.request(1, ACK, cookie + 1, DATA);
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+      assertThat(Segment.of(r.forward(r.backup, opened.reply())).sequence())
+          .isEqualTo((cookie + 1) & 0xffffffffL);
+    });
   }
 
   @Test
   void aCookieIsValidAtEveryDirectorWithTheKey() {
-    run(
-        r -> {
-          Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
-          List<Real> servers = servers(ForwardingMethod.FULLNAT, ClientAddress.HIDDEN);
-          r.apply(table("rr", Persistence.NONE, proxied, servers));
-          long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
-          for (int bit = 0; bit < Integer.SIZE; bit++) {
-            Segment guess = r.request(1, ACK, (cookie ^ 1L << bit) + 1);
-            assertThat(r.send(r.backup, guess).dropped(hook)).as("bit %d", bit).isTrue();
-          }
-          Segment ack = r.request(1, ACK, cookie + 1);
-          var other = new CookieKey(1, new Secret(5, 6));
-          r.backup.plane.record(new Recording(true, List.of(), List.of(other)));
-          assertThat(r.send(r.backup, ack).dropped(hook)).as("another key").isTrue();
+    run(r -> {
+      Features proxied = Features.NONE.withSynProxy(SynProxy.ON);
+      List<Real> servers = servers(ForwardingMethod.FULLNAT, ClientAddress.HIDDEN);
+      r.apply(table("rr", Persistence.NONE, proxied, servers));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      for (int bit = 0; bit < Integer.SIZE; bit++) {
+        Segment guess = r.request(1, ACK, (cookie ^ 1L << bit) + 1);
+        assertThat(r.send(r.backup, guess).dropped(hook)).as("bit %d", bit).isTrue();
+      }
+      Segment ack = r.request(1, ACK, cookie + 1);
+      var other = new CookieKey(1, new Secret(5, 6));
+      r.backup.plane.record(new Recording(true, List.of(), List.of(other)));
+      assertThat(r.send(r.backup, ack).dropped(hook)).as("another key").isTrue();
 
-          r.backup.plane.record(new Recording(true, List.of(), RecordRig.COOKIE_KEYS));
-          Segment request = r.request(1, ACK, cookie + 1, DATA);
-          assertThat(r.send(r.backup, request).dropped(hook)).as("a server may have it").isTrue();
+      r.backup.plane.record(new Recording(true, List.of(), RecordRig.COOKIE_KEYS));
+      Segment request = r.request(1, ACK, cookie + 1, DATA);
+      assertThat(r.send(r.backup, request).dropped(hook)).as("a server may have it").isTrue();
 
-          r.backup.plane.tick();
-          r.backup.resolve();
-          var newer = new CookieKey(2, new Secret(5, 6));
-          r.backup.plane.record(new Recording(true, List.of(), List.of(newer)));
-          assertThat(Segment.of(r.forward(r.backup, ack)).flags())
-              .as("just after a rotation")
-              .isEqualTo(SYN);
-        });
+      r.backup.plane.tick();
+      r.backup.resolve();
+      var newer = new CookieKey(2, new Secret(5, 6));
+      r.backup.plane.record(new Recording(true, List.of(), List.of(newer)));
+      assertThat(Segment.of(r.forward(r.backup, ack)).flags())
+          .as("just after a rotation")
+          .isEqualTo(SYN);
+    });
   }
 
   @Test
   void aRedispatchedSynIsRecordedAgain() {
-    run(
-        r -> {
-          List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
-          r.apply(table("rr", Persistence.NONE, Features.NONE, servers));
-          int first = r.send(r.master, r.request(1, SYN, 0)).server();
-          assertThat(r.share()).hasSize(1);
-          List<Real> lost = List.of(servers.getFirst(), servers.getLast().asLost());
-          r.master.apply(table("rr", Persistence.NONE, Features.NONE, lost));
-          r.master.plane.setClock(1001);
-          r.backup.plane.setClock(1001);
-          int second = r.send(r.master, r.request(1, SYN, 0)).server();
-          assertThat(second).isNotEqualTo(first);
-          assertThat(r.share()).hasSize(1);
-          assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(second);
-        });
+    run(r -> {
+      List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
+      r.apply(table("rr", Persistence.NONE, Features.NONE, servers));
+      int first = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(r.share()).hasSize(1);
+      List<Real> lost = List.of(servers.getFirst(), servers.getLast().asLost());
+      r.master.apply(table("rr", Persistence.NONE, Features.NONE, lost));
+      r.master.plane.setClock(1001);
+      r.backup.plane.setClock(1001);
+      int second = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(second).isNotEqualTo(first);
+      assertThat(r.share()).hasSize(1);
+      assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(second);
+    });
   }
 
   @Test
   void aNewPersistentClientKeepsItsServer() {
-    run(
-        r -> {
-          var persistence = new Persistence(60, family == Family.IPV4 ? 28 : 124);
-          List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
-          r.apply(table("rr", persistence, Features.NONE, servers));
-          byte[] _ = r.forward(r.master, r.request(99, SYN, 0));
-          int server = r.send(r.master, r.request(1, SYN, 0)).server();
-          assertThat(r.share()).hasSize(2);
-          assertThat(r.send(r.backup, r.request(2, SYN, 0)).server()).isEqualTo(server);
-        });
+    run(r -> {
+      var persistence = new Persistence(60, family == Family.IPV4 ? 28 : 124);
+      List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
+      r.apply(table("rr", persistence, Features.NONE, servers));
+      byte[] _ = r.forward(r.master, r.request(99, SYN, 0));
+      int server = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(r.share()).hasSize(2);
+      assertThat(r.send(r.backup, r.request(2, SYN, 0)).server()).isEqualTo(server);
+    });
   }
 
   @Test
   void aReplayedRecordChangesNoEstablishedConnection() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.DR));
-          byte[] _ = r.forward(r.master, r.request(9, SYN, 0));
-          int elsewhere = r.send(r.master, r.request(1, SYN, 0)).server();
-          List<SharedConnection> records = r.records().subList(1, 2);
-          int own = r.send(r.backup, r.request(1, SYN, 0)).server();
-          assertThat(own).isNotEqualTo(elsewhere);
-          byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(9, SYN, 0));
+      int elsewhere = r.send(r.master, r.request(1, SYN, 0)).server();
+      List<SharedConnection> records = r.records().subList(1, 2);
+      int own = r.send(r.backup, r.request(1, SYN, 0)).server();
+      assertThat(own).isNotEqualTo(elsewhere);
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
 
-          r.backup.plane.setClock(1003);
-          var _ = r.backup.plane.connectionStore().enter(records);
-          assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(own);
-          assertThat(states(r.backup)).containsExactly("ESTABLISHED");
-        });
+      r.backup.plane.setClock(1003);
+      var _ = r.backup.plane.connectionStore().enter(records);
+      assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(own);
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
   }
 
   @Test
   void theEndOfARecordedConnectionIsSent() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.NAT));
-          ConnectionStore store = r.master.plane.connectionStore();
-          long _ = store.look();
-          long before = store.look();
-          Opened _ = open(r, r.master, 1);
-          byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
-          byte[] _ = r.forward(r.master, r.request(1, RST, 0));
-          assertThat(r.share()).hasSize(1);
-          long _ = store.look();
-          var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
-          assertThat(states(r.backup)).containsExactly("CLOSE");
-        });
+    run(r -> {
+      r.apply(table(ForwardingMethod.NAT));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      long before = store.look();
+      Opened _ = open(r, r.master, 1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, RST, 0));
+      assertThat(r.share()).hasSize(1);
+      long _ = store.look();
+      var _ = r.backup.plane.connectionStore().enter(store.changed(before, 0).connections());
+      assertThat(states(r.backup)).containsExactly("CLOSE");
+    });
   }
 
   @Test
   void aSilentConnectionOfALostMasterOutlivesItsHandshake() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.FULLNAT));
-          Opened _ = open(r, r.master, 1);
-          assertThat(r.share()).hasSize(1);
-          r.backup.plane.setClock(1005);
-          Opened _ = open(r, r.master, 2);
-          assertThat(r.share()).hasSize(1);
+    run(r -> {
+      r.apply(table(ForwardingMethod.FULLNAT));
+      Opened _ = open(r, r.master, 1);
+      assertThat(r.share()).hasSize(1);
+      r.backup.plane.setClock(1005);
+      Opened _ = open(r, r.master, 2);
+      assertThat(r.share()).hasSize(1);
 
-          r.backup.plane.setClock(1015);
-          r.backup
-              .plane
-              .connectionStore()
-              .keepOrphans(Duration.ofSeconds(9), Duration.ofSeconds(11));
-          r.backup.plane.setClock(1500);
-          r.backup.plane.tick();
-          r.backup.resolve();
-          assertThat(states(r.backup)).as("no drain waits for it").containsExactly("CLOSE");
-          Segment data = r.request(2, ACK, 501, DATA);
-          assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
-          assertThat(r.send(r.backup, r.request(1, ACK, 501)).forwarded(hook)).isFalse();
-        });
+      r.backup.plane.setClock(1015);
+      r.backup.plane.connectionStore().keepOrphans(Duration.ofSeconds(9), Duration.ofSeconds(11));
+      r.backup.plane.setClock(1500);
+      r.backup.plane.tick();
+      r.backup.resolve();
+      assertThat(states(r.backup)).as("no drain waits for it").containsExactly("CLOSE");
+      Segment data = r.request(2, ACK, 501, DATA);
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+      assertThat(r.send(r.backup, r.request(1, ACK, 501)).forwarded(hook)).isFalse();
+    });
   }
 
   @Test
   void handshakesThatNobodyCompletesLeaveRoomForNewOnes() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.FULLNAT));
-          Opened _ = open(r, r.master, 1);
-          SharedConnection real = r.records().getFirst();
-          List<SharedConnection> stale = new ArrayList<>();
-          for (int port = 5000; port < 9000; port++) {
-            var localPort = port == 8999 ? real.detail() : null;
-            stale.add(
-                new SharedConnection(
-                    real.server(),
-                    real.clientHigh(),
-                    real.clientLow(),
-                    port,
-                    real.state(),
-                    9100 - port,
-                    localPort));
-          }
-          var _ = r.backup.plane.connectionStore().enter(stale);
-          var _ = r.backup.plane.connectionStore().enter(List.of(real));
-          Segment data = r.request(1, ACK, 501, DATA);
-          assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
-        });
+    run(r -> {
+      r.apply(table(ForwardingMethod.FULLNAT));
+      Opened _ = open(r, r.master, 1);
+      SharedConnection real = r.records().getFirst();
+      List<SharedConnection> stale = new ArrayList<>();
+      for (int port = 5000; port < 9000; port++) {
+        var localPort = port == 8999 ? real.detail() : null;
+        stale.add(
+            new SharedConnection(
+                real.server(),
+                real.clientHigh(),
+                real.clientLow(),
+                port,
+                real.state(),
+                9100 - port,
+                localPort));
+      }
+      var _ = r.backup.plane.connectionStore().enter(stale);
+      var _ = r.backup.plane.connectionStore().enter(List.of(real));
+      Segment data = r.request(1, ACK, 501, DATA);
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+    });
   }
 
   @Test
   void twoMastersInARowGiveOutDifferentPorts() {
-    run(
-        r -> {
-          List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));
-          r.apply(table("rr", Persistence.NONE, Features.NONE, one));
-          Opened _ = open(r, r.master, 1);
-          assertThat(r.share()).hasSize(1);
-          int ours = open(r, r.master, 2).syn().port();
-          int theirs = open(r, r.backup, 3).syn().port();
-          assertThat(Math.abs(ours - theirs)).isGreaterThan(5_000);
-          assertThat(r.records()).hasSize(1);
-        });
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      Opened _ = open(r, r.master, 1);
+      assertThat(r.share()).hasSize(1);
+      int ours = open(r, r.master, 2).syn().port();
+      int theirs = open(r, r.backup, 3).syn().port();
+      assertThat(Math.abs(ours - theirs)).isGreaterThan(5_000);
+      assertThat(r.records()).hasSize(1);
+    });
   }
 
   @Test
   void whatSyncSkipsHasNoRecordAndDoesNotWait() {
-    run(
-        r -> {
-          List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
-          r.apply(table("maglev", Persistence.NONE, Features.NONE, servers));
-          IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
-          assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
-          r.backup.plane.set(knobs.build());
-          ConnectionStore store = r.master.plane.connectionStore();
-          long _ = store.look(Set.of(key()));
-          long _ = store.look(Set.of(key()));
-          int server = r.send(r.master, r.request(1, SYN, 0)).server();
-          assertThat(r.records()).isEmpty();
-          Outcome moved = r.send(r.backup, r.request(1, ACK, 501));
-          assertThat(moved.forwarded(hook)).isTrue();
-          assertThat(moved.server()).isEqualTo(server);
+    run(r -> {
+      List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
+      r.apply(table("maglev", Persistence.NONE, Features.NONE, servers));
+      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
+      assertThat(knobs.set("sloppy_tcp", 1)).isTrue();
+      r.backup.plane.set(knobs.build());
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look(Set.of(key()));
+      long _ = store.look(Set.of(key()));
+      int server = r.send(r.master, r.request(1, SYN, 0)).server();
+      assertThat(r.records()).isEmpty();
+      Outcome moved = r.send(r.backup, r.request(1, ACK, 501));
+      assertThat(moved.forwarded(hook)).isTrue();
+      assertThat(moved.server()).isEqualTo(server);
 
-          long _ = store.look(Set.of());
-          byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
-          assertThat(r.records()).hasSize(1);
-        });
+      long _ = store.look(Set.of());
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      assertThat(r.records()).hasSize(1);
+    });
   }
 
   @Test
   void aFloodPausesRecordsUntilItEnds() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.DR));
-          byte[] frame = r.frame(r.request(1, SYN, 0));
-          r.detach();
-          for (int i = 0; i < 25_200; i++) {
-            Outcome _ = r.master.send(hook, frame);
-          }
-          r.attach();
-          r.master.plane.setClock(1000.9);
-          byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
-          assertThat(r.records()).isEmpty();
-          assertThat(r.probe).isEqualTo(Kind.PAUSED);
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] frame = r.frame(r.request(1, SYN, 0));
+      r.detach();
+      for (int i = 0; i < 25_200; i++) {
+        Outcome _ = r.master.send(hook, frame);
+      }
+      r.attach();
+      r.master.plane.setClock(1000.9);
+      byte[] _ = r.forward(r.master, r.request(2, SYN, 0));
+      assertThat(r.records()).isEmpty();
+      assertThat(r.probe).isEqualTo(Kind.PAUSED);
 
-          r.master.plane.setClock(1001.1);
-          byte[] _ = r.forward(r.master, r.request(3, SYN, 0));
-          assertThat(r.records())
-              .extracting(SharedConnection::state)
-              .containsExactly(ConnectionState.SYN_RECV);
-          assertThat(r.probe).isEqualTo(Kind.PROBE);
-        });
+      r.master.plane.setClock(1001.1);
+      byte[] _ = r.forward(r.master, r.request(3, SYN, 0));
+      assertThat(r.records())
+          .extracting(SharedConnection::state)
+          .containsExactly(ConnectionState.SYN_RECV);
+      assertThat(r.probe).isEqualTo(Kind.PROBE);
+    });
   }
 
   @Test
   void anUnknownConnectionIsResetAfterASecond() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.DR));
-          Segment first = r.request(1, ACK, 501);
-          Segment second = r.request(2, FIN | ACK, 501);
-          assertThat(r.send(r.backup, first).dropped(hook)).isTrue();
-          r.backup.plane.setClock(1000.9);
-          assertThat(r.send(r.backup, first).dropped(hook)).isTrue();
-          assertThat(r.send(r.backup, second).dropped(hook)).isTrue();
-          r.backup.plane.setClock(1001.1);
-          assertThat(r.send(r.backup, first).passed(hook)).isTrue();
-          assertThat(r.send(r.backup, second).dropped(hook)).isTrue();
-          r.backup.plane.setClock(1200);
-          assertThat(r.send(r.backup, second).passed(hook)).isTrue();
-          assertThat(r.backup.verdict(Verdict.AWAITED)).isEqualTo(4);
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      Segment first = r.request(1, ACK, 501);
+      Segment second = r.request(2, FIN | ACK, 501);
+      assertThat(r.send(r.backup, first).dropped(hook)).isTrue();
+      r.backup.plane.setClock(1000.9);
+      assertThat(r.send(r.backup, first).dropped(hook)).isTrue();
+      assertThat(r.send(r.backup, second).dropped(hook)).isTrue();
+      r.backup.plane.setClock(1001.1);
+      assertThat(r.send(r.backup, first).passed(hook)).isTrue();
+      assertThat(r.send(r.backup, second).dropped(hook)).isTrue();
+      r.backup.plane.setClock(1200);
+      assertThat(r.send(r.backup, second).passed(hook)).isTrue();
+      assertThat(r.backup.verdict(Verdict.AWAITED)).isEqualTo(4);
 
-          r.backup.plane.record(Recording.OFF);
-          assertThat(r.send(r.backup, r.request(3, ACK, 501)).passed(hook))
-              .as("without sync")
-              .isTrue();
-        });
+      r.backup.plane.record(Recording.OFF);
+      assertThat(r.send(r.backup, r.request(3, ACK, 501)).passed(hook)).as("without sync").isTrue();
+    });
   }
 
   @Test
   void aConnectionThatWeEndIsResetAtOnce() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.DR));
-          IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
-          assertThat(knobs.set("expire_nodest_conn", 1)).isTrue();
-          r.backup.plane.set(knobs.build());
-          byte[] _ = r.forward(r.backup, r.request(1, SYN, 0));
-          byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
-          r.backup.apply(table("rr", Persistence.NONE, Features.NONE, List.of()));
-          for (int segment = 0; segment < 2; segment++) {
-            assertThat(r.send(r.backup, r.request(1, ACK, 501)).passed(hook)).isTrue();
-          }
-        });
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      IpvsSysctls.Builder knobs = r.backup.plane.knobs().with();
+      assertThat(knobs.set("expire_nodest_conn", 1)).isTrue();
+      r.backup.plane.set(knobs.build());
+      byte[] _ = r.forward(r.backup, r.request(1, SYN, 0));
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      r.backup.apply(table("rr", Persistence.NONE, Features.NONE, List.of()));
+      for (int segment = 0; segment < 2; segment++) {
+        assertThat(r.send(r.backup, r.request(1, ACK, 501)).passed(hook)).isTrue();
+      }
+    });
   }
 
   @ParameterizedTest
   @EnumSource(names = {"NAT", "FULLNAT"})
   void anUnknownReplyWaitsWhileAPeerOpensConnections(ForwardingMethod method) {
-    run(
-        r -> {
-          r.apply(table(method));
-          Opened early = open(r, r.master, 1);
-          assertThat(r.send(r.backup, early.reply()).passed(hook)).as("no peer is active").isTrue();
-          assertThat(r.share()).hasSize(1);
+    run(r -> {
+      r.apply(table(method));
+      Opened early = open(r, r.master, 1);
+      assertThat(r.send(r.backup, early.reply()).passed(hook)).as("no peer is active").isTrue();
+      assertThat(r.share()).hasSize(1);
 
-          Opened late = open(r, r.master, 2);
-          assertThat(r.send(r.backup, late.reply()).dropped(hook)).isTrue();
-          assertThat(r.share()).hasSize(1);
-          byte[] _ = r.forward(r.backup, late.reply());
-        });
+      Opened late = open(r, r.master, 2);
+      assertThat(r.send(r.backup, late.reply()).dropped(hook)).isTrue();
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.backup, late.reply());
+    });
   }
 
   @Test
   void aClientThatConnectsToANatServerDirectlyDoesNotWait() {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.NAT));
-          Opened _ = open(r, r.master, 1);
-          assertThat(r.share()).hasSize(1);
-          for (int flags : new int[] {SYN | ACK, ACK}) {
-            var direct =
-                new Segment(
-                    family.server,
-                    80,
-                    family.clients + 7,
-                    5000,
-                    7,
-                    8,
-                    flags,
-                    RecordRig.NONE,
-                    RecordRig.NONE);
-            assertThat(r.send(r.backup, direct).passed(hook)).isTrue();
-          }
-        });
+    run(r -> {
+      r.apply(table(ForwardingMethod.NAT));
+      Opened _ = open(r, r.master, 1);
+      assertThat(r.share()).hasSize(1);
+      for (int flags : new int[] {SYN | ACK, ACK}) {
+        var direct =
+            new Segment(
+                family.server,
+                80,
+                family.clients + 7,
+                5000,
+                7,
+                8,
+                flags,
+                RecordRig.NONE,
+                RecordRig.NONE);
+        assertThat(r.send(r.backup, direct).passed(hook)).isTrue();
+      }
+    });
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aPortsLastClientDoesNotGetItsNextOnesReplies(boolean contest) {
-    run(
-        r -> {
-          r.apply(table(ForwardingMethod.FULLNAT));
-          Opened last = open(r, r.master, 1);
-          assertThat(r.share()).hasSize(1);
-          byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
-          byte[] _ = r.forward(r.backup, r.request(1, RST, 0));
-          r.backup.plane.setClock(contest ? 1005 : 1001);
-          r.backup.plane.awaitConnections(contest);
-          assertThat(r.send(r.backup, last.reply()).dropped(hook)).isTrue();
+    run(r -> {
+      r.apply(table(ForwardingMethod.FULLNAT));
+      Opened last = open(r, r.master, 1);
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.backup, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.backup, r.request(1, RST, 0));
+      r.backup.plane.setClock(contest ? 1005 : 1001);
+      r.backup.plane.awaitConnections(contest);
+      assertThat(r.send(r.backup, last.reply()).dropped(hook)).isTrue();
 
-          r.backup.plane.setClock(1006);
-          r.backup.plane.awaitConnections(false);
-          byte[] _ = r.forward(r.backup, last.reply());
-        });
+      r.backup.plane.setClock(1006);
+      r.backup.plane.awaitConnections(false);
+      byte[] _ = r.forward(r.backup, last.reply());
+    });
   }
 }

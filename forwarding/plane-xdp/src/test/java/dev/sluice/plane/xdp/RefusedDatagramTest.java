@@ -70,12 +70,11 @@ class RefusedDatagramTest {
         family,
         ports -> {
           var r = new RedispatchRig(ports, hook, family, FULLNAT);
-          r.rig.plane.listen(
-              event -> {
-                if (event instanceof PlaneEvent.DatagramRefused refused) {
-                  reported.add(refused.server());
-                }
-              });
+          r.rig.plane.listen(event -> {
+            if (event instanceof PlaneEvent.DatagramRefused refused) {
+              reported.add(refused.server());
+            }
+          });
           var seen = new FullNat(List.of(Rig.ip(local)), ClientAddress.HIDDEN);
           var server = new Real(r.key(1), 1, FULLNAT, 0, 0, Tunnel.ipip(), seen, Lost.NO);
           r.rig.apply(Rig.table(Rig.key(Protocol.UDP, family.vip, 80), "rr", List.of(server)));

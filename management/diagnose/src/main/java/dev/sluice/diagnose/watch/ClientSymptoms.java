@@ -283,11 +283,10 @@ final class ClientSymptoms {
     if (loop == null) {
       return false;
     }
-    found.removeIf(
-        sign -> {
-          Symptom.Scope scope = scope(sign);
-          return scope != null && scope.servers().equals(server.servers());
-        });
+    found.removeIf(sign -> {
+      Symptom.Scope scope = scope(sign);
+      return scope != null && scope.servers().equals(server.servers());
+    });
     found.add(loop.sign);
     return true;
   }

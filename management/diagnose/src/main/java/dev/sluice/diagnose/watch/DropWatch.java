@@ -114,17 +114,13 @@ final class DropWatch {
       return Map.of();
     }
     Map<DropVerdict, Long> faults = new EnumMap<>(DropVerdict.class);
-    counts.forEach(
-        (label, count) -> {
-          DropVerdict verdict = DropVerdict.named(label);
-          long more = count - before.getOrDefault(label, 0L);
-          if (more > 0
-              && verdict != null
-              && verdict.fault() != null
-              && !isExpected(verdict, service)) {
-            faults.put(verdict, more);
-          }
-        });
+    counts.forEach((label, count) -> {
+      DropVerdict verdict = DropVerdict.named(label);
+      long more = count - before.getOrDefault(label, 0L);
+      if (more > 0 && verdict != null && verdict.fault() != null && !isExpected(verdict, service)) {
+        faults.put(verdict, more);
+      }
+    });
     return faults;
   }
 
@@ -150,15 +146,14 @@ final class DropWatch {
     service.totalPackets = total;
     service.recentDrops.replaceAll((_, drops) -> MEMORY * drops);
     service.series.values().removeIf(series -> now - series.lastAt >= QUIET_NANOS);
-    news.forEach(
-        (verdict, packets) -> {
-          double recent = service.recentDrops.merge(verdict, (double) packets, Double::sum);
-          Fault fault = verdict.fault();
-          if (fault != null && recent > fault.normalShare() * service.recentPackets) {
-            service.series.merge(
-                verdict, new Series(verdict, fault, now, now, 1, packets), Series::plus);
-          }
-        });
+    news.forEach((verdict, packets) -> {
+      double recent = service.recentDrops.merge(verdict, (double) packets, Double::sum);
+      Fault fault = verdict.fault();
+      if (fault != null && recent > fault.normalShare() * service.recentPackets) {
+        service.series.merge(
+            verdict, new Series(verdict, fault, now, now, 1, packets), Series::plus);
+      }
+    });
   }
 
   /** The verdict whose drops account for so many unanswered connections; null: none does. */
@@ -184,26 +179,23 @@ final class DropWatch {
             .collect(Collectors.toSet());
     NameLookup names = view.names();
     List<Problem> all = new ArrayList<>();
-    dropping.forEach(
-        (service, its) -> {
-          Subject subject = names.subject(service);
-          List<Series> lasting =
-              its.series.values().stream()
-                  .filter(s -> s.isLasting() && !isIn(reported, s.fault, subject))
-                  .sorted(Comparator.comparingLong(Series::packets).reversed())
-                  .toList();
-          if (!lasting.isEmpty()) {
-            all.add(
-                ProblemCode.PACKETS_DROPPED.of(
-                    subject,
-                    names.label(service)
-                        + ": this director dropped "
-                        + lasting.stream()
-                            .map(this::describe)
-                            .collect(Collectors.joining("; and ")),
-                    lasting.stream().map(s -> s.fault.remedy()).collect(Collectors.joining("; "))));
-          }
-        });
+    dropping.forEach((service, its) -> {
+      Subject subject = names.subject(service);
+      List<Series> lasting =
+          its.series.values().stream()
+              .filter(s -> s.isLasting() && !isIn(reported, s.fault, subject))
+              .sorted(Comparator.comparingLong(Series::packets).reversed())
+              .toList();
+      if (!lasting.isEmpty()) {
+        all.add(
+            ProblemCode.PACKETS_DROPPED.of(
+                subject,
+                names.label(service)
+                    + ": this director dropped "
+                    + lasting.stream().map(this::describe).collect(Collectors.joining("; and ")),
+                lasting.stream().map(s -> s.fault.remedy()).collect(Collectors.joining("; "))));
+      }
+    });
     return all;
   }
 
@@ -216,12 +208,11 @@ final class DropWatch {
           .filter(p -> p.is(ProblemCode.PACKETS_DROPPED))
           .forEach(p -> now.put(p.key(), p));
     }
-    now.forEach(
-        (key, problem) -> {
-          if (!logged.containsKey(key)) {
-            LOG.log(System.Logger.Level.WARNING, "{0}", problem.sentence());
-          }
-        });
+    now.forEach((key, problem) -> {
+      if (!logged.containsKey(key)) {
+        LOG.log(System.Logger.Level.WARNING, "{0}", problem.sentence());
+      }
+    });
     logged.keySet().stream()
         .filter(key -> !now.containsKey(key))
         .forEach(
@@ -232,10 +223,9 @@ final class DropWatch {
   private static boolean isIn(Set<Problem.Key> reported, Fault fault, Subject service) {
     return fault.reportedAs().stream()
         .map(ProblemCode::word)
-        .anyMatch(
-            code ->
-                reported.contains(ofAll(code))
-                    || reported.contains(new Problem.Key(code, service.kind(), service.id())));
+        .anyMatch(code ->
+            reported.contains(ofAll(code))
+                || reported.contains(new Problem.Key(code, service.kind(), service.id())));
   }
 
   /** Stands for a problem of a setting, a gateway or a server, which any service may share. */

@@ -121,11 +121,10 @@ class SymptomTextTest {
         new NetworkContext(
             ip("10.0.0.1"), null, client, false, null, false, client, null, null, false);
     assertThat(explain(new Symptom.Unfinished(scope, TRIED), encrypted))
-        .satisfies(
-            e -> {
-              assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
-              assertThat(e.proof()).contains("ip xfrm state");
-            });
+        .satisfies(e -> {
+          assertThat(e.likely()).contains("IPsec policy", "198.51.100.7");
+          assertThat(e.proof()).contains("ip xfrm state");
+        });
   }
 
   private static NetworkContext here(
@@ -159,13 +158,12 @@ class SymptomTextTest {
         .isEqualTo(
             "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.THROUGH_HERE)))
-        .satisfies(
-            e -> {
-              assertThat(e.likely()).contains("answers clients through this director");
-              assertThat(e.remedy())
-                  .isEqualTo(
-                      "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
-            });
+        .satisfies(e -> {
+          assertThat(e.likely()).contains("answers clients through this director");
+          assertThat(e.remedy())
+              .isEqualTo(
+                  "on 10.0.0.11: ip route replace default via 10.0.0.254 # and in the saved network configuration");
+        });
     var alone = new NetworkContext(ip("10.0.0.1"), null, ip("8.8.8.8"), false, null);
     assertThat(explain(sign, alone.with(ProbeResult.Direct.THROUGH_HERE)).remedy())
         .contains("sysctl -w net.ipv4.conf.all.accept_local=1 ");
@@ -191,16 +189,14 @@ class SymptomTextTest {
         new Symptom.Unanswered(
             scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12"), TRIED, false);
     assertThat(explain(sign, NetworkContext.UNKNOWN))
-        .satisfies(
-            e ->
-                assertThat(e.fact())
-                    .isEqualTo(
-                        "8 of 8 connections to 10.0.0.12:80 in the last 9 s were never completed,"
-                            + " unlike those to other servers"))
-        .satisfies(
-            e ->
-                assertThat(e.remedy())
-                    .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
+        .satisfies(e ->
+            assertThat(e.fact())
+                .isEqualTo(
+                    "8 of 8 connections to 10.0.0.12:80 in the last 9 s were never completed,"
+                        + " unlike those to other servers"))
+        .satisfies(e ->
+            assertThat(e.remedy())
+                .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
   }
 
   /**

@@ -231,9 +231,8 @@ public final class FabricBench {
   private static double sent(List<Director> directors) {
     return directors.stream()
             .flatMap(one -> one.verb("metrics").orThrow().lines())
-            .filter(
-                line ->
-                    line.startsWith("sluice_sync_connections_total") && line.contains("\"out\""))
+            .filter(line ->
+                line.startsWith("sluice_sync_connections_total") && line.contains("\"out\""))
             .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
             .sum()
         / 2;

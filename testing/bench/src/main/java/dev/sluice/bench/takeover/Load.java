@@ -49,11 +49,10 @@ final class Load {
   Load(Loop loop, Duration patience) {
     this.loop = loop;
     this.patience = patience;
-    loop.execute(
-        () -> {
-          loop.always(this::openDue);
-          expire();
-        });
+    loop.execute(() -> {
+      loop.always(this::openDue);
+      expire();
+    });
   }
 
   /** Begins to ask these services, and returns the tally. */

@@ -83,11 +83,10 @@ final class Loop implements AutoCloseable {
   /** The same without a result. */
   void execute(Runnable task) {
     boolean _ =
-        call(
-            () -> {
-              task.run();
-              return true;
-            });
+        call(() -> {
+          task.run();
+          return true;
+        });
   }
 
   void after(long nanos, Runnable task) {

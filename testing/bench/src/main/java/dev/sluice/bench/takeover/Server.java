@@ -37,16 +37,14 @@ final class Server {
 
   /** Serves the connections of a bound channel as the server with this number. */
   static void listen(Loop loop, ServerSocketChannel listener, int number, boolean proxied) {
-    loop.execute(
-        () -> {
-          try {
-            listener.configureBlocking(false);
-            loop.watch(
-                listener, SelectionKey.OP_ACCEPT, () -> accept(loop, listener, number, proxied));
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    loop.execute(() -> {
+      try {
+        listener.configureBlocking(false);
+        loop.watch(listener, SelectionKey.OP_ACCEPT, () -> accept(loop, listener, number, proxied));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
   }
 
   private static void accept(Loop loop, ServerSocketChannel listener, int number, boolean proxied) {

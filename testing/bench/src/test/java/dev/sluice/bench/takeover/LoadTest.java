@@ -56,16 +56,15 @@ class LoadTest {
   void aServerThatHangsUpResets() throws IOException {
     try (ServerSocketChannel rude = listener()) {
       Thread.ofPlatform()
-          .start(
-              () -> {
-                try {
-                  while (true) {
-                    rude.accept().close();
-                  }
-                } catch (IOException _) {
-                  // The test is over.
-                }
-              });
+          .start(() -> {
+            try {
+              while (true) {
+                rude.accept().close();
+              }
+            } catch (IOException _) {
+              // The test is over.
+            }
+          });
       var address = (InetSocketAddress) rude.getLocalAddress();
       assertAllFail(ask(Column.DR, address, Lab.PATIENCE), Outcome.RESET);
     }
@@ -86,13 +85,12 @@ class LoadTest {
   @Test
   void aFaultOfTheClientsThemselvesEndsTheRun() {
     var broken = new Loop(() -> {});
-    broken.execute(
-        () ->
-            broken.after(
-                0,
-                () -> {
-                  throw new IllegalStateException("no more descriptors");
-                }));
+    broken.execute(() ->
+        broken.after(
+            0,
+            () -> {
+              throw new IllegalStateException("no more descriptors");
+            }));
     assertThatThrownBy(() -> Await.until("the end", Lab.PATIENCE, () -> broken.call(() -> false)))
         .hasRootCauseMessage("no more descriptors");
   }

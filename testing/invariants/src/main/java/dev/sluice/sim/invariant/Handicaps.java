@@ -29,11 +29,8 @@ final class Handicaps {
   /** The faults of a director, of these kinds, that it may not have got over at {@code since}. */
   List<Fault> of(int director, long since, Predicate<Fault> which) {
     return story.faults().stream()
-        .filter(
-            fault ->
-                fault.director() == director
-                    && which.test(fault)
-                    && lasts(fault, since, world.now()))
+        .filter(fault ->
+            fault.director() == director && which.test(fault) && lasts(fault, since, world.now()))
         .toList();
   }
 
@@ -108,11 +105,10 @@ final class Handicaps {
             fault ->
                 world.machines().stream()
                     .mapToInt(Machine::index)
-                    .anyMatch(
-                        peer ->
-                            peer != director
-                                && (fault.dropsAdverts(director, peer)
-                                    || fault.dropsAdverts(peer, director))));
+                    .anyMatch(peer ->
+                        peer != director
+                            && (fault.dropsAdverts(director, peer)
+                                || fault.dropsAdverts(peer, director))));
     return windows.fall + (split ? windows.checkTimeout : 0);
   }
 

@@ -112,17 +112,16 @@ final class Placement implements Watcher {
     long now = world.now();
     List<Machine> displaced =
         world.machines().stream()
-            .filter(
-                other ->
-                    other != machine
-                        && serves(other, address)
-                        && !hasLostSuccessor(other, machine, address)
-                        && !hasMissedOffer(other, address)
-                        && !hasJoinedOffer(machine, other, address)
-                        && !story.any(
-                            now - windows.failover,
-                            now,
-                            fault -> fault.dropsAdverts(other.index(), machine.index())))
+            .filter(other ->
+                other != machine
+                    && serves(other, address)
+                    && !hasLostSuccessor(other, machine, address)
+                    && !hasMissedOffer(other, address)
+                    && !hasJoinedOffer(machine, other, address)
+                    && !story.any(
+                        now - windows.failover,
+                        now,
+                        fault -> fault.dropsAdverts(other.index(), machine.index())))
             .toList();
     Orders.Given order = orders.planned();
     long decided =
@@ -175,12 +174,11 @@ final class Placement implements Watcher {
     long now = world.now();
     return world.machines().stream()
         .filter(other -> other != master && isOffering(other, address))
-        .anyMatch(
-            other ->
-                story.any(
-                    now - layout.advertNanos() - windows.margin,
-                    now,
-                    fault -> fault.dropsAdverts(other.index(), master.index())));
+        .anyMatch(other ->
+            story.any(
+                now - layout.advertNanos() - windows.margin,
+                now,
+                fault -> fault.dropsAdverts(other.index(), master.index())));
   }
 
   private static boolean isOffering(Machine machine, InetAddress address) {
@@ -246,13 +244,12 @@ final class Placement implements Watcher {
             fault -> fault.is(Kind.FREEZE, director) || fault.is(Kind.SLOW_DIRECTOR, director))
         && arrival.displaced.stream()
             .mapToInt(Machine::index)
-            .anyMatch(
-                other ->
-                    better.test(other)
-                        && handicaps.isFit(other, arrival.at, world.now())
-                        && (alone
-                            || (handicaps.couldAsk(director, other, arrival.at)
-                                && wasKnownToServe(other, address, arrival.at))));
+            .anyMatch(other ->
+                better.test(other)
+                    && handicaps.isFit(other, arrival.at, world.now())
+                    && (alone
+                        || (handicaps.couldAsk(director, other, arrival.at)
+                            && wasKnownToServe(other, address, arrival.at))));
   }
 
   /**
@@ -296,9 +293,8 @@ final class Placement implements Watcher {
             fault.from() > since
                 && fault.from() < due
                 && world.machines().stream()
-                    .anyMatch(
-                        backup ->
-                            backup != master && stallsLink(fault, master.index(), backup.index())));
+                    .anyMatch(backup ->
+                        backup != master && stallsLink(fault, master.index(), backup.index())));
   }
 
   private static boolean stallsLink(Fault fault, int master, int backup) {
@@ -326,13 +322,11 @@ final class Placement implements Watcher {
   private boolean missedMaster(Machine at, InetAddress address, long since) {
     return world.machines().stream()
         .filter(other -> other != at && masters.servedSince(other, address, since - NEXT_OFFER))
-        .anyMatch(
-            other ->
-                story.any(
-                    since,
-                    world.now(),
-                    fault ->
-                        !fault.kind().cutsOff() && fault.dropsAdverts(other.index(), at.index())));
+        .anyMatch(other ->
+            story.any(
+                since,
+                world.now(),
+                fault -> !fault.kind().cutsOff() && fault.dropsAdverts(other.index(), at.index())));
   }
 
   private boolean couldTakeOver(Machine other, Machine from, InetAddress address, long since) {
@@ -383,10 +377,9 @@ final class Placement implements Watcher {
     }
     boolean fit =
         world.machines().stream()
-            .anyMatch(
-                one ->
-                    handicaps.isFit(one.index(), now, now)
-                        && world.network().gateway(client.gateway(), one));
+            .anyMatch(one ->
+                handicaps.isFit(one.index(), now, now)
+                    && world.network().gateway(client.gateway(), one));
     return fit ? null : Excuse.NO_FIT_DIRECTOR;
   }
 
@@ -409,13 +402,12 @@ final class Placement implements Watcher {
   private boolean isStale(int gateway, InetAddress address, Machine at) {
     long now = world.now();
     return world.machines().stream()
-        .anyMatch(
-            master ->
-                master != at
-                    && master.holds(address)
-                    && unheard.get(gateway).contains(new Seat(master.index(), address))
-                    && !(layout.has(Option.CONNECTION_SYNC)
-                        && contact.isUp(master.index(), at.index(), now, now)));
+        .anyMatch(master ->
+            master != at
+                && master.holds(address)
+                && unheard.get(gateway).contains(new Seat(master.index(), address))
+                && !(layout.has(Option.CONNECTION_SYNC)
+                    && contact.isUp(master.index(), at.index(), now, now)));
   }
 
   /** Why a server's reply does not come back through a director; null: there is no reason. */
@@ -446,10 +438,9 @@ final class Placement implements Watcher {
             !handicaps.isHarmless(fault)
                 && ((unrecorded && (fault.kind() == Kind.FREEZE || fault.kind() == Kind.KILL))
                     || world.machines().stream()
-                        .anyMatch(
-                            other ->
-                                other != at
-                                    && (fault.dropsAdverts(at.index(), other.index())
-                                        || fault.dropsAdverts(other.index(), at.index())))));
+                        .anyMatch(other ->
+                            other != at
+                                && (fault.dropsAdverts(at.index(), other.index())
+                                    || fault.dropsAdverts(other.index(), at.index())))));
   }
 }

@@ -42,13 +42,12 @@ class SabotageTest {
   }
 
   private static Simulator withoutResetHold() {
-    return doing(
-        (_, machine) -> {
-          if (machine.plane() != null) {
-            machine.plane().awaitConnections(false);
-            machine.plane().waitBeforeResets(false);
-          }
-        });
+    return doing((_, machine) -> {
+      if (machine.plane() != null) {
+        machine.plane().awaitConnections(false);
+        machine.plane().waitBeforeResets(false);
+      }
+    });
   }
 
   @Test
@@ -75,11 +74,10 @@ class SabotageTest {
   @Test
   void newClientsThatAreRefusedWithoutAFaultAreAViolation() {
     Simulator simulator =
-        new Simulator(
-            world ->
-                world
-                    .cluster()
-                    .at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
+        new Simulator(world ->
+            world
+                .cluster()
+                .at(1, () -> world.machines().forEach(machine -> machine.refuseHooks(true))));
     Simulator.Result result = simulator.play(Story.of(1, PAIR), Detail.NOTHING);
     assertThat(result.violation()).hasMessageContainingAll("new connection", "does not forward");
   }
@@ -116,9 +114,8 @@ class SabotageTest {
   @Test
   void aMasterThatLosesItsAddressAgainAndAgainNeverRecovers() {
     Simulator simulator =
-        doing(
-            (world, machine) ->
-                machine.device(Configurations.TRACKED, world.now() / Time.SECOND % 2 == 0));
+        doing((world, machine) ->
+            machine.device(Configurations.TRACKED, world.now() / Time.SECOND % 2 == 0));
 
     Simulator.Result result =
         simulator.play(Story.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
@@ -130,12 +127,11 @@ class SabotageTest {
   @Test
   void aPlaneThatLosesItsTableBehindTheDirectorsBackMakesItsReportsUntrue() {
     Simulator simulator =
-        doing(
-            (_, machine) -> {
-              if (machine.index() == 1) {
-                Objects.requireNonNull(machine.plane()).remove();
-              }
-            });
+        doing((_, machine) -> {
+          if (machine.index() == 1) {
+            Objects.requireNonNull(machine.plane()).remove();
+          }
+        });
 
     Simulator.Result result =
         simulator.play(Story.of(1, PAIR, Fault.of(Kind.DISK_FULL, 1, 8, 12)), Detail.NOTHING);
@@ -146,14 +142,11 @@ class SabotageTest {
   @Test
   void aDirectorThatPreemptsWithoutATableIsNotReady() {
     Simulator simulator =
-        doing(
-            (world, machine) -> {
-              if (machine.index() == 0
-                  && machine.plane() != null
-                  && world.now() > 12 * Time.SECOND) {
-                machine.plane().remove();
-              }
-            });
+        doing((world, machine) -> {
+          if (machine.index() == 0 && machine.plane() != null && world.now() > 12 * Time.SECOND) {
+            machine.plane().remove();
+          }
+        });
 
     Simulator.Result result =
         simulator.play(Story.of(1, PAIR, Fault.of(Kind.POWER_CUT, 0, 10, 16)), Detail.NOTHING);

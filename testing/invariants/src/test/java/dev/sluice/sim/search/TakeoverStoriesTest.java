@@ -45,19 +45,18 @@ class TakeoverStoriesTest {
   private static List<String> losses(Layout layout, Kind fault, Predicate<Loss> which) {
     List<String> found = new ArrayList<>();
     var simulator =
-        new Simulator(
-            world ->
-                world.watch(
-                    new Watcher() {
-                      @Override
-                      public void lost(Loss loss) {
-                        if (world.now() >= FROM * Time.SECOND && which.test(loss)) {
-                          found.add(
-                              "seed %d, %s: %s"
-                                  .formatted(world.story().seed(), Time.text(world.now()), loss));
-                        }
-                      }
-                    }));
+        new Simulator(world ->
+            world.watch(
+                new Watcher() {
+                  @Override
+                  public void lost(Loss loss) {
+                    if (world.now() >= FROM * Time.SECOND && which.test(loss)) {
+                      found.add(
+                          "seed %d, %s: %s"
+                              .formatted(world.story().seed(), Time.text(world.now()), loss));
+                    }
+                  }
+                }));
     var _ = Stories.assertHolds(simulator, story(1, layout, fault));
     return found;
   }

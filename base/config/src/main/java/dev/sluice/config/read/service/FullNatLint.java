@@ -49,16 +49,14 @@ final class FullNatLint {
     this.diagnostics = context.diagnostics();
     configuration
         .vrrpInstances()
-        .forEach(
-            i ->
-                Stream.of(i.held().addresses(), i.held().excludedAddresses())
-                    .flatMap(List::stream)
-                    .forEach(
-                        a -> {
-                          virtual.add(a.address());
-                          String device = a.device() == null ? i.interfaceName() : a.device();
-                          withVirtual.add(new Link(device, a.address().getClass()));
-                        }));
+        .forEach(i ->
+            Stream.of(i.held().addresses(), i.held().excludedAddresses())
+                .flatMap(List::stream)
+                .forEach(a -> {
+                  virtual.add(a.address());
+                  String device = a.device() == null ? i.interfaceName() : a.device();
+                  withVirtual.add(new Link(device, a.address().getClass()));
+                }));
     configuration.statics().addresses().forEach(a -> fixed.add(a.address()));
   }
 
@@ -178,15 +176,14 @@ final class FullNatLint {
         .flatMap(this::seenBy)
         .filter(local -> !virtual.contains(local))
         .findFirst()
-        .ifPresent(
-            local ->
-                diagnostics.info(
-                    b.at,
-                    "local-address-stays",
-                    "servers of virtual_server %s see %s, which only this director has"
-                        .formatted(b.label(), Addresses.text(local)),
-                    "a takeover ends their connections",
-                    MOVING_ADDRESS));
+        .ifPresent(local ->
+            diagnostics.info(
+                b.at,
+                "local-address-stays",
+                "servers of virtual_server %s see %s, which only this director has"
+                    .formatted(b.label(), Addresses.text(local)),
+                "a takeover ends their connections",
+                MOVING_ADDRESS));
   }
 
   /** Its named local addresses, or ours on its link if that has no virtual one. */
@@ -199,10 +196,8 @@ final class FullNatLint {
       withoutVirtual =
           context.environment().ownAddresses().stream()
               .filter(own -> !virtual.contains(own.address()))
-              .filter(
-                  own ->
-                      !withVirtual.contains(
-                          new Link(own.interfaceName(), own.address().getClass())))
+              .filter(own ->
+                  !withVirtual.contains(new Link(own.interfaceName(), own.address().getClass())))
               .toList();
     }
     return withoutVirtual.stream()

@@ -169,16 +169,15 @@ public final class IpvsLint {
     config.virtualServers.stream()
         .filter(b -> b.server != null && b.server.limits().redispatch() && !b.isRedispatchWritten())
         .findFirst()
-        .ifPresent(
-            b ->
-                found.add(
-                    Diagnostic.Severity.INFO,
-                    Diagnostics.Effect.NONE,
-                    "ipvs-redispatch",
-                    b.at,
-                    "the kernel's IPVS does not support redispatch, which is the default in a cluster",
-                    NO_REDISPATCH,
-                    "'redispatch off' in each virtual_server" + OR_XDP));
+        .ifPresent(b ->
+            found.add(
+                Diagnostic.Severity.INFO,
+                Diagnostics.Effect.NONE,
+                "ipvs-redispatch",
+                b.at,
+                "the kernel's IPVS does not support redispatch, which is the default in a cluster",
+                NO_REDISPATCH,
+                "'redispatch off' in each virtual_server" + OR_XDP));
   }
 
   private void settings(ConfigurationBuilder config, Configuration built) {

@@ -167,9 +167,8 @@ public final class ServiceLint {
         && b.isRedispatchWritten()
         && server.limits().redispatch()
         && server.realServers().stream()
-            .anyMatch(
-                real ->
-                    !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
+            .anyMatch(real ->
+                !real.forwarding().method().translates() || !b.persistenceTimeout.isZero())) {
       diagnostics.lint(
           b.redispatchAt,
           "redispatch",
@@ -197,11 +196,10 @@ public final class ServiceLint {
 
   private static boolean isWeb(RealServer real) {
     return real.checkers().stream()
-        .anyMatch(
-            c ->
-                c instanceof Checker.Http http
-                    && http.tls() == null // HTTP/3 has TLS
-                    && http.connection().port() == real.port());
+        .anyMatch(c ->
+            c instanceof Checker.Http http
+                && http.tls() == null // HTTP/3 has TLS
+                && http.connection().port() == real.port());
   }
 
   /** A real server that is the service itself, and a web service for UDP. */

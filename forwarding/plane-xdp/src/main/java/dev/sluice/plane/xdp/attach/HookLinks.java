@@ -172,12 +172,11 @@ final class HookLinks {
     for (String file : pins.list(directory)) {
       if (file.matches(prefix + hook.label() + "-[0-9]+")) {
         pins.get(directory.resolve(file))
-            .ifPresent(
-                fd -> {
-                  try (BpfLink link = BpfLink.adopt(fd)) {
-                    found.add(link.info().ifindex());
-                  }
-                });
+            .ifPresent(fd -> {
+              try (BpfLink link = BpfLink.adopt(fd)) {
+                found.add(link.info().ifindex());
+              }
+            });
       }
     }
     found.remove(0); // its device is gone

@@ -188,16 +188,15 @@ final class GrowingPlane implements Plane {
     }
     loading = true;
     Sizing wanted = sizing;
-    inBackground(
-        () -> {
-          XdpPlane made = null;
-          try {
-            made = make(wanted, next);
-          } finally {
-            XdpPlane larger = made;
-            owner.execute(() -> fill(larger));
-          }
-        });
+    inBackground(() -> {
+      XdpPlane made = null;
+      try {
+        made = make(wanted, next);
+      } finally {
+        XdpPlane larger = made;
+        owner.execute(() -> fill(larger));
+      }
+    });
   }
 
   private static void inBackground(Runnable work) {

@@ -71,16 +71,15 @@ public final class Redispatches {
   /** Reads the signals. The listener comes last, as it may replace the plane. */
   public void onSignals() {
     Set<PlaneEvent> events = new LinkedHashSet<>();
-    signals.drain(
-        signal -> {
-          if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_PROXY) {
-            refusedProxy.accept((int) signal);
-          } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {
-            event((int) signal, PlaneEvent.DatagramRefused::new).ifPresent(events::add);
-          } else {
-            event((int) signal, PlaneEvent.HandshakesFailed::new).ifPresent(events::add);
-          }
-        });
+    signals.drain(signal -> {
+      if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_PROXY) {
+        refusedProxy.accept((int) signal);
+      } else if (signal >>> Integer.SIZE == Layout.SIGNAL_REFUSED_DATAGRAM) {
+        event((int) signal, PlaneEvent.DatagramRefused::new).ifPresent(events::add);
+      } else {
+        event((int) signal, PlaneEvent.HandshakesFailed::new).ifPresent(events::add);
+      }
+    });
     events.forEach(listener);
   }
 

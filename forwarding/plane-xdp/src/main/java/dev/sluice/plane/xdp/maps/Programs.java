@@ -382,11 +382,10 @@ public final class Programs implements AutoCloseable {
         missing.computeIfAbsent(part.object, _ -> new ArrayList<>()).add(part);
       }
     }
-    missing.forEach(
-        (object, these) -> {
-          requireGoingOn();
-          add(source.load(object, maps, these), these);
-        });
+    missing.forEach((object, these) -> {
+      requireGoingOn();
+      add(source.load(object, maps, these), these);
+    });
   }
 
   /** Stops an interrupted thread here, as the next part may take a second. */

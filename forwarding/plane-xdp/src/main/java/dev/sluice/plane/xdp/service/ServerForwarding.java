@@ -243,14 +243,13 @@ final class ServerForwarding {
     int device = hops.use(key.address()).ifindex();
     hops.release(key.address());
     return hops.switchAt(device)
-        .map(
-            name ->
-                new Diagnosis(
-                    "it is behind "
-                        + name
-                        + ", which has no Ethernet and takes packets only to the addresses of its"
-                        + " peers",
-                    "'lb_kind NAT' or 'lb_kind TUN'"))
+        .map(name ->
+            new Diagnosis(
+                "it is behind "
+                    + name
+                    + ", which has no Ethernet and takes packets only to the addresses of its"
+                    + " peers",
+                "'lb_kind NAT' or 'lb_kind TUN'"))
         .orElse(null);
   }
 
@@ -278,14 +277,12 @@ final class ServerForwarding {
     if (!hops.refreshHeld()) {
       return;
     }
-    byAddress.forEach(
-        (address, reals) ->
-            reals.forEach(
-                (real, service) -> {
-                  if (real.method == ForwardingMethod.FULLNAT) {
-                    locals.write(real.number, seenBy(real, hops.hop(address)));
-                  }
-                }));
+    byAddress.forEach((address, reals) ->
+        reals.forEach((real, service) -> {
+          if (real.method == ForwardingMethod.FULLNAT) {
+            locals.write(real.number, seenBy(real, hops.hop(address)));
+          }
+        }));
   }
 
   /** Whether only the kernel may send packets there, and the method has no place for it. */

@@ -185,16 +185,15 @@ public final class ServiceTables {
     Iterator<Service> present = services().iterator();
     table
         .services()
-        .forEach(
-            desired -> {
-              Service service = present.hasNext() ? present.next() : null;
-              if (service == null || service.fulfilled != desired) {
-                wanted.put(desired.key(), desired);
-                if (service != null) {
-                  others.add(service);
-                }
-              }
-            });
+        .forEach(desired -> {
+          Service service = present.hasNext() ? present.next() : null;
+          if (service == null || service.fulfilled != desired) {
+            wanted.put(desired.key(), desired);
+            if (service != null) {
+              others.add(service);
+            }
+          }
+        });
     present.forEachRemaining(others::add);
     return others;
   }

@@ -69,11 +69,10 @@ final class ConnectionIntake {
 
   /** Whether a service has come, since the last call, whose connections were turned away. */
   boolean hasGainedService() {
-    return missing.removeIf(
-        key -> {
-          Service service = tables.service(key);
-          return service != null && !service.removed;
-        });
+    return missing.removeIf(key -> {
+      Service service = tables.service(key);
+      return service != null && !service.removed;
+    });
   }
 
   /** See {@link ConnectionStore#enter}. */

@@ -351,28 +351,27 @@ public final class SharedConnections implements ConnectionStore {
     List<SharedConnection> found = new ArrayList<>();
     TableReader.Names names = readings.names();
     int now = clock.getAsInt();
-    embryonic.walk(
-        entry -> {
-          long millis = Math.max(0, now - entry.seen()) * 1000L / jiffiesPerSecond;
-          Server server =
-              millis < youngest.toMillis() || millis > oldest.toMillis() || entry.state().refused()
-                  ? null
-                  : server(names, entry.service(), entry.real());
-          // In a flood the programs write no IPv6 client down.
-          if (server != null && !entry.client().isAnyLocalAddress()) {
-            byte[] client = entry.client().getAddress();
-            found.add(
-                new SharedConnection(
-                    server,
-                    AddressBytes.high(client),
-                    AddressBytes.low(client),
-                    entry.clientPort(),
-                    entry.state(),
-                    (int) (millis / 10),
-                    halfOpenPort(entry, server)));
-          }
-          return found.size() < most;
-        });
+    embryonic.walk(entry -> {
+      long millis = Math.max(0, now - entry.seen()) * 1000L / jiffiesPerSecond;
+      Server server =
+          millis < youngest.toMillis() || millis > oldest.toMillis() || entry.state().refused()
+              ? null
+              : server(names, entry.service(), entry.real());
+      // In a flood the programs write no IPv6 client down.
+      if (server != null && !entry.client().isAnyLocalAddress()) {
+        byte[] client = entry.client().getAddress();
+        found.add(
+            new SharedConnection(
+                server,
+                AddressBytes.high(client),
+                AddressBytes.low(client),
+                entry.clientPort(),
+                entry.state(),
+                (int) (millis / 10),
+                halfOpenPort(entry, server)));
+      }
+      return found.size() < most;
+    });
     return found;
   }
 
@@ -432,18 +431,17 @@ public final class SharedConnections implements ConnectionStore {
       if (state.template() && table.isOfCalls(key)) {
         return calls
             .of(key, server.service().ipv6() ? Layout.FAMILY_IPV6 : Layout.FAMILY_IPV4)
-            .map(
-                call -> {
-                  byte[] client = call.client().getAddress();
-                  return new SharedConnection(
-                      server,
-                      AddressBytes.high(client),
-                      AddressBytes.low(client),
-                      0,
-                      state,
-                      idle,
-                      new SharedConnection.Call(call.id()));
-                })
+            .map(call -> {
+              byte[] client = call.client().getAddress();
+              return new SharedConnection(
+                  server,
+                  AddressBytes.high(client),
+                  AddressBytes.low(client),
+                  0,
+                  state,
+                  idle,
+                  new SharedConnection.Call(call.id()));
+            })
             .orElse(null);
       }
       boolean ipv6 = server.service().ipv6();

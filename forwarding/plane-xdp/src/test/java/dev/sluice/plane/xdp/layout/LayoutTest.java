@@ -541,9 +541,8 @@ class LayoutTest {
 
   private static Optional<Path> compiler() {
     return Stream.of("cc", "clang", "gcc")
-        .flatMap(
-            name ->
-                Stream.of(System.getenv("PATH").split(":", -1)).map(d -> Path.of(d).resolve(name)))
+        .flatMap(name ->
+            Stream.of(System.getenv("PATH").split(":", -1)).map(d -> Path.of(d).resolve(name)))
         .filter(Files::isExecutable)
         .findFirst();
   }
