@@ -254,7 +254,7 @@ final class DirectorsDemo {
     demand(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "out of the table after %s; %s%s; now %s"
+    return "down after %s; %s%s; now %s"
         .formatted(
             DemoOutput.seconds(took),
             requests,

@@ -141,6 +141,9 @@ final class ClusterTest {
     assertThat(load(text, "192.0.2.11").diagnostics())
         .singleElement()
         .satisfies(d -> assertThat(d.code() + d.remedy()).contains("silent-death", better));
+    assertThat(load(text.replace("{ }", "{ UDP_CHECK { } }"), "192.0.2.11").diagnostics())
+        .singleElement()
+        .satisfies(d -> assertThat(d.code()).isEqualTo("silent-death"));
     assertThat(load(text.replace("{ }", "{ PING_CHECK { } }"), "192.0.2.11").diagnostics())
         .isEmpty();
   }

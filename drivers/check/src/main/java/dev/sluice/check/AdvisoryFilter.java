@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 final class AdvisoryFilter {
   private static final int PASSES = 2;
 
-  /**
-   * A server that listens on the virtual address alone refuses all tries, but for those whose
-   * errors its rate limit suppresses, or that it misses while it reboots.
-   */
-  private static final int PASSES_AFTER_FAILURE = 15;
-
   private final Checker.Udp check;
   private int missing = PASSES;
+
+  /**
+   * The server may listen on the virtual address alone. No number of passes disproves that, as such
+   * a server is silent too while it is switched off.
+   */
+  private boolean unsuited;
 
   private AdvisoryFilter(Checker.Udp check) {
     this.check = check;
@@ -34,9 +34,11 @@ final class AdvisoryFilter {
     }
     var filter = new AdvisoryFilter(udp);
     if (before != null
+        && before.check.advisory() == udp.advisory()
         && before.check.connection().address().equals(udp.connection().address())
         && before.check.connection().port() == udp.connection().port()) {
       filter.missing = before.missing;
+      filter.unsuited = before.unsuited;
     }
     return filter;
   }
@@ -47,11 +49,16 @@ final class AdvisoryFilter {
       return outcome;
     }
     if (outcome.passed()) {
-      missing--;
+      missing -= unsuited ? 0 : 1;
       return outcome;
     }
-    missing = check.advisory() == Checker.Advisory.DIRECT ? PASSES_AFTER_FAILURE : PASSES;
-    String evidence = outcome.evidence() + "; ignored until the server has passed this check";
+    missing = PASSES;
+    unsuited |= check.advisory() == Checker.Advisory.DIRECT && outcome.refused();
+    String evidence =
+        outcome.evidence()
+            + (unsuited
+                ? "; ignored, as the server may listen on the virtual address alone"
+                : "; ignored until the server has passed this check");
     return new CheckOutcome(true, null, evidence, -1, -1, outcome.totalNanos());
   }
 }

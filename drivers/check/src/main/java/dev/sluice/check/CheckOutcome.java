@@ -22,6 +22,9 @@ public record CheckOutcome(
     long connectNanos,
     long firstByteNanos,
     long totalNanos) {
+  /** The evidence when a firewall refuses a TCP connection. It may block established ones too. */
+  static final String REJECTED = "connection refused by an ICMP error";
+
   public CheckOutcome {
     evidence = PlainText.line(evidence);
   }
@@ -38,7 +41,7 @@ public record CheckOutcome(
 
   /** The same, but a refused connection passes with weight 0. */
   CheckOutcome toleratingClosedPort() {
-    return refused()
+    return refused() || evidence.equals(REJECTED)
         ? new CheckOutcome(
             true, 0, "the node answers, but its health port is closed", -1, -1, totalNanos)
         : this;

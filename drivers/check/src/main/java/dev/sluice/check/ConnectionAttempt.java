@@ -342,7 +342,7 @@ final class ConnectionAttempt extends LoopAttempt {
     if (LocalFaults.isOne(errno, connecting) && !(errno == Errno.EADDRNOTAVAIL && sourceless())) {
       close(new End.Inconclusive(why));
     } else {
-      end(false, why);
+      end(false, errno == Errno.ECONNREFUSED && s.takeIcmpError() ? CheckOutcome.REJECTED : why);
     }
   }
 

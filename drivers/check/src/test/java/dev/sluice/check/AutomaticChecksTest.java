@@ -78,11 +78,15 @@ class AutomaticChecksTest {
     }
   }
 
-  /** Whether the last of these tries counts as a failure; + passes, - fails. */
+  /**
+   * Whether the last of these tries counts as a failure; + passes, - is refused, ? fails otherwise.
+   */
   private static boolean fails(AdvisoryFilter filter, String tries) {
     boolean passed = true;
     for (int i = 0; i < tries.length(); i++) {
-      passed = filter.apply(new CheckOutcome(tries.charAt(i) == '+', null, "", 0, 0, 0)).passed();
+      char c = tries.charAt(i);
+      String evidence = c == '-' ? "connection refused" : "";
+      passed = filter.apply(new CheckOutcome(c == '+', null, evidence, 0, 0, 0)).passed();
     }
     return !passed;
   }
@@ -96,8 +100,17 @@ class AutomaticChecksTest {
     assertThat(fails(filter(Advisory.ON), "--+-+-")).isFalse();
     assertThat(fails(filter(Advisory.ON), "--++--")).isTrue();
     assertThat(fails(filter(Advisory.DIRECT), "++-")).isTrue();
-    assertThat(fails(filter(Advisory.DIRECT), "-" + "+".repeat(14) + "-")).isFalse();
-    assertThat(fails(filter(Advisory.DIRECT), "-" + "+".repeat(15) + "-")).isTrue();
+    assertThat(fails(filter(Advisory.DIRECT), "?++-")).isTrue();
+  }
+
+  @Test
+  void noSilenceArmsTheCheckOfADirectServerThatRefusedFirst() {
+    AdvisoryFilter refused = filter(Advisory.DIRECT);
+    assertThat(fails(refused, "+-" + "+".repeat(1000) + "-")).isFalse();
+    for (Advisory kind : List.of(Advisory.DIRECT, Advisory.ON)) {
+      AdvisoryFilter next = AdvisoryFilter.of(advisory(53, kind), refused);
+      assertThat(fails(Objects.requireNonNull(next), "++-")).isEqualTo(kind == Advisory.ON);
+    }
   }
 
   @Test

@@ -225,8 +225,8 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
    * @param synProxy when a server hears of a client only after it has answered a cookie
    * @param force whether its packets are for it; else they pass as if there were no service
    * @param redispatch a TCP handshake that fails goes to another server, and is reported
-   * @param probesIdle idle TCP clients of a removed or {@link Lost#FAILED} server are made to send
-   *     a segment, with which they learn what has become of their connection
+   * @param probesIdle idle TCP clients whose connections end with their server are made to send a
+   *     segment, with which they learn that
    * @param mayRecover with {@code redispatch}: a server is down or paused, and may be back by the
    *     time that a client which the others refuse repeats its SYN
    */
@@ -493,6 +493,8 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
     FAILED,
     /** An operator drains it: it keeps them, whatever {@link LostServer} says. */
     DRAINED,
+    /** The same, but it may be switched off, so not even logged-in FTP clients return to it. */
+    DRAINED_WITHOUT_SESSIONS,
     /**
      * It keeps its flows and handshakes, too: with {@code drain_udp}, or paused while it may still
      * answer clients directly.
@@ -508,7 +510,10 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules) {
 
     /** Whether it keeps its connections, and only gets no new ones. */
     public boolean isDrained() {
-      return this == DRAINED || this == DRAINED_WITH_FLOWS || this == PAUSED;
+      return this == DRAINED
+          || this == DRAINED_WITHOUT_SESSIONS
+          || this == DRAINED_WITH_FLOWS
+          || this == PAUSED;
     }
   }
 

@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code sluice check} says beyond the reader's diagnostics. The exit status stays. */
+/**
+ * What {@code sluice check} says beyond the reader's diagnostics. Warnings fail {@code --strict}.
+ */
 final class CheckWarnings {
   private CheckWarnings() {}
 

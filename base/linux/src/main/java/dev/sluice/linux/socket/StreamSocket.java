@@ -24,6 +24,7 @@ public final class StreamSocket implements AutoCloseable {
   private static final int IPPROTO_TCP = 6;
   private static final int TCP_NODELAY = 1;
   private static final int TCP_QUICKACK = 12;
+  private static final int MSG_ERRQUEUE = 0x2000;
 
   private final int fd;
   private final int startError;
@@ -119,6 +120,14 @@ public final class StreamSocket implements AutoCloseable {
     return startError != 0
         ? startError
         : Math.abs(Sockets.intOption(fd, Sockets.SOL_SOCKET, Sockets.SO_ERROR));
+  }
+
+  /**
+   * Whether an ICMP error has answered the SYN, which {@link #connectError} does not tell from a
+   * reset. The kernel queues it even without IP_RECVERR ({@code tcp_v4_err}), and reports it once.
+   */
+  public boolean takeIcmpError() {
+    return Sockets.receive(fd, ThreadBuffers.mine().option, MSG_ERRQUEUE) >= 0;
   }
 
   /** Our own end, as the kernel chose it; null: it has none. */

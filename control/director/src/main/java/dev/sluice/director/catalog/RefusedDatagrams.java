@@ -29,6 +29,7 @@ import java.util.Set;
  *   WATCHED  errors have come for 2 s, and the last pause is long enough ago: QUIET
  *   QUIET    the server may send an error again: its checks start, TRIED
  *   TRIED    a try fails: TRIED until the retry; none does, or the verdict has come: WATCHED
+ *   QUIET, TRIED  no other server is up any more: WATCHED
  * </pre>
  */
 public final class RefusedDatagrams {
@@ -126,7 +127,9 @@ public final class RefusedDatagrams {
   /** Once a second. */
   public void tick(Moment now) {
     watches.forEach((server, watch) -> {
-      if (now.nanos() >= watch.untilNanos) {
+      if (watch.stage != Stage.WATCHED && isLast(server)) {
+        resume(server, watch, "no other server is up", now);
+      } else if (now.nanos() >= watch.untilNanos) {
         advance(server, watch, now);
       }
     });
@@ -160,16 +163,20 @@ public final class RefusedDatagrams {
         watch.untilNanos = now.nanos() + ERROR_WITHIN;
         out.add(new Effect.Recheck(0, silentChecks(server)));
       }
-      case TRIED -> {
-        rest(server, watch, now);
-        out.event(
-            new JournalEvent.RealResumed(
-                server.pool,
-                server.real,
-                "its check gets no ICMP error",
-                catalog.names().of(server.pool, server.real)));
-      }
+      case TRIED -> resume(server, watch, "its check has not taken it down", now);
     }
+  }
+
+  private void resume(Server server, Watch watch, String cause, Moment now) {
+    rest(server, watch, now);
+    out.event(
+        new JournalEvent.RealResumed(
+            server.pool, server.real, cause, catalog.names().of(server.pool, server.real)));
+  }
+
+  private boolean isLast(Server server) {
+    ServicePool pool = catalog.pool(server.pool);
+    return pool != null && pool.isLast(server.real);
   }
 
   private void rest(Server server, Watch watch, Moment now) {
@@ -179,10 +186,10 @@ public final class RefusedDatagrams {
     setPaused(server, false);
   }
 
-  /** At most half of those that serve, or the only one. */
+  /** At most half of those that serve. With {@code fo}, only a verdict moves clients. */
   private boolean mayPause(Server server) {
     ServicePool pool = catalog.pool(server.pool);
-    if (pool == null || silentChecks(server).isEmpty()) {
+    if (pool == null || pool.config().hasStandbys() || silentChecks(server).isEmpty()) {
       return false;
     }
     List<RealKey> serving =
@@ -190,8 +197,7 @@ public final class RefusedDatagrams {
             .filter(real -> real.alive() && real.weight() > 0)
             .map(real -> real.key())
             .toList();
-    return serving.contains(server.real)
-        && catalog.paused(server.pool).size() < Math.max(1, serving.size() / 2);
+    return serving.contains(server.real) && catalog.paused(server.pool).size() < serving.size() / 2;
   }
 
   private void setPaused(Server server, boolean paused) {

@@ -163,18 +163,25 @@ public final class ServiceCatalog {
                     ? servers.get(r.key()).applyTo(r, s.key().protocol())
                     : r)
             .toList();
-    return new ServiceTable.Service(
-        s.key(), s.scheduling(), s.persistence(), s.features().withMayRecover(true), reals);
+    ServiceTable.Features features = s.features().withMayRecover(s.features().redispatch());
+    return new ServiceTable.Service(s.key(), s.scheduling(), s.persistence(), features, reals);
   }
 
-  /** IPVS refuses the clients that it hashes to a server of weight 0, so none stays to finish. */
+  /**
+   * Whether IPVS leads clients to a server of weight 0. Its only switch against that is for the
+   * persistent clients of all services.
+   */
+  private static boolean ignoresWeightZero(ServiceTable.Service s) {
+    String scheduler = s.scheduling().name();
+    return s.persistence().timeoutSeconds() > 0
+        || scheduler.equals("dh")
+        || (!s.scheduling().fallback() && (scheduler.equals("sh") || scheduler.equals("mh")));
+  }
+
+  /** Without the finishing servers, where IPVS would give them clients. */
   private ServiceTable.Service desired(ServicePool pool) {
     ServiceTable.Service s = pool.desired();
-    String scheduler = s.scheduling().name();
-    if (!loader.behindFirewall()
-        || !(scheduler.equals("dh")
-            || (!s.scheduling().fallback()
-                && (scheduler.equals("sh") || scheduler.equals("mh"))))) {
+    if (!loader.behindFirewall() || !ignoresWeightZero(s)) {
       return s;
     }
     Set<RealKey> finishing = pool.finishing();

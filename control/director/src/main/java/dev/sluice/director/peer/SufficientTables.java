@@ -48,6 +48,9 @@ public record SufficientTables(Set<InetAddress> addresses) {
   /**
    * Whether connections are to outlast their server's failed check. Directors learn of that at
    * different moments, and routers may move a connection before a different table is heard of.
+   *
+   * <p>{@code lost_server graceful} accepts that risk, or no cluster would skip anything. A
+   * finishing server's connections are sent when it leaves the table.
    */
   public static boolean outlastChecks(VirtualServer service) {
     return service.realServers().stream().anyMatch(RealServer::inhibitOnFailure);

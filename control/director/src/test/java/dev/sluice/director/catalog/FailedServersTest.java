@@ -102,6 +102,17 @@ class FailedServersTest {
     assertThat(servers()).containsExactly("22 NO");
   }
 
+  @Test
+  void ipvsKeepsNoFinishingServerOfAPersistentService() {
+    director.opensPlane = false;
+    director.configure(GRACEFUL);
+    director.give(new Input.PlaneOpened(true));
+    fail(ONE, true);
+    assertThat(servers()).containsExactly("21 FAILED", "22 NO");
+    director.configure(service("lost_server graceful\npersistence_timeout 60"));
+    assertThat(servers()).containsExactly("22 NO");
+  }
+
   private List<PoolEvent> events() {
     return director.all(Effect.Event.class).stream()
         .map(Effect.Event::event)

@@ -95,6 +95,29 @@ class RefusedDatagramsTest {
   }
 
   @Test
+  void noClientGoesToAStandby() {
+    director.configure(FILE.replace("lb_algo rr", "lb_algo fo"));
+    refuse(3, ONE);
+    assertThat(serving()).containsExactly(ONE, TWO);
+  }
+
+  @Test
+  void theLastServerIsNotPaused() {
+    director.check(false, TWO);
+    refuse(3, ONE);
+    assertThat(serving()).containsExactly(ONE);
+  }
+
+  @Test
+  void aPauseEndsWhenTheOtherServersAreDown() {
+    refuse(3, ONE);
+    assertThat(serving()).containsExactly(TWO);
+    director.check(false, TWO);
+    director.pass(1_000);
+    assertThat(serving()).containsExactly(ONE);
+  }
+
+  @Test
   void aQuickRestartMovesNoFlow() {
     for (int restart = 0; restart < 3; restart++) {
       refuse(2, ONE);

@@ -250,6 +250,18 @@ class ServerDrainsTest {
   }
 
   @Test
+  void aDrainedServerKeepsSessionsOnlyWhileItPassesItsCheck() {
+    String service = Blocks.service("192.0.2.10", "persistence_timeout 60", Blocks.ONE, Blocks.TWO);
+    TestDirector director = master(Blocks.instance(150) + service);
+    drain(director);
+    for (boolean up : List.of(true, false, true)) {
+      director.check(up, Blocks.ONE);
+      assertThat(director.view().inForce().services().getFirst().reals().getFirst().lost())
+          .isEqualTo(up ? ServiceTable.Lost.DRAINED : ServiceTable.Lost.DRAINED_WITHOUT_SESSIONS);
+    }
+  }
+
+  @Test
   void upMeansThatACheckHasPassedSinceTheDrain() {
     TestDirector director = master(FILE);
     drain(director);

@@ -166,7 +166,7 @@ final class Forwarder {
   private static boolean isLeaving(Server server, boolean opens, boolean datagram) {
     return switch (server.real.lost()) {
       case NO -> false;
-      case DRAINED -> opens;
+      case DRAINED, DRAINED_WITHOUT_SESSIONS -> opens;
       case DRAINED_WITH_FLOWS, PAUSED -> opens && !datagram;
       case ENDED -> true;
       case FAILED ->

@@ -244,7 +244,7 @@ final class ServiceMapper {
       var to =
           new Checker.Connection(
               address, target, null, 0, null, 0, SECOND, null, way.fullNat().tells());
-      return protocol == Protocol.TCP ? List.of(new Checker.Tcp(to, true, pace)) : List.of();
+      return protocol == Protocol.TCP ? List.of(new Checker.Tcp(to, pace)) : List.of();
     }
     // The Service's own check fails on a node whose pods are terminating.
     if (service.isLocal() && !backend.leaving()) {

@@ -43,7 +43,7 @@ final class DesiredService {
   /** Not with {@code fo}: two servers would have clients, where there is to be one. */
   static boolean letsFinish(VirtualServer config) {
     return config.limits().lostServer() == ConnectionLimits.LostServer.GRACEFUL
-        && !config.scheduling().scheduler().equals("fo");
+        && !config.hasStandbys();
   }
 
   private static List<Real> reals(VirtualServer config, List<Member> members, Quorum quorum) {
@@ -62,6 +62,8 @@ final class DesiredService {
               : real(config, drained, m, quorum, scale);
       if (real != null && real.lost() == Lost.DRAINED && config.keepsFlowsInDrain()) {
         real = real.as(Lost.DRAINED_WITH_FLOWS);
+      } else if (real != null && real.lost() == Lost.DRAINED && losesSessions(config, m)) {
+        real = real.as(Lost.DRAINED_WITHOUT_SESSIONS);
       }
       if (real != null) {
         reals.add(real);
@@ -77,6 +79,12 @@ final class DesiredService {
       }
     }
     return reals;
+  }
+
+  /** In maintenance, no check would notice that the server is switched off. */
+  private static boolean losesSessions(VirtualServer config, Member m) {
+    return !config.scheduling().persistenceTimeout().isZero()
+        && (m.failed() || m.config().admin() == AdminState.MAINTENANCE);
   }
 
   private static Real real(RealKey key, int weight, VirtualServer.SorryServer sorry) {

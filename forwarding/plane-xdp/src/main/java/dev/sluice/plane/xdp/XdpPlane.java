@@ -98,7 +98,6 @@ public final class XdpPlane implements Plane {
 
   private final TableReader readings;
   private final Sweep sweep;
-  private long probed;
   private final Sweeper sweeper = new Sweeper();
   private final UnsupportedServices unsupported = new UnsupportedServices();
 
@@ -617,11 +616,6 @@ public final class XdpPlane implements Plane {
     followLinks();
   }
 
-  /** Tests: the probes for idle clients so far. */
-  long probed() {
-    return probed;
-  }
-
   /** On the sweeper's thread. */
   private void sweep(Sweep.Settings with) {
     if (!sweep.run(with)) {
@@ -629,7 +623,6 @@ public final class XdpPlane implements Plane {
     }
     // While resets are held back, the answer to a probe would be dropped.
     List<TcpProbe> probes = settings.awaitsConnections() ? List.of() : sweep.probeClients();
-    probed += probes.size();
     if (devices != null) {
       TcpProbe.send(probes);
     }

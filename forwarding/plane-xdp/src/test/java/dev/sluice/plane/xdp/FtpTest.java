@@ -134,6 +134,22 @@ class FtpTest {
   }
 
   @Test
+  void aDrainedServerThatMayBeOffKeepsOnlyItsConnections() {
+    with(
+        List.of(DR),
+        r -> {
+          r.serve(1);
+          connect(r, 1, 1000, 21);
+          r.serve(2);
+          r.lose(1, Lost.DRAINED_WITHOUT_SESSIONS);
+          r.pass(1);
+          r.tick();
+          assertThat(connect(r, 1, 1001, 21)).isEqualTo(2);
+          assertThat(r.serverOf(syn(1, 1000, 21).next(FIRST + 1, 1, Frame.ACK))).isEqualTo(1);
+        });
+  }
+
+  @Test
   void activeDataFollowsTheLoginInADrain() {
     with(
         List.of(DR),

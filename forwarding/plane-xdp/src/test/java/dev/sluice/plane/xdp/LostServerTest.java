@@ -16,7 +16,11 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.connection.ConnectionTable;
+import dev.sluice.plane.xdp.connection.IdleClients;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -190,8 +194,13 @@ class LostServerTest {
   }
 
   /** The ticks, from 0 to 39, in which the one idle client is probed after such a change. */
-  private static List<Integer> probes(boolean wanted, Real... after) {
-    Features features = Features.NONE.withProbesIdle(wanted);
+  private static List<Integer> probes(LostServer lost, boolean wanted, Real... after) {
+    Features features =
+        table(Rig.WEB, "rr", Persistence.NONE, lost, FIRST)
+            .services()
+            .getFirst()
+            .features()
+            .withProbesIdle(wanted);
     try (Rig rig = Rig.open()) {
       rig.apply(table(Rig.WEB, "rr", Persistence.NONE, LostServer.PLANE, FIRST));
       connect(rig, Hook.TC, 4000);
@@ -200,11 +209,14 @@ class LostServerTest {
               List.of(
                   new ServiceTable.Service(
                       Rig.WEB, Scheduling.of("rr"), Persistence.NONE, features, List.of(after)))));
+      PlaneMaps maps = rig.plane.maps();
+      var idle = new IdleClients(new ConnectionTable(maps.connections, maps.clients6, maps), maps);
+      var servers = new BitSet();
+      servers.set(1, 8);
       List<Integer> ticks = new ArrayList<>();
       for (int tick = 0; tick < 40; tick++) {
-        long before = rig.plane.probed();
         rig.plane.tick();
-        if (rig.plane.probed() > before) {
+        if (!idle.tick(servers, _ -> Rig.WEB).isEmpty()) {
           ticks.add(tick);
         }
       }
@@ -217,12 +229,13 @@ class LostServerTest {
   }
 
   @Test
-  void idleClientsOfARemovedOrFailedServerAreProbedAFewTimes() {
-    assertThat(probes(true, SECOND)).containsExactly(1, 2, 4, 8, 16);
-    assertThat(probes(true, DEAD, SECOND)).containsExactly(1, 2, 4, 8, 16);
-    assertThat(probes(false, SECOND)).isEmpty();
+  void idleClientsAreProbedAFewTimesIfTheirConnectionsEnd() {
+    assertThat(probes(LostServer.PLANE, true, SECOND)).containsExactly(1, 2, 4, 8, 16);
+    assertThat(probes(LostServer.RESET, true, DEAD, SECOND)).containsExactly(1, 2, 4, 8, 16);
+    assertThat(probes(LostServer.PLANE, true, DEAD, SECOND)).as("it may finish").isEmpty();
+    assertThat(probes(LostServer.PLANE, false, SECOND)).isEmpty();
     for (Lost why : List.of(Lost.NO, Lost.DRAINED, Lost.PAUSED)) {
-      assertThat(probes(true, FIRST.as(why), SECOND)).as("%s", why).isEmpty();
+      assertThat(probes(LostServer.RESET, true, FIRST.as(why), SECOND)).as("%s", why).isEmpty();
     }
   }
 }

@@ -3,6 +3,7 @@ package dev.sluice.diagnose.watch;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.DropVerdict;
 import dev.sluice.diagnose.symptom.DropVerdict.Fault;
@@ -39,6 +40,8 @@ final class DropWatch {
 
   /** The weight of a second's packets in the next one's share, which so covers about 20 s. */
   private static final double MEMORY = 0.95;
+
+  private static final LvsSetting NO_EXPIRY = new LvsSetting("expire_nodest_conn", 0);
 
   private final DirectorView view;
 
@@ -124,15 +127,16 @@ final class DropWatch {
     return faults;
   }
 
-  /** Whether the drops follow from servers that are reported as down, or from lost_server. */
+  /** Whether the drops follow from servers that are reported as down, or from a setting. */
   private boolean isExpected(DropVerdict verdict, VirtualServer.Key service) {
     ServicePool pool = view.poolOf(service);
-    if (pool == null) {
-      return false;
-    }
-    ServiceState state = pool.state();
+    ServiceState state = pool == null ? ServiceState.UP : pool.state();
     if (verdict == DropVerdict.REMOVED) {
-      return state != ServiceState.UP || pool.desired().features().lostServer() == LostServer.DROP;
+      LostServer lost = pool == null ? LostServer.PLANE : pool.desired().features().lostServer();
+      return state != ServiceState.UP
+          || lost == LostServer.DROP
+          || (lost == LostServer.PLANE
+              && view.configuration().lvs().settings().contains(NO_EXPIRY));
     }
     return verdict == DropVerdict.NO_SERVER
         && (state == ServiceState.DOWN || state == ServiceState.BELOW_QUORUM);

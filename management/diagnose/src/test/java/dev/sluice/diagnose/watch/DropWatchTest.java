@@ -185,6 +185,14 @@ class DropWatchTest {
   }
 
   @Test
+  void soIsExpireNodestConn0() {
+    director.configure(instance(100) + service() + "lvs_settings {\nexpire_nodest_conn 0\n}\n");
+    director.check(true, ONE, TWO);
+    drop("removed", 5, 20);
+    assertThat(problems()).isEmpty();
+  }
+
+  @Test
   void aProblemWithTheSameCauseReplacesIt() {
     drop("no_route", 5, 20);
     Subject here = director.view().names().subject(WEB);

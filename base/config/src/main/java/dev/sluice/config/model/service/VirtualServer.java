@@ -263,6 +263,11 @@ public record VirtualServer(
         : Key.ofMark(mark, address instanceof Inet6Address ? 6 : 4);
   }
 
+  /** Whether one server is to have all clients, as with {@code lb_algo fo}. */
+  public boolean hasStandbys() {
+    return scheduling().scheduler().equals("fo");
+  }
+
   /** Whether it is a UDP service whose flows stay with a drained server. */
   public boolean keepsFlowsInDrain() {
     return limits.drain().udp() && (protocol() == Protocol.UDP || mark() != 0);

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Warnings about virtual servers that are legal and probably wrong; keepalived does not give them.
@@ -77,13 +78,10 @@ public final class ServiceLint {
           "no-check",
           "virtual_server " + b.label() + " has no health check",
           "a dead real server keeps its share of connections",
-          (server != null && server.protocol() == Protocol.UDP && server.port() != 0
-                  ? checkOfUdp(server)
-                  : "TCP_CHECK { }")
-              + " in every real_server");
+          missingCheck(b, server));
     } else if (server != null
         && server.protocol() == Protocol.UDP
-        && server.writtenServers().stream().anyMatch(ServiceLint::passesInSilence)) {
+        && server.writtenServers().stream().anyMatch(this::passesInSilence)) {
       diagnostics.info(
           b.at,
           "silent-death",
@@ -94,11 +92,29 @@ public final class ServiceLint {
     }
   }
 
-  private static boolean passesInSilence(RealServer real) {
+  /** Never a plain TCP_CHECK, for which MySQL blocks the director. */
+  private static String missingCheck(VirtualServerBuilder b, @Nullable VirtualServer server) {
+    if (server != null && server.port() != 0) {
+      if (server.protocol() == Protocol.UDP) {
+        return checkOfUdp(server) + " in every real_server";
+      }
+      if (server.protocol() == Protocol.TCP
+          && b.head instanceof VirtualServerBuilder.Head.Address) {
+        return "add 'auto_check' to the virtual_server";
+      }
+    }
+    return "TCP_CHECK { half_open } in every real_server";
+  }
+
+  /** A file that keepalived could run gets no remark on its plain UDP_CHECK. */
+  private boolean passesInSilence(RealServer real) {
     return !real.checkers().isEmpty()
         && real.bfdChecks().isEmpty()
         && real.checkers().stream()
-            .allMatch(c -> c instanceof Checker.Udp udp && udp.isAdvisory() && !udp.requireReply());
+            .allMatch(c ->
+                c instanceof Checker.Udp udp
+                    && (udp.isAdvisory() || config.cluster != null)
+                    && !udp.requireReply());
   }
 
   /** The check that sees a silent death, by the service's port. */

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Releases the clients of a drained FTP server that are not logged in. The programs follow all its
- * templates ({@code keeps_sessions} of stages/persist.h), as they cannot find a client's other
- * connections.
+ * Releases the clients of a drained FTP server that are not logged in, and all of them once it may
+ * be switched off: the entries of idle clients outlive it. The programs follow all its templates
+ * ({@code keeps_sessions} of stages/persist.h), as they cannot find a client's other connections.
  */
 public final class FtpSessions {
   private static final int DRAINED = Layout.REAL_LOST | Layout.REAL_DRAINED;
@@ -60,10 +60,14 @@ public final class FtpSessions {
     for (Template t : templates) {
       // A time just after ours may be that of a new login; a prolonged template's is far ahead.
       boolean justUsed = t.seen - now > 0 && t.seen - now < second;
-      if (!justUsed && !connected.contains(t.client)) {
+      if (mayBeOff(t.client.real) || (!justUsed && !connected.contains(t.client))) {
         boolean _ = main.deleteUnlessRenewed(t.at, t.client.template, t.seen);
       }
     }
+  }
+
+  private boolean mayBeOff(int real) {
+    return maps.reals.get(JAVA_BYTE, (long) real * Layout.REAL_BYTES + Layout.REAL_PAUSED) != 0;
   }
 
   private boolean keepsSessions(int real) {

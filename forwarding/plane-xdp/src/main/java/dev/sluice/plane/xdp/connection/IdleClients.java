@@ -16,9 +16,12 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes the clients of servers that are removed or have failed, so that those who only listen send
- * a segment, too. The entries stay: the programs treat the answer as the service says, on whichever
+ * Probes the clients whose connections end with their server, so that those who only listen send a
+ * segment, too. The entries stay: the programs treat the answer as the service says, on whichever
  * director gets it, and a probe that was lost can be repeated.
+ *
+ * <p>A connection that may continue is not probed: a NAT in front of its client may answer with a
+ * reset, which closes the entry.
  */
 public final class IdleClients {
   /** Clients are probed 1, 2, 4, … ticks after the loss of their server, for the last time then. */
@@ -84,8 +87,9 @@ public final class IdleClients {
     for (int real = loaded.nextSetBit(0); real >= 0; real = loaded.nextSetBit(real + 1)) {
       long at = (long) real * Layout.REAL_BYTES;
       int flags = maps.reals.get(JAVA_BYTE, at + Layout.REAL_FLAGS) & LOSS;
-      if (((flags & Layout.REAL_REMOVED) != 0 || flags == Layout.REAL_LOST)
-          && probes(maps.reals.get(JAVA_INT, at + Layout.REAL_SERVICE), services)) {
+      boolean removed = (flags & Layout.REAL_REMOVED) != 0;
+      if ((removed || flags == Layout.REAL_LOST)
+          && probes(maps.reals.get(JAVA_INT, at + Layout.REAL_SERVICE), removed, services)) {
         Loss before = losses.get(real);
         int ticks = before == null || before.flags != flags ? 0 : before.ticks + 1;
         next.put(real, new Loss(flags, ticks));
@@ -97,10 +101,13 @@ public final class IdleClients {
     losses = next;
   }
 
-  private boolean probes(int service, IntFunction<VirtualServer.@Nullable Key> services) {
+  private boolean probes(
+      int service, boolean removed, IntFunction<VirtualServer.@Nullable Key> services) {
     long at = (long) service * Layout.SERVICE_BYTES + Layout.SERVICE_FLAGS;
     VirtualServer.Key key = services.apply(service);
-    return (maps.services.get(JAVA_INT, at) & Layout.SERVICE_PROBES_IDLE) != 0
+    int flags = maps.services.get(JAVA_INT, at);
+    return (flags & Layout.SERVICE_PROBES_IDLE) != 0
+        && (removed || (flags & (Layout.SERVICE_LOST_RESET | Layout.SERVICE_LOST_RESCHEDULE)) != 0)
         && key != null
         && EndedServers.isProbed(key);
   }

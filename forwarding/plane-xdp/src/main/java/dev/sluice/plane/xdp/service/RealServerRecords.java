@@ -235,15 +235,19 @@ public final class RealServerRecords {
     plain(real);
   }
 
+  /** Beside REAL_LOST it means nothing to the programs, and only FtpSessions reads it. */
   private static byte paused(ServiceTable.Lost lost) {
-    return (byte) (lost == ServiceTable.Lost.PAUSED ? 1 : 0);
+    return (byte)
+        (lost == ServiceTable.Lost.PAUSED || lost == ServiceTable.Lost.DRAINED_WITHOUT_SESSIONS
+            ? 1
+            : 0);
   }
 
   private static int lostFlags(ServiceTable.Lost lost) {
     return switch (lost) {
       case NO -> 0;
       case FAILED -> Layout.REAL_LOST;
-      case DRAINED -> Layout.REAL_LOST | Layout.REAL_DRAINED;
+      case DRAINED, DRAINED_WITHOUT_SESSIONS -> Layout.REAL_LOST | Layout.REAL_DRAINED;
       case DRAINED_WITH_FLOWS, PAUSED -> Layout.REAL_DRAINED;
       case ENDED -> Layout.REAL_LOST | Layout.REAL_ENDED;
     };
@@ -251,10 +255,12 @@ public final class RealServerRecords {
 
   /** What {@link #lost} has set. */
   ServiceTable.Lost lost(int real) {
-    if (reals.get(JAVA_BYTE, line(real) + Layout.REAL_PAUSED) != 0) {
-      return ServiceTable.Lost.PAUSED;
-    }
     int flags = flags(real);
+    if (reals.get(JAVA_BYTE, line(real) + Layout.REAL_PAUSED) != 0) {
+      return (flags & Layout.REAL_LOST) != 0
+          ? ServiceTable.Lost.DRAINED_WITHOUT_SESSIONS
+          : ServiceTable.Lost.PAUSED;
+    }
     if ((flags & Layout.REAL_DRAINED) != 0) {
       return (flags & Layout.REAL_LOST) != 0
           ? ServiceTable.Lost.DRAINED
