@@ -34,22 +34,29 @@ final class AddressClaims {
   /**
    * Asks, and returns the hardware addresses that answered.
    *
+   * @param solicitor null: nobody is asked for IPv6 addresses
    * @param ours hardware addresses of this machine, whose answers are ignored
    * @throws SyscallException without CAP_NET_RAW, or when the device is gone
    */
   static Map<InetAddress, Set<MacAddress>> ask(
-      Link link, Collection<InetAddress> addresses, Set<MacAddress> ours) {
+      Link link,
+      ProbeSource.@Nullable Solicitor solicitor,
+      Collection<InetAddress> addresses,
+      Set<MacAddress> ours) {
     Map<InetAddress, Set<MacAddress>> claims = new HashMap<>();
     MacAddress from = link.mac();
     if (from == null || !link.running() || link.arpType() != Link.ETHERNET) {
       return claims;
     }
-    boolean ipv6 = addresses.stream().anyMatch(Inet6Address.class::isInstance);
+    MacAddress soliciting = solicitor == null ? null : solicitor.link().mac();
+    boolean ipv6 =
+        soliciting != null && addresses.stream().anyMatch(Inet6Address.class::isInstance);
     try (var arena = Arena.ofConfined();
         var arp = PacketSocket.listen(link.index(), AddressProbe.ARP);
         var ndp = ipv6 ? RawIpSocket.open(RawIpSocket.Family.IPV6, ICMPV6) : null) {
-      if (ndp != null) {
-        ndp.bindDevice(link.name());
+      if (ndp != null && solicitor != null) {
+        ndp.bindDevice(solicitor.link().name());
+        ndp.bind(solicitor.address());
         ndp.setMulticastTtl(NDP_HOP_LIMIT);
         ndp.setMulticastLoop(false);
       }
@@ -57,8 +64,8 @@ final class AddressClaims {
       for (InetAddress address : addresses) {
         if (address instanceof Inet4Address ipv4) {
           int _ = arp.send(link.index(), frame, AddressProbe.writeArp(from, ipv4, frame));
-        } else if (ndp != null) {
-          int length = AddressProbe.writeSolicitation(from, address, frame);
+        } else if (ndp != null && soliciting != null) {
+          int length = AddressProbe.writeSolicitation(soliciting, address, frame);
           int _ = ndp.send(frame, length, AddressProbe.solicitedNodes(address));
         }
       }

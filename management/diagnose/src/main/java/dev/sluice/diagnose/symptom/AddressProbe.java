@@ -41,8 +41,8 @@ final class AddressProbe {
   }
 
   /**
-   * Writes the ICMPv6 message of a solicitation; returns its length in bytes. The kernel adds one
-   * of the link's own addresses as the source, and the checksum.
+   * Writes the ICMPv6 message of a solicitation; returns its length in bytes. The kernel adds the
+   * source and the checksum.
    */
   static int writeSolicitation(MacAddress from, InetAddress about, MemorySegment out) {
     out.fill((byte) 0);

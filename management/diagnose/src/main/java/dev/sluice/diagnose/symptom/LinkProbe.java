@@ -304,7 +304,8 @@ public final class LinkProbe {
         ours.add(mac);
       }
     }
-    Map<InetAddress, Set<MacAddress>> first = AddressClaims.ask(link, vips, ours);
+    var solicitor = new ProbeSource(netlink.addresses(), question.vips).solicitor(link, links);
+    Map<InetAddress, Set<MacAddress>> first = AddressClaims.ask(link, solicitor, vips, ours);
     if (first.isEmpty()) {
       return;
     }
@@ -315,7 +316,7 @@ public final class LinkProbe {
         .limit(MOST)
         .forEach(again::add);
     again.addAll(question.routers);
-    Map<InetAddress, Set<MacAddress>> second = AddressClaims.ask(link, again, ours);
+    Map<InetAddress, Set<MacAddress>> second = AddressClaims.ask(link, solicitor, again, ours);
     // An address of ours may have moved to the other machine meanwhile.
     Map<InetAddress, InterfaceAddress> held = held(netlink, first.keySet());
     List<Neighbour> neighbours = netlink.neighbours();

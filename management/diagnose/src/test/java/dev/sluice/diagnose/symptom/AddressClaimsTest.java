@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("netns")
 @Timeout(120)
@@ -27,12 +28,14 @@ class AddressClaimsTest {
   private static final String IP = "/usr/sbin/ip";
   private static final String NAMESPACE = "slc" + ProcessHandle.current().pid() + "claims";
   private static final InetAddress VIP = InetAddress.ofLiteral("2001:db8::10");
+  private static final InetAddress OUR_VIP = InetAddress.ofLiteral("2001:db8::11");
   private static final String MASTER = "02:00:00:00:00:01";
   private static final String KILLED = "02:00:00:00:00:02";
 
   /** Neighbour discovery is per device, so three devices of one namespace are three machines. */
-  @Test
-  void theAnswerOfAKilledMasterDoesNotDrawTheRouterBack() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"asking", "vmac"})
+  void theAnswerOfAKilledMasterDoesNotDrawTheRouterBack(String device) throws Exception {
     assumeTrue(Capabilities.has(Capability.SYS_ADMIN), "network namespaces need root");
     assumeTrue(Files.isExecutable(Path.of(IP)), "needs iproute2");
     run("netns add " + NAMESPACE);
@@ -43,26 +46,35 @@ class AddressClaimsTest {
       ip("link add link asking name neighbor up type macvlan");
       ip("address add fe80::1/64 dev asking nodad");
       ip("address add 2001:db8::10/64 dev killed nodad");
+      ip("link add link asking name vmac type macvlan");
+      ip("link set vmac addrgenmode none");
+      ip("link set vmac up");
+      ip("address add 2001:db8::11/64 dev vmac nodad");
       ip("neighbour add 2001:db8::10 lladdr " + MASTER + " dev neighbor nud stale");
 
       Map<InetAddress, Set<MacAddress>> claims = Map.of();
       // The kernel notices a carrier up to a second later.
       while (claims.isEmpty()) {
-        claims = NetworkNamespace.in(NetworkNamespace.named(NAMESPACE), AddressClaimsTest::ask);
+        claims = NetworkNamespace.in(NetworkNamespace.named(NAMESPACE), () -> ask(device));
       }
 
       assertThat(claims).isEqualTo(Map.of(VIP, Set.of(MacAddress.parse(KILLED))));
       assertThat(ip("neighbour show 2001:db8::10 dev neighbor")).contains(MASTER);
+      assertThat(ip("neighbour show dev killed"))
+          .as("what the asked machine has learned")
+          .doesNotContain("2001:db8::11");
     } finally {
       run("netns delete " + NAMESPACE);
     }
   }
 
-  private static Map<InetAddress, Set<MacAddress>> ask() {
+  private static Map<InetAddress, Set<MacAddress>> ask(String device) {
     try (var netlink = RouteNetlink.open()) {
       Link link =
-          netlink.links().stream().filter(l -> l.name().equals("asking")).findFirst().orElseThrow();
-      return AddressClaims.ask(link, List.of(VIP), Set.of());
+          netlink.links().stream().filter(l -> l.name().equals(device)).findFirst().orElseThrow();
+      var sources = new ProbeSource(netlink.addresses(), Set.of(VIP, OUR_VIP));
+      return AddressClaims.ask(
+          link, sources.solicitor(link, netlink.links()), List.of(VIP), Set.of());
     }
   }
 
