@@ -332,7 +332,7 @@ public final class Director {
     if (isStopping()) {
       parts.stop().reconcileSending(now);
     } else {
-      if (parts.stop().isOverdue(now)) {
+      if (parts.stop().endsPreparation(now)) {
         parts.handover().abort();
       }
       parts.handover().reconcile(now);

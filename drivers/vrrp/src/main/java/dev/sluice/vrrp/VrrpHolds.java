@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param kept the addresses that stay in the kernel when their instance ceases to be MASTER,
  *     because a provider may still deliver them here
  * @param move null: no handover is under way
+ * @param stopping whether the daemon is about to stop: no backup takes over, even without a master
  */
 public record VrrpHolds(
     TrackerReading plane,
@@ -31,7 +32,8 @@ public record VrrpHolds(
     Map<InetAddress, String> unforwarded,
     Map<String, String> unfit,
     Set<InetAddress> kept,
-    @Nullable PlannedMove move) {
+    @Nullable PlannedMove move,
+    boolean stopping) {
   /** Nothing holds an instance back. */
   public static final VrrpHolds NONE =
       new VrrpHolds(new TrackerReading.Unknown(), "", Duration.ZERO, Map.of());
@@ -48,21 +50,29 @@ public record VrrpHolds(
       String evidence,
       Duration connectionsWait,
       Map<InetAddress, String> unforwarded) {
-    this(plane, evidence, connectionsWait, unforwarded, Map.of(), Set.of(), null);
+    this(plane, evidence, connectionsWait, unforwarded, Map.of(), Set.of(), null, false);
   }
 
   /** The same during a handover; null: there is none. */
   public VrrpHolds during(@Nullable PlannedMove handover) {
-    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, unfit, kept, handover);
+    return new VrrpHolds(
+        plane, evidence, connectionsWait, unforwarded, unfit, kept, handover, stopping);
   }
 
   /** The same with these unfit instances. */
   public VrrpHolds withUnfit(Map<String, String> reasons) {
-    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, reasons, kept, move);
+    return new VrrpHolds(
+        plane, evidence, connectionsWait, unforwarded, reasons, kept, move, stopping);
   }
 
   /** The same with these kept addresses. */
   public VrrpHolds keeping(Set<InetAddress> addresses) {
-    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, unfit, addresses, move);
+    return new VrrpHolds(
+        plane, evidence, connectionsWait, unforwarded, unfit, addresses, move, stopping);
+  }
+
+  /** The same for a daemon that is about to stop. */
+  public VrrpHolds forStop() {
+    return new VrrpHolds(plane, evidence, connectionsWait, unforwarded, unfit, kept, move, true);
   }
 }

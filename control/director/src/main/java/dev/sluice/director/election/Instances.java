@@ -62,6 +62,7 @@ public final class Instances {
   private Map<String, String> immovable = Map.of();
   private Set<InetAddress> kept = Set.of();
   private boolean storesSwitchovers = true;
+  private boolean stopping;
   private final GatewayHolds gateways = new GatewayHolds();
   private Map<InetAddress, Diagnosis> deadGateways = Map.of();
   private boolean reconfigured;
@@ -184,8 +185,8 @@ public final class Instances {
         gateways.of(one, deadGateways).ifPresent(why -> reasons.put(one.name(), why.fact()));
       }
     }
-    out.set(
-        new Effect.HoldVrrp(withQuorums(holds).withUnfit(reasons).keeping(kept).during(planned)));
+    VrrpHolds all = withQuorums(holds).withUnfit(reasons).keeping(kept).during(planned);
+    out.set(new Effect.HoldVrrp(stopping ? all.forStop() : all));
   }
 
   private VrrpHolds withQuorums(VrrpHolds of) {
@@ -225,6 +226,11 @@ public final class Instances {
   /** An instance that leaves because the daemon stops is not on standby after the next start. */
   public void freezeStoredSwitchovers() {
     storesSwitchovers = false;
+  }
+
+  /** The daemon is about to stop, so no backup becomes MASTER any more. */
+  public void forbidTakeovers() {
+    stopping = true;
   }
 
   /** The quorums that {@code track_quorum} follows. */

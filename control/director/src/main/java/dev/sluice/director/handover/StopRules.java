@@ -3,6 +3,8 @@ package dev.sluice.director.handover;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.port.Moment;
+import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.sync.DirectorSummary.State;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.time.Duration;
@@ -15,7 +17,7 @@ import java.util.List;
  *
  * <pre>
  * REQUESTED  there are clients here, and a peer to ask ........... PREPARING; else LEAVING
- * PREPARING  {@link Handover} has ended, or the time is up ............... LEAVING
+ * PREPARING  {@link Handover} has ended, no successor or no time is left . LEAVING
  * LEAVING    floating addresses move; VRRP ends; the peers get the last connections
  * </pre>
  */
@@ -69,6 +71,10 @@ public final class StopRules {
     requestedAt = time.nanos();
     this.mayHandOver = mayHandOver;
     now.instances().freezeStoredSwitchovers();
+    // While a provider may deliver clients here, a former master stands in for a lost successor.
+    if (now.floating().instances().isEmpty()) {
+      now.instances().forbidTakeovers();
+    }
   }
 
   public boolean isRequested() {
@@ -99,12 +105,34 @@ public final class StopRules {
   }
 
   /** Whether the preparation has to end, wherever it stands. */
-  public boolean isOverdue(Moment time) {
-    return isPreparing() && time.nanos() >= nextDeadline();
+  public boolean endsPreparation(Moment time) {
+    return isPreparing()
+        && (time.nanos() >= nextDeadline() || (handsOver && hasClients() && !hasSuccessor()));
+  }
+
+  /** The peers that were fit at the signal may have failed since, or begun to stop, too. */
+  private boolean hasSuccessor() {
+    AnnounceReports routes = now.announcements().reports();
+    List<Router> serving =
+        now.groups().stream().filter(Group::hasMaster).flatMap(g -> g.routers().stream()).toList();
+    return !now.peersThat(peer -> peer.routers().stream().anyMatch(r -> mayTake(r, serving)))
+            .isEmpty()
+        || (routes != null
+            && routes.addresses().stream().anyMatch(a -> !routes.others(a.address()).isEmpty()));
+  }
+
+  private static boolean mayTake(Router theirs, List<Router> serving) {
+    return (theirs.state() == State.BACKUP || theirs.state() == State.MASTER)
+        && serving.stream().anyMatch(theirs::isSame);
   }
 
   Verdict judge(Inquiry inquiry) {
     Verdict verdict = new DirectorRules(now, inquiry, DRAIN, now.groups()).judge();
+    // An operator's drain also waits for an obstacle to pass; a stop only waits for the answers.
+    if (verdict instanceof Verdict.Wait(Verdict.End refusal)
+        && now.peers().all().stream().allMatch(peer -> inquiry.awaitAnswer(peer).isComplete())) {
+      return refusal;
+    }
     if (!(verdict instanceof Verdict.Go(Plan plan))) {
       return verdict; // a wait ends with PREPARATION_LIMIT
     }
@@ -140,7 +168,9 @@ public final class StopRules {
 
   /** How long masters keep their addresses after priority 0, unless a successor speaks. */
   public Duration successorWait() {
-    return Duration.ofNanos(handsOver ? Math.max(0, remainingNanos - LAST_SCANS_NANOS) : 0);
+    return handsOver && hasSuccessor()
+        ? Duration.ofNanos(Math.max(0, remainingNanos - LAST_SCANS_NANOS))
+        : Duration.ZERO;
   }
 
   /** VRRP and the announcements end now. */

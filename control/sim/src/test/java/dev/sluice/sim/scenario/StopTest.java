@@ -3,11 +3,13 @@ package dev.sluice.sim.scenario;
 import static dev.sluice.sim.scenario.ScriptedPair.SERVICE;
 import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
 import static dev.sluice.sim.scenario.ScriptedPair.WEB;
+import static dev.sluice.sim.scenario.ScriptedPair.mail;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.cluster.Physics;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,12 +69,12 @@ class StopTest {
   }
 
   @Test
-  void anUnfitPeerIsNotWaitedForAfterPriorityZero() {
+  void anUnfitPeerCostsOnlyItsAnswer() {
     ScriptedPair pair = pair(SYNC, "");
 
     pair.a.stop();
 
-    assertThat(millisToEnd(pair, pair.a)).isLessThan(2_100);
+    assertThat(millisToEnd(pair, pair.a)).isLessThan(500);
     assertThat(pair.holders(WEB)).isEmpty();
   }
 
@@ -85,6 +87,76 @@ class StopTest {
 
     assertThat(millisToEnd(pair, pair.b)).isLessThan(100);
     assertThat(millisToEnd(pair, pair.a)).isLessThan(500);
+  }
+
+  /** Each is master of one instance, and takes over without a skew. */
+  private static ScriptedPair crossed() {
+    UnaryOperator<String> file =
+        instances -> SYNC + instances.replace("eth0", "eth0\nfast_release on") + SERVICE;
+    String a = file.apply(web(150, "") + mail(100));
+    String b = file.apply(web(100, "") + mail(150));
+    return new ScriptedPair(1, a, b, Physics.EXACT).start();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 25, 50})
+  void aSuccessorThatStopsDuringThePreparationIsNotWaitedFor(int afterMillis) {
+    ScriptedPair pair = crossed();
+
+    pair.b.stop();
+    pair.millis(afterMillis);
+    pair.a.stop();
+
+    assertThat(millisToEnd(pair, pair.b)).isLessThan(500);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 50, 75, 100, 150, 300})
+  void aDirectorThatStopsBecomesMasterOfNothing(int afterMillis) {
+    ScriptedPair pair = crossed();
+    pair.b.stop();
+    pair.millis(afterMillis);
+    pair.changes.clear();
+
+    pair.a.stop();
+    pair.pass(3);
+
+    assertThat(pair.changes).isEmpty();
+    assertThat(pair.a.runs() || pair.b.runs()).isFalse();
+  }
+
+  @Test
+  void aLostPriorityZeroIsRepeatedWhileTheMasterServes() {
+    ScriptedPair rehearsal = pair(SYNC, SERVICE);
+    rehearsal.a.stop();
+    int untilTakeover = 0;
+    for (; !rehearsal.b.holds(WEB) && untilTakeover < 3_000; untilTakeover++) {
+      rehearsal.millis(1);
+    }
+    int skewOfB = 609;
+    ScriptedPair pair = pair(SYNC, SERVICE);
+    pair.changes.clear();
+
+    pair.a.stop();
+    pair.millis(untilTakeover - skewOfB - 10);
+    pair.connected = false;
+    pair.millis(20);
+    pair.connected = true;
+    pair.stays("only a has the address", 1, () -> pair.a.holds(WEB) && !pair.b.holds(WEB));
+
+    pair.stays("somebody has the address", 3, () -> !pair.holders(WEB).isEmpty());
+    assertThat(pair.changes).containsExactly("b web MASTER: master 10.98.0.1 left");
+  }
+
+  @Test
+  void withKeepPlaneNothingIsWaitedFor() {
+    ScriptedPair pair = pair(SYNC, SERVICE);
+    pair.a.skipHandovers();
+
+    pair.a.stop();
+
+    assertThat(millisToEnd(pair, pair.a)).isLessThan(100);
+    assertThat(pair.holders(WEB)).isEmpty();
   }
 
   @Test

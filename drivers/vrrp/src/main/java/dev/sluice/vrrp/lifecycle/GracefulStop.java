@@ -27,7 +27,9 @@ final class GracefulStop<I extends ManagedInstance> {
     for (I instance : machines.instances.values()) {
       if (machines.isMaster(instance) && machines.advertise(instance, 0)) {
         machines.perform(instance, new Action.DropAnnouncements());
-        handover.leaves(instance.name(), instance.plan().settings().fastRelease(), nowNanos);
+        var settings = instance.plan().settings();
+        handover.leaves(
+            instance.name(), settings.fastRelease(), settings.advertIntervalNanos(), nowNanos);
       }
       instance.muted = true;
     }
@@ -47,6 +49,14 @@ final class GracefulStop<I extends ManagedInstance> {
       I instance = machines.instances.get(name);
       if (instance != null) {
         machines.objects.release(instance, "the daemon stops");
+      }
+    }
+    for (String name : handover.unanswered(nowNanos)) {
+      I instance = machines.instances.get(name);
+      if (instance != null && machines.isMaster(instance)) {
+        instance.muted = false;
+        boolean _ = machines.advertise(instance, 0);
+        instance.muted = true;
       }
     }
     if (!finished && handover.deadlineNanos() == VrrpTimers.NONE) {

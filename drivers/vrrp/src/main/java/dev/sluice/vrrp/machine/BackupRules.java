@@ -30,6 +30,7 @@ import java.util.Objects;
  * first advert long after we were MASTER ........... the same, and advert 0: "we were master, too"
  * timer ............................................ MASTER, or the sync group is asked
  * timer, the plane is being loaded ................. the same as soon as that is done
+ * timer, the daemon is about to stop ............... timer restarted
  * another member's master leaves ................... timer = skew at the latest
  * BFD no longer hears the master ................... timer = 10 ms and skew; in a pair 10 ms
  * the same, and the master speaks .................. timer as it was
@@ -410,6 +411,9 @@ final class BackupRules {
   }
 
   InstanceState masterDown(InstanceState state, Phase.Backup backup, long now, List<Action> out) {
+    if (state.holds().stopping()) {
+      return state.in(waitAgain(state, backup, now));
+    }
     if (state.awaitsPlane()) {
       return state.in(waitAgain(state, backup, now).with(backup.takeover().awaitingPlane(true)));
     }

@@ -31,6 +31,9 @@ public final class HoldEvents {
     if (!Objects.equals(unfit, state.holds().unfit())) {
       events.add(new MachineEvent.Unfit(unfit));
     }
+    if (holds.stopping() && !state.holds().stopping()) {
+      events.add(new MachineEvent.StopAhead());
+    }
     long wait = need == null ? 0 : holds.connectionsWait().toNanos();
     if (wait != state.connectionsWaitNanos()) {
       events.add(new MachineEvent.ConnectionsAwaited(wait));

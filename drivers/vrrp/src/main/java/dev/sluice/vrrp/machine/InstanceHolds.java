@@ -13,33 +13,40 @@ import org.jspecify.annotations.Nullable;
  * @param groupBarred whether a member of its sync group has such an address
  * @param unfit why it leaves a living master in place; null: it need not
  * @param move the handover that it is part of; null: none
+ * @param stopping whether it stays BACKUP because the daemon is about to stop
  */
 public record InstanceHolds(
     long connectionsWaitNanos,
     @Nullable String unforwarded,
     boolean groupBarred,
     @Nullable String unfit,
-    @Nullable PlannedMove move) {
-  static final InstanceHolds NONE = new InstanceHolds(0, null, false, null, null);
+    @Nullable PlannedMove move,
+    boolean stopping) {
+  static final InstanceHolds NONE = new InstanceHolds(0, null, false, null, null, false);
 
   InstanceHolds awaitingConnections(long nanos) {
-    return new InstanceHolds(nanos, unforwarded, groupBarred, unfit, move);
+    return new InstanceHolds(nanos, unforwarded, groupBarred, unfit, move, stopping);
   }
 
   InstanceHolds withUnforwarded(@Nullable String what) {
-    return new InstanceHolds(connectionsWaitNanos, what, groupBarred, unfit, move);
+    return new InstanceHolds(connectionsWaitNanos, what, groupBarred, unfit, move, stopping);
   }
 
   InstanceHolds withGroupBarred(boolean barred) {
-    return new InstanceHolds(connectionsWaitNanos, unforwarded, barred, unfit, move);
+    return new InstanceHolds(connectionsWaitNanos, unforwarded, barred, unfit, move, stopping);
   }
 
   InstanceHolds withUnfit(@Nullable String why) {
-    return new InstanceHolds(connectionsWaitNanos, unforwarded, groupBarred, why, move);
+    return new InstanceHolds(connectionsWaitNanos, unforwarded, groupBarred, why, move, stopping);
   }
 
   InstanceHolds during(@Nullable PlannedMove handover) {
-    return new InstanceHolds(connectionsWaitNanos, unforwarded, groupBarred, unfit, handover);
+    return new InstanceHolds(
+        connectionsWaitNanos, unforwarded, groupBarred, unfit, handover, stopping);
+  }
+
+  InstanceHolds forStop() {
+    return new InstanceHolds(connectionsWaitNanos, unforwarded, groupBarred, unfit, move, true);
   }
 
   /** The reason for the bar, as a sentence part. */

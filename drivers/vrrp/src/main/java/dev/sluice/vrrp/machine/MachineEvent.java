@@ -55,6 +55,9 @@ public sealed interface MachineEvent {
   /** Why a living master stays whatever its priority; null: there is no such reason any more. */
   record Unfit(@Nullable String why) implements MachineEvent {}
 
+  /** The daemon is about to stop: the instance no longer takes over. */
+  record StopAhead() implements MachineEvent {}
+
   /** Whether {@link Unforwarded} bars a member of the sync group, and so all of them. */
   record GroupBarred(boolean barred) implements MachineEvent {}
 

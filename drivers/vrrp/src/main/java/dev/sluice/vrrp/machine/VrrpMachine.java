@@ -152,6 +152,7 @@ public final class VrrpMachine {
       case MachineEvent.Unforwarded unforwarded ->
           holding(state, state.holds().withUnforwarded(unforwarded.what()), now);
       case MachineEvent.Unfit unfit -> state.with(state.holds().withUnfit(unfit.why()));
+      case MachineEvent.StopAhead _ -> state.with(state.holds().forStop());
       case MachineEvent.GroupBarred(boolean barred) ->
           holding(state, state.holds().withGroupBarred(barred), now);
       case MachineEvent.MovePlanned planned -> state.with(state.holds().during(planned.move()));
