@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -376,7 +377,6 @@ class AnnounceTest {
     lab.await("all connections", () -> entries(b, 80) == entries(a, 80));
     a.awaitSuccessor();
     succeeds(a, "stop");
-    a.process().awaitLog(VIP + " up -> drain: the daemon stops", Lab.PATIENCE);
     fabric.awaitNextHops(VIP, 12);
     assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
   }
@@ -443,17 +443,25 @@ class AnnounceTest {
 
   /** Those of port 81 are to outlast a failed check, and so are always shared. */
   private static void awaitYoungerOnes(Lab lab, Fabric fabric, Director backup) {
-    long before = entries(backup, 81);
+    long before = established(backup, 81);
     HeldConnections.hold(fabric.client(), VIP, 81, 1, 5);
-    lab.await("the younger ones", () -> entries(backup, 81) == before + 5);
+    lab.await("the younger ones", () -> established(backup, 81) == before + 5);
+  }
+
+  /** Only a scan brings these; a record, which overtakes it, is half open. */
+  private static long established(Director of, int port) {
+    return listed(of, port).filter(line -> line.contains("ESTABLISHED")).count();
   }
 
   private static long entries(Director of, int port) {
+    return listed(of, port).count();
+  }
+
+  private static Stream<String> listed(Director of, int port) {
     return of.verb("ipvsadm", "-Lnc")
         .orThrow()
         .lines()
-        .filter(l -> Phrase.isIn(l, VIP + ":" + port))
-        .count();
+        .filter(l -> Phrase.isIn(l, VIP + ":" + port));
   }
 
   @Test

@@ -87,8 +87,8 @@ class RollingDeploymentTest {
     }
 
     assertThat(load.failures())
-        .as("failures of connections that did not begin around the master's death")
-        .filteredOn(one -> one.openedNanos() < killed - SECOND || one.openedNanos() > takenOver)
+        .as("failures of connections that did not begin during the takeover")
+        .filteredOn(one -> one.openedNanos() < killed || one.openedNanos() > takenOver)
         .isEmpty();
     assertThat(load.completed())
         .as("connections that outlived the master")

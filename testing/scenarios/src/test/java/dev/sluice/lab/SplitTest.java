@@ -100,7 +100,8 @@ class SplitTest {
     winner.exec(
         "nft",
         "add table inet late; add chain inet late in { type filter hook input priority 0; };"
-            + " add rule inet late in tcp sport 8849 drop");
+            + " add rule inet late in tcp sport 8849 drop;"
+            + " add rule inet late in udp dport 8849 drop");
     begin.run();
     awaitMaster(pair.b);
     List<HeldConnections> busy = List.of(hold(pair, VIP), hold(pair, SECOND_VIP));
