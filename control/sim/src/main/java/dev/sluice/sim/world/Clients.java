@@ -215,6 +215,7 @@ public abstract sealed class Clients implements Watcher permits RandomClients, S
 
   private boolean replies(Connection connection, ServiceTable.RealKey server) {
     Machine back = world.paths().back(connection);
+    connection.back = back;
     return back != null
         && world.network().server(back, server.address())
         && connection.reply(back, server)

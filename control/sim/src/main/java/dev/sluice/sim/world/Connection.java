@@ -32,6 +32,7 @@ public final class Connection {
   @Nullable RealKey entry;
 
   @Nullable Machine via;
+  @Nullable Machine back;
   @Nullable RealKey server;
   long openedAt;
   long answeredAt;
@@ -122,6 +123,11 @@ public final class Connection {
   /** The machine that its packets are sent to; null: none. */
   public @Nullable Machine via() {
     return via;
+  }
+
+  /** The machine that its server last sent a reply to; null: none, as with direct routing. */
+  public @Nullable Machine back() {
+    return back;
   }
 
   /** The server that answered its SYN; null: none did yet. */

@@ -31,7 +31,7 @@ final class ClientInvariant implements Watcher {
   private final Windows windows;
   private final Handicaps handicaps;
   private final Placement placement;
-  private final Records records = new Records();
+  private final Records records;
   private final Custodies custodies;
   private final ServerExcuses servers;
   private final DeliveryInvariant delivery;
@@ -67,6 +67,7 @@ final class ClientInvariant implements Watcher {
     this.delivery = delivery;
     this.excused = excused;
     this.handicaps = new Handicaps(world, windows);
+    this.records = new Records(world, windows);
     var masters = new Masters(world);
     this.placement = new Placement(world, windows, handicaps, orders, masters);
     this.custodies = new Custodies(world, windows, orders, masters, placement, records, findings);
@@ -145,7 +146,10 @@ final class ClientInvariant implements Watcher {
     };
   }
 
-  /** Whether two masters gave a repeated SYN two servers, and sync could not settle that yet. */
+  /**
+   * Whether two masters gave a repeated SYN two servers, and sync could not settle that yet. The
+   * record in question is the other master's, which would have replaced this one's own entry.
+   */
   private boolean wasScheduledTwice(Connection client, Machine at) {
     Long sent = abandoned.get(new Attempt(client, at, client.entry()));
     boolean translates = story.layout().has(Option.NAT) || story.layout().has(Option.FULL_NAT);

@@ -298,7 +298,8 @@ final class Custodies implements Watcher {
   }
 
   /**
-   * A record that is still queued counts, too, unless the daemon stalls or the plane never waits.
+   * A record that is missing without a cause counts, too. So does one that is still queued, unless
+   * the daemon stalls or the plane never waits.
    */
   private boolean hasRecord(Connection connection, Machine by, long since) {
     return switch (records.of(connection, by)) {
@@ -306,7 +307,7 @@ final class Custodies implements Watcher {
       case QUEUED ->
           !story.layout().has(Layout.Option.SLOPPY_TCP)
               && handicaps.of(by.index(), since, handicaps::stalls).isEmpty();
-      case ENTERED -> true;
+      case ENTERED, OWED -> true;
     };
   }
 

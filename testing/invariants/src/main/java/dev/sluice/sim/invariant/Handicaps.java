@@ -147,10 +147,21 @@ final class Handicaps {
         && !story.any(
             0,
             stop.from() + STOP + windows.margin,
-            other ->
-                !other.equals(stop)
-                    && (other.kind().isOrder()
-                        || other.until() > stop.from() - Contact.PLANE_RETRY));
+            other -> !other.equals(stop) && disturbs(other, stop.from()));
+  }
+
+  /** Whether a fault may have the drain of a stop at this time refused, or make it fail. */
+  private boolean disturbs(Fault fault, long stop) {
+    long since = stop - windows.notice;
+    return switch (fault.kind()) {
+      case CLOCK_STEP, DISK_FULL, CLIENTS_LEAVE -> false;
+      // Its two reloads are over in a moment.
+      case RELOAD ->
+          fault.from() > since
+              || (fault.until() > since && fault.until() <= stop + STOP + windows.margin);
+      // The way back from an order may have been refused.
+      default -> fault.kind().isOrder() || fault.until() > stop - Contact.PLANE_RETRY;
+    };
   }
 
   /** Whether a fault is a stop or an upgrade whose handover nothing stood in the way of. */

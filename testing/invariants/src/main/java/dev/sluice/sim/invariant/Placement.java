@@ -412,8 +412,8 @@ final class Placement implements Watcher {
 
   /** Why a server's reply does not come back through a director; null: there is no reason. */
   @Nullable Excuse ofReply(Connection client, Machine at, Records records) {
-    boolean unrecorded =
-        world.machines().stream().anyMatch(back -> back != at && records.isMissing(client, back));
+    Machine reached = client.back();
+    boolean unrecorded = reached != null && reached != at && records.isMissing(client, reached);
     if (mayBeSplit(at, world.now(), unrecorded)) {
       return Excuse.TWO_MASTERS;
     }

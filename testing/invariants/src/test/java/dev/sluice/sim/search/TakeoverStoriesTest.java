@@ -4,10 +4,15 @@ import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
 import static dev.sluice.sim.story.Layout.Option.NO_RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.announce.AnnounceEvent;
+import dev.sluice.announce.RouteClass;
+import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.port.Effect;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.invariant.Excuse;
 import dev.sluice.sim.invariant.Findings;
 import dev.sluice.sim.invariant.Invariant;
+import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.search.Simulator.Detail;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
@@ -95,19 +100,26 @@ class TakeoverStoriesTest {
 
   @Test
   void aPlaneThatResetsAtOnceBreaksConnectionsWhoseRecordsAreUnderWay() {
-    assertJudgeObjects(pair(), Kind.KILL, TakeoverStoriesTest::neverWait);
+    assertJudgeObjects(pair(), Kind.KILL, inPlanes(plane -> plane.waitBeforeResets(false)));
   }
 
-  private static void neverWait(World world) {
-    world.watch(
-        new Watcher() {
-          @Override
-          public void settled(Machine machine) {
-            if (machine.plane() != null) {
-              machine.plane().waitBeforeResets(false);
-            }
-          }
-        });
+  @ParameterizedTest
+  @EnumSource(names = {"KILL", "FREEZE", "POWER_CUT"})
+  void aPlaneThatForgetsItsRecipientsHasNoExcuse(Kind fault) {
+    assertJudgeObjects(pair(), fault, inPlanes(plane -> plane.record(true, List.of())));
+  }
+
+  private static Consumer<World> inPlanes(Consumer<MemoryPlane> sabotage) {
+    return world ->
+        world.watch(
+            new Watcher() {
+              @Override
+              public void settled(Machine machine) {
+                if (machine.plane() != null) {
+                  sabotage.accept(machine.plane());
+                }
+              }
+            });
   }
 
   @ParameterizedTest
@@ -129,6 +141,39 @@ class TakeoverStoriesTest {
     Layout three = Layout.of(Layout.Kind.ANNOUNCE, 3, CONNECTION_SYNC, NO_RECORDS);
 
     assertThat(losses(three, Kind.STOP, Loss::fatal)).isEmpty();
+  }
+
+  @Test
+  void theLogNamesTheStopAsTheCauseOfThatDrain() {
+    List<String> changes = new ArrayList<>();
+    var log =
+        new Watcher() {
+          @Override
+          public void effect(Machine machine, Effect effect) {
+            if (effect instanceof Effect.Event(JournalEvent.Announce(AnnounceEvent.Changed c))) {
+              changes.add(c.from() + " -> " + c.to() + ": " + c.cause());
+            }
+          }
+        };
+    Story story = story(1, Layout.of(Layout.Kind.ANNOUNCE, 2, CONNECTION_SYNC), Kind.STOP);
+
+    var _ = new Simulator(world -> world.watch(log)).play(story, Detail.NOTHING);
+
+    assertThat(changes).contains(RouteClass.UP + " -> " + RouteClass.DRAIN + ": the daemon stops");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RELOAD", "DISK_FULL", "CLOCK_STEP"})
+  void anUnrelatedEventGivesAStopNoWindow(Kind event) {
+    Fault[] faults = {Fault.of(event, 1, 10, 15), Fault.of(Kind.STOP, 0, FROM, FROM + 8)};
+    var abrupt = new Simulator(world -> world.machines().forEach(Machine::skipHandovers));
+
+    var _ = Stories.assertHolds(Story.of(1, pair(NO_RECORDS), faults));
+    assertThat(
+            LongStream.rangeClosed(1, 50)
+                .mapToObj(seed -> Story.of(seed, pair(NO_RECORDS), faults))
+                .anyMatch(story -> abrupt.play(story, Detail.NOTHING).violates(Invariant.CLIENTS)))
+        .isTrue();
   }
 
   @ParameterizedTest
