@@ -18,6 +18,7 @@ build      nftables              nftables              nft
 build      procps                procps-ng             sysctl
 dashboard  nodejs                nodejs                node
 dashboard  npm                   npm                   npm
+test       bind9-dnsutils        bind-utils            dig
 test       bird2                 bird                  bird
 test       chromium              chromium              chromium
 test       curl                  curl                  curl
@@ -49,6 +50,7 @@ test       python3-digitalocean  python3-digitalocean  /usr/lib/python3*/*-packa
 test       python3-flake8        python3-flake8        /usr/lib/python3*/*-packages/flake8
 test       python3-mypy          python3-mypy          /usr/lib*/python3*/*-packages/mypy
 test       redis-server          redis                 redis-server
+test       rsyslog               rsyslog               rsyslogd
 test       shellcheck            ShellCheck            shellcheck
 test       slapd                 openldap-servers      slapd
 test       snmp                  net-snmp-utils        snmpwalk
@@ -57,6 +59,7 @@ test       snmptrapd             net-snmp              snmptrapd
 test       tcpdump               tcpdump               tcpdump
 test       tshark                wireshark-cli         tshark
 test       user-mode-linux       -                     linux.uml
+test       vsftpd                vsftpd                vsftpd
 test       wrk                   -                     wrk
 test       xz-utils              xz                    xz
 dist       createrepo-c          createrepo_c          createrepo_c
@@ -84,6 +87,11 @@ look_up_package() {
   dnf_name=$1 sign=$1
 }
 
+# Whether an installed package provides this virtual package of Debian.
+is_provided() {
+  grep -qE "^.i.* $1(,|\$)" <<<"$(dpkg-query -W -f '${db:Status-Abbrev} ${Provides}\n' 2>/dev/null)"
+}
+
 is_missing() {
   local dnf_name sign
   look_up_package "$1"
@@ -94,6 +102,9 @@ is_missing() {
       ! compgen -G "$sign" >/dev/null && ! nginx -V 2>&1 | grep -qE -- '--with-stream( |$)' || return 1
       ;;
     libbpf1) has_apt || ! compgen -G '/usr/lib/*/libbpf.so.1' >/dev/null || return 1 ;;
+    # Debian allows one of each kind, and the machine keeps its own.
+    rsyslog) ! is_provided system-log-daemon || return 1 ;;
+    vsftpd) ! is_provided ftp-server || return 1 ;;
     # There is none for other processors.
     user-mode-linux) [ "$HOSTTYPE" = x86_64 ] || return 1 ;;
   esac

@@ -121,6 +121,21 @@ class SetupTest {
   }
 
   @Test
+  void anotherSyslogDaemonIsNotReplaced() throws Exception {
+    program("apt-get", "#!/bin/sh\n");
+    program(
+        "dpkg-query",
+        """
+        #!/bin/bash
+        [ $# = 3 ] || exit 1
+        echo 'ii  linux-kernel-log-daemon, system-log-daemon'
+        echo 'rc  ftp-server'
+        """);
+    assertThat(shell("has_program() { false; }; missing_packages rsyslog vsftpd"))
+        .isEqualTo("vsftpd ");
+  }
+
+  @Test
   void withoutAptTheMissingProgramsAreNamedWithTheLineForDnf() throws Exception {
     String lacking =
         "has_apt() { false; }; locate_jdk() { false; }; has_program() { [ $1 != ip ]; }; ";
