@@ -169,6 +169,8 @@ __noinline int classify_syn(struct opening *o)
 		return SYN_STAYS;
 	if (state_of(o->meta) == ST_SYNACK) /* also by secure_tcp, after a SYN-ACK */
 		return answered ? SYN_ORDINARY : SYN_STAYS;
+	if (!real->paused && keeps_sessions(o->meta & REAL_MASK)) /* no other server expects a data connection */
+		return SYN_STAYS;
 	if (is_down(real) || (real->paused && !answered)) {
 		o->from = o->meta & REAL_MASK;
 		return SYN_REOPENS;

@@ -134,6 +134,24 @@ class FtpTest {
   }
 
   @Test
+  void aRepeatedSynOfADataConnectionStaysWithADrainedServer() {
+    with(
+        List.of(DR, NAT, FULLNAT),
+        r -> {
+          r.serve(1);
+          connect(r, 1, 1000, 21);
+          r.serve(2);
+          r.lose(1, Lost.DRAINED);
+          Segment data = syn(1, 1001, 30_000);
+          Segment first = r.forward(data);
+          r.pass(1);
+          assertThat(r.serverOf(data)).isEqualTo(1);
+          assertThat(r.forward(data).port()).isEqualTo(first.port());
+          assertThat(connect(r, 1, 1002, 30_001)).as("the next transfer").isEqualTo(1);
+        });
+  }
+
+  @Test
   void aDrainedServerThatMayBeOffKeepsOnlyItsConnections() {
     with(
         List.of(DR),
