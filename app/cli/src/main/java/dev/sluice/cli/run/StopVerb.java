@@ -37,7 +37,8 @@ public final class StopVerb implements Verb {
         .description(
             "Stops the running daemon, as SIGTERM does: it leaves MASTER and removes its"
                 + " addresses",
-            "and services. Waits until the process has exited.");
+            "and services. With connection sync it first hands over to a peer, for at most 3 s.",
+            "Waits until the process has exited.");
     Output.declare(spec);
   }
 

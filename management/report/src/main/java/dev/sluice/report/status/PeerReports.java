@@ -125,8 +125,9 @@ public final class PeerReports {
 
   private static List<Problem> missingRecords(SyncSnapshot.Peer p, SyncSnapshot snapshot) {
     String port = "UDP port " + snapshot.port();
+    RecordState state = snapshot.records().getOrDefault(p.address(), RecordState.FINE);
     Diagnosis why =
-        switch (snapshot.records().getOrDefault(p.address(), RecordState.FINE)) {
+        switch (state) {
           case FINE -> null;
           case BLOCKED ->
               new Diagnosis(
@@ -154,7 +155,9 @@ public final class PeerReports {
       return List.of();
     }
     String cost =
-        ": a takeover from it would reset the connections of its last 0.1 s, or of about a second if only its daemon dies";
+        ": a takeover "
+            + (state == RecordState.NOT_SENT ? "in either direction" : "from it")
+            + " would reset the connections of the last 0.1 s, or of about a second if only the daemon dies";
     return List.of(
         ProblemCode.SYNC_RECORDS_MISSING.of(
             Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
