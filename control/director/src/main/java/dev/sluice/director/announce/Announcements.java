@@ -7,6 +7,7 @@ import dev.sluice.announce.Condition;
 import dev.sluice.announce.RouteClass;
 import dev.sluice.announce.router.RouterView;
 import dev.sluice.config.model.address.Announce;
+import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.Effect;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
 public final class Announcements {
-  /** How long before and after an address gets its class the routers may move connections. */
+  /** The peers prepare this long before an address gets its class. */
   private static final long JOINING_NANOS = 2 * Moment.SECOND;
 
   /**
@@ -154,7 +155,7 @@ public final class Announcements {
   private void join(InetAddress address, long at) {
     // While all routes are of last resort, the peers have clients, too.
     if (isAnnouncedByPeer(address) || (hasRoute(address) && peers.runs() && !peers.areAllApart())) {
-      joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + JOINING_NANOS);
+      joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + Contest.FOLLOWING_NANOS);
     }
   }
 

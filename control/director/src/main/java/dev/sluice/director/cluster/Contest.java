@@ -20,8 +20,14 @@ import java.util.Set;
  * sync_wait}.
  */
 public final class Contest {
-  /** So long clients may still come to the loser: the winner's second announcement is due then. */
-  private static final long STRAGGLERS_NANOS = Moment.SECOND;
+  /**
+   * How long gateways and routers may take to follow a move. A gateway may also miss the first
+   * gratuitous ARP; the second comes after five seconds.
+   */
+  public static final long FOLLOWING_NANOS = 7 * Moment.SECOND;
+
+  /** A loser hands over for longer than this, also one of an older release. */
+  private static final long SHORTEST_HANDOVER_NANOS = Moment.SECOND / 2;
 
   /** Directors that are elected together have heard each other within this time. */
   private static final long CROSSING_NANOS = Moment.SECOND / 10;
@@ -109,7 +115,7 @@ public final class Contest {
     if (lostAt != Moment.NEVER
         && (now.nanos() >= end(lostAt)
             || peers.all().stream()
-                .allMatch(peer -> peers.isKnownAfter(peer.giving(), lostAt + STRAGGLERS_NANOS)))) {
+                .allMatch(peer -> peers.isKnownAfter(peer.giving(), lostAt + FOLLOWING_NANOS)))) {
       lostAt = Moment.NEVER;
       lost = Set.of();
     }
@@ -125,10 +131,9 @@ public final class Contest {
       handingOver.add(peer.address());
       return false;
     }
-    // A loser hands over for longer than this. An earlier end belongs to an earlier handover, whose
-    // news a frozen daemon reads only now.
+    // An earlier end belongs to an earlier handover, whose news a frozen daemon reads only now.
     long after =
-        wonAt + (handingOver.contains(peer.address()) ? STRAGGLERS_NANOS / 2 : Timing.SILENCE);
+        wonAt + (handingOver.contains(peer.address()) ? SHORTEST_HANDOVER_NANOS : Timing.SILENCE);
     return peers.isKnownAfter(peer.taking(), after) && (summary == null || !isRival(summary));
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.handover.Stage.Confirming;
 import dev.sluice.director.handover.Stage.Emptying;
@@ -38,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 public final class Handover {
   /** How long the peers may take to answer, to prepare, or to confirm. */
   public static final long PEER_NANOS = 3 * Moment.SECOND;
-
-  /** A client may miss a takeover's first announcement; the second comes after five seconds. */
-  private static final long AFTERWARDS_NANOS = 7 * Moment.SECOND;
 
   /** Beyond the time that VRRP itself gives a successor. */
   private static final long VRRP_NANOS = 10 * Moment.SECOND;
@@ -129,7 +127,7 @@ public final class Handover {
         () -> stage != null || !now.instances().isCurrent() || now.isOffering(), time);
     now.instances().explainMoves(reasons.forVrrp(now.peers().all()));
     if (lingers && now.isOffering()) {
-      lingersUntil = time.nanos() + AFTERWARDS_NANOS;
+      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
     }
     lingers = time.nanos() < lingersUntil;
   }
@@ -323,7 +321,7 @@ public final class Handover {
       return finish(plan, look.moves(), time);
     }
     if (look.seconds() >= EMPTYING_SECONDS) {
-      lingersUntil = time.nanos() + AFTERWARDS_NANOS;
+      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
       return answer(Outcomes.stillServing(plan, look.moves(), announced, EMPTYING_SECONDS));
     }
     // The counters of IPVS move every two seconds only.
@@ -337,7 +335,7 @@ public final class Handover {
         !(plan.drain() instanceof Plan.NoDrain)
             || moves.stream().anyMatch(move -> !move.result().equals("nobody"));
     if (moved && plan.preparation() instanceof Plan.Followers) {
-      lingersUntil = time.nanos() + AFTERWARDS_NANOS;
+      lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
     }
     if (ordered == null) {
       giveWay.tried(time);

@@ -38,6 +38,11 @@ public record Story(
     return new Story(seed, layout, physics, nanos, faults);
   }
 
+  /** In a world whose routers, gateways and providers take up to this long to follow a move. */
+  public Story inSlowWorld(long nanos) {
+    return new Story(seed, layout, physics.following(nanos), answerNanos, faults);
+  }
+
   /**
    * The most that the checks take to notice that a server has gone or come: a pause and a timeout,
    * and a slow answer, which a takeover may ask for again.

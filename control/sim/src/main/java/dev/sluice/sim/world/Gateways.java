@@ -45,6 +45,14 @@ final class Gateways implements Paths {
         neighbours.add(new Neighbour(gateway, address));
       }
     }
+    long follow = world.story().physics().followNanos();
+    if (follow > 0) {
+      // One takes all the time, and the others are at once, as late, or in between.
+      int slowest = random.nextInt(delays.length);
+      for (int gateway = 0; gateway < delays.length; gateway++) {
+        delays[gateway] += gateway == slowest ? follow : follow * random.nextInt(3) / 2;
+      }
+    }
   }
 
   @Override

@@ -132,7 +132,7 @@ public final class Provider implements Watcher {
     }
     actions++;
     world.after(
-        upTo(4),
+        upTo(4) + world.story().physics().followNanos(),
         () -> {
           actions--;
           assign(by);

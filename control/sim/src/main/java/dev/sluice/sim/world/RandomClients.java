@@ -61,12 +61,23 @@ final class RandomClients extends Clients {
     if (action instanceof Action.StateChanged
         || (action instanceof Action.SendAdvert(int priority) && priority == 0)) {
       crowd();
+      crowdBeforeFollowing();
+    }
+  }
+
+  /** In a slow world the clients move later, and some are in their handshakes then. */
+  private void crowdBeforeFollowing() {
+    long follow = world.story().physics().followNanos();
+    if (follow > 0) {
+      long lead = random.nextLong(random.nextBoolean() ? 10 * Time.MILLI : 150 * Time.MILLI);
+      world.after(Math.max(0, follow - lead), this::connect);
     }
   }
 
   @Override
   public void routesChanged(Machine machine) {
     world.after(random.nextLong(10 * Time.MILLI), this::connect);
+    crowdBeforeFollowing();
   }
 
   @Override

@@ -75,7 +75,9 @@ public final class RouterSession {
     if (linked && established) {
       exportedAt = world.now();
       Map<InetAddress, RouteClass> sent = Map.copyOf(director.announced());
-      world.after(Bgp.ROUTE_NANOS, () -> learn(established ? sent : Map.of()));
+      world.after(
+          Bgp.ROUTE_NANOS + world.story().physics().followNanos(),
+          () -> learn(established ? sent : Map.of()));
     }
   }
 

@@ -91,9 +91,14 @@ final class Orders implements Watcher {
     }
   }
 
+  /** Routers and gateways have followed the orders that were answered before this time. */
+  private long followedUntil() {
+    return world.now() - AFTERMATH - world.story().physics().followNanos();
+  }
+
   private Stream<Given> underWay() {
     return all.stream()
-        .filter(given -> !given.refused && given.answeredAt > world.now() - AFTERMATH)
+        .filter(given -> !given.refused && given.answeredAt > followedUntil())
         .filter(given -> given.answeredAt != Time.NEVER || !diedWithItsDaemon(given));
   }
 
@@ -142,7 +147,7 @@ final class Orders implements Watcher {
         drain = given.done && !given.isBack() ? given : null;
       }
     }
-    return drain != null && drain.answeredAt < world.now() - AFTERMATH ? drain : null;
+    return drain != null && drain.answeredAt < followedUntil() ? drain : null;
   }
 
   /** An order that a living daemon has not answered; null: there is none. */

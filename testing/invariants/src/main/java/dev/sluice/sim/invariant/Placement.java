@@ -393,7 +393,9 @@ final class Placement implements Watcher {
   private boolean silences(Fault fault) {
     return switch (fault.kind()) {
       case POWER_CUT, CABLE, ISOLATION, UPLINK, SPLIT, FREEZE, TRACKED_LINK -> true;
-      case KILL, STOP -> !handicaps.isHarmless(fault);
+      case KILL -> !handicaps.isHarmless(fault);
+      // A stop does not wait for a slow world.
+      case STOP -> !handicaps.isHarmless(fault) || windows.follow > 0;
       default -> false;
     };
   }
@@ -416,6 +418,10 @@ final class Placement implements Watcher {
     boolean unrecorded = reached != null && reached != at && records.isMissing(client, reached);
     if (mayBeSplit(at, world.now(), unrecorded)) {
       return Excuse.TWO_MASTERS;
+    }
+    // The servers may follow a failover later than the client's gateway.
+    if (windows.follow > 0 && reached != null && ofUnreached(client, reached) == Excuse.FAILOVER) {
+      return Excuse.FAILOVER;
     }
     return world.machines().stream()
             .anyMatch(back -> isStale(Network.SERVERS, client.service().address(), back))

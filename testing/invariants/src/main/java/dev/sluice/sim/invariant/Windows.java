@@ -24,6 +24,9 @@ final class Windows {
   /** Until a director knows whether it can forward. */
   final long notice;
 
+  /** What a slow world adds until clients follow a move, without the margin; mostly 0. */
+  final long follow;
+
   /** Until the clients of a director that is gone go elsewhere. */
   final long failover;
 
@@ -86,9 +89,10 @@ final class Windows {
     syncWait = wait;
     checkTimeout = timeout;
     notice = TICK + margin;
-    failover = masterDown + margin;
-    fastFailover = 150 * Time.MILLI + margin;
-    giveWay = notice + (vrrp ? PATIENCE + TICK + advert : 0);
+    follow = story.physics().followNanos();
+    failover = masterDown + follow + margin;
+    fastFailover = 150 * Time.MILLI + follow + margin;
+    giveWay = notice + follow + (vrrp ? PATIENCE + TICK + advert : 0);
     // A director that takes over, or meets its peers again, repeats the try that is under way.
     rise = round + 2 * story.answerNanos() + margin;
     fall = round + story.answerNanos() + margin + retries + timeout;

@@ -66,7 +66,15 @@ public final class RandomStories {
 
   /** Always the same story for a seed. */
   public static Story of(long seed) {
-    return withFilteredRecords(withRedispatch(new RandomStories(seed).story(seed)));
+    return withSlowWorld(withFilteredRecords(withRedispatch(new RandomStories(seed).story(seed))));
+  }
+
+  /** Draws from a stream of its own. A switch learns a virtual MAC from the first frame. */
+  private static Story withSlowWorld(Story story) {
+    var random = new SplittableRandom(story.seed() + 3).split();
+    return random.nextInt(100) < 15 && !story.layout().has(Option.VIRTUAL_MAC)
+        ? story.inSlowWorld(random.nextLong(500, 5_000) * Time.MILLI)
+        : story;
   }
 
   /** Every fifth cluster with sync has to do without records, as with an older peer. */

@@ -57,12 +57,13 @@ public final class Search {
   public static String tell(Story story, Simulator.Result result) {
     var text = new StringBuilder();
     text.append(
-        "seed %d: %s; queues take up to %d ms, checks %d ms\n"
+        "seed %d: %s; queues take up to %d ms, checks %d ms, following a move %d ms\n"
             .formatted(
                 story.seed(),
                 story.layout(),
                 story.physics().queueNanos() / Time.MILLI,
-                story.answerNanos() / Time.MILLI));
+                story.answerNanos() / Time.MILLI,
+                story.physics().followNanos() / Time.MILLI));
     result.lines().forEach(line -> text.append(line).append('\n'));
     Violation violation = result.violation();
     if (violation != null) {

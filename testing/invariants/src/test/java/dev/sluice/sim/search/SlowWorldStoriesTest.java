@@ -1,0 +1,108 @@
+package dev.sluice.sim.search;
+
+import static dev.sluice.sim.story.Layout.Option.CONNECTION_SYNC;
+import static dev.sluice.sim.story.Layout.Option.NO_RECORDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.director.port.Order;
+import dev.sluice.sim.cluster.Machine;
+import dev.sluice.sim.story.Fault;
+import dev.sluice.sim.story.Fault.Kind;
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Layout.Option;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.story.Time;
+import dev.sluice.sim.world.Connection;
+import dev.sluice.sim.world.Loss;
+import dev.sluice.sim.world.Watcher;
+import dev.sluice.sim.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Gateways and routers take seconds to follow, and an orderly move loses nobody. Records are
+ * filtered, as they would hide a handover that ends too soon.
+ */
+class SlowWorldStoriesTest {
+  private static final int FROM = 25;
+  private static final Layout ANNOUNCERS =
+      Layout.of(Layout.Kind.ANNOUNCE, 3, CONNECTION_SYNC, NO_RECORDS);
+
+  private static Layout pair(Option option) {
+    return Layout.of(Layout.Kind.VRRP, 2, CONNECTION_SYNC, NO_RECORDS, option);
+  }
+
+  private static void assertFindsNothing(
+      Layout layout, Fault fault, BiFunction<World, List<String>, Watcher> watcher) {
+    List<String> found = new ArrayList<>();
+    var simulator = new Simulator(world -> world.watch(watcher.apply(world, found)));
+    var _ =
+        Stories.assertHolds(simulator, Story.of(1, layout, fault).inSlowWorld(4_500 * Time.MILLI));
+    assertThat(found).isEmpty();
+  }
+
+  private static void assertNoClientFails(Layout layout, Fault fault) {
+    assertFindsNothing(
+        layout,
+        fault,
+        (world, found) ->
+            new Watcher() {
+              @Override
+              public void lost(Loss loss) {
+                if (loss.fatal() && world.now() > FROM * Time.SECOND) {
+                  found.add("seed " + world.story().seed() + ": " + loss);
+                }
+              }
+            });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNICAST", "NAT"})
+  void aSwitchoverAndItsWayBack(Option option) {
+    assertNoClientFails(pair(option), Fault.of(Kind.SWITCHOVER, 0, FROM, FROM + 15));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNICAST", "FULL_NAT"})
+  void aDirectorReturnsAndPreempts(Option option) {
+    assertNoClientFails(pair(option), Fault.of(Kind.POWER_CUT, 0, 0, FROM));
+  }
+
+  @Test
+  void aDirectorBeginsToAnnounce() {
+    assertNoClientFails(ANNOUNCERS, Fault.of(Kind.POWER_CUT, 0, 0, FROM));
+  }
+
+  @Test
+  void aDirectorThatAnnouncesIsDrainedAndUndrained() {
+    assertNoClientFails(ANNOUNCERS, Fault.of(Kind.DRAIN, 0, FROM, FROM + 15));
+  }
+
+  /** The operator switches the machine off when the command returns. */
+  @Test
+  void aDrainEndsOnlyAfterASecondWithoutPackets() {
+    assertFindsNothing(
+        ANNOUNCERS,
+        Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY),
+        (world, found) ->
+            new Watcher() {
+              private long lastPacket;
+
+              @Override
+              public void forwarded(Connection connection, Machine by) {
+                lastPacket = by.index() == 0 ? world.now() : lastPacket;
+              }
+
+              @Override
+              public void answered(Machine machine, int number, Order.Outcome outcome) {
+                if (world.now() - lastPacket < 900 * Time.MILLI) {
+                  found.add("seed " + world.story().seed() + ": " + outcome);
+                }
+              }
+            });
+  }
+}
