@@ -77,7 +77,11 @@ class SharingRulesTest {
     director.become(VrrpState.MASTER);
     director.hear(peer(APART, null));
     director.become(VrrpState.BACKUP);
-    director.pass(2_000);
+    director.pass(6_900);
+    director.hear(inSync(false, true));
+    assertThat(director.told().handsOver()).as("gateways may still follow").isTrue();
+
+    director.pass(1_000);
     director.hear(peer(SNAPSHOT, null));
     assertThat(sharing().elsewhere()).isEmpty();
     assertThat(director.told().handsOver()).isTrue();
