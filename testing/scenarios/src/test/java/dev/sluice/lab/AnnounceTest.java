@@ -375,7 +375,6 @@ class AnnounceTest {
 
     succeeds(b, "add", "real", "192.0.2.22:80", "--service", VIP + ":80");
     lab.await("all connections", () -> entries(b, 80) == entries(a, 80));
-    a.awaitSuccessor();
     succeeds(a, "stop");
     fabric.awaitNextHops(VIP, 12);
     assertThat(clients.kept()).isEqualTo(Map.of(80, 40));
