@@ -58,7 +58,8 @@ public final class ApplyVerb implements Verb {
             .type(boolean.class)
             .description(
                 "apply even if an error removes something that runs, or nothing would remain;"
-                    + " with --all also past unreachable directors, edits by hand and failed trials")
+                    + " with --all also past edits by hand and failed trials, and without"
+                    + " unreachable directors, for which --skip is safer")
             .build());
     RolloutCall.declare(spec);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());

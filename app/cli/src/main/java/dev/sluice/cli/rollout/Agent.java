@@ -3,10 +3,12 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +24,12 @@ final class Agent {
   private static final int VERIFY_SECONDS = 5;
 
   private final Machine machine;
-  private boolean locked;
+  private boolean ownsTrials;
   private Step.@Nullable State state;
   private @Nullable Change change;
   private @Nullable HealthGate gate;
+  private @Nullable LastRollout record;
+  private boolean stored;
   private String formerWarning = "";
 
   private record Change(Step.Offer offer, ChangePreview preview, FileComparison files) {}
@@ -37,14 +41,15 @@ final class Agent {
   /** The answer to a step. */
   Object carryOut(Step step) {
     return switch (step) {
-      case Step.Plain.OPEN -> open();
+      case Step.Plain.OPEN -> open(true);
+      case Step.Plain.LOOK -> open(false);
       case Step.Offer offer -> offer(offer);
       case Step.Plain.READ_KEY ->
           machine
               .read(keyFile())
               .orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
       case Step.WriteKey(FileText key) -> done(() -> writeKey(key));
-      case Step.Begin begin -> done(() -> machine.store(inOrder(change).files.record(begin)));
+      case Step.Begin begin -> done(() -> begin(begin));
       case Step.Try(int seconds) -> done(() -> beginTrial(seconds));
       case Step.Plain.VERIFY -> verify();
       case Step.Warn(String text) -> done(() -> machine.warn(text));
@@ -55,12 +60,12 @@ final class Agent {
 
   /** Ends an unconfirmed trial: this command's, or that of a killed one. */
   void endTrial() {
-    if (locked && isOnTrial()) {
+    if (ownsTrials && isOnTrial()) {
       machine.endTrial();
     }
   }
 
-  private Step.State open() {
+  private Step.State open(boolean forChange) {
     // The agent of a killed command needs a moment to notice.
     Instant end = machine.now().plusSeconds(LOCK_SECONDS);
     while (!machine.lock()) {
@@ -71,7 +76,7 @@ final class Agent {
       }
       machine.pause();
     }
-    locked = true;
+    ownsTrials = forChange;
     endTrial();
     formerWarning = machine.warning();
     Health health = machine.health();
@@ -106,6 +111,27 @@ final class Agent {
     }
   }
 
+  private void begin(Step.Begin begin) {
+    record = inOrder(change).files.record(begin);
+    if (gate == null) {
+      storeRecord();
+    }
+  }
+
+  private void storeRecord() {
+    if (record != null && !stored) {
+      machine.store(record);
+      stored = true;
+    }
+  }
+
+  private void forgetRecord() {
+    if (stored) {
+      machine.store(inOrder(state).last());
+      stored = false;
+    }
+  }
+
   private void beginTrial(int seconds) {
     Change offered = inOrder(change);
     RunningFiles running = machine.running();
@@ -133,15 +159,26 @@ final class Agent {
 
   private void confirm() {
     Change tried = inOrder(change);
-    tried.files.outdated().forEach(machine::write);
+    List<FileText> outdated = tried.files.outdated();
+    storeRecord();
+    try {
+      outdated.forEach(machine::write);
+    } catch (CommandException e) {
+      if (tried.files.outdated().size() == outdated.size()) {
+        forgetRecord();
+      }
+      throw e;
+    }
     tried.preview.strays().forEach(machine::setAside);
     machine.reload();
   }
 
   private Step.Aborted abort() {
-    machine.store(inOrder(state).last());
-    machine.warn(formerWarning);
     endTrial();
+    forgetRecord();
+    if (!machine.warning().equals(formerWarning)) {
+      machine.warn(formerWarning);
+    }
     return new Step.Aborted(inOrder(change).files.rejectEditsInPlace());
   }
 

@@ -5,6 +5,7 @@ import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** The sessions of one command. Their failures begin with the director's name. */
@@ -22,6 +23,24 @@ final class Directors implements AutoCloseable {
     } catch (CommandException e) {
       throw new CommandException(e.exitCode(), member.name() + ": " + e.getMessage());
     }
+  }
+
+  /** Empty: its agent is older than this step. */
+  <T> Optional<T> askIfKnown(Member member, Step step, Class<T> answer) {
+    try {
+      return Optional.of(ask(member, step, answer));
+    } catch (CommandException e) {
+      if (String.valueOf(e.getMessage()).endsWith(Wire.NOT_UNDERSTOOD)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  /** Locks a director that is not to be changed. */
+  Step.State look(Member member) {
+    return askIfKnown(member, Step.Plain.LOOK, Step.State.class)
+        .orElseGet(() -> ask(member, Step.Plain.OPEN, Step.State.class));
   }
 
   @Override

@@ -1,14 +1,16 @@
 package dev.sluice.cli.rollout;
 
-import dev.sluice.cli.command.CommandException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
-/** Ends a change for its reasons, or notes those that {@code --force} overrides. */
+/**
+ * Collects all reasons against a change, so that nobody forces one without having seen the others.
+ * A remedy names the narrowest way out, and {@code --force} only where there is no other.
+ */
 final class Objections {
   private final boolean force;
+  private final Set<String> refusals = new LinkedHashSet<>();
   private final Set<String> overridden = new LinkedHashSet<>();
 
   Objections(boolean force) {
@@ -19,6 +21,11 @@ final class Objections {
     return force;
   }
 
+  /** The reasons, each followed by its remedy; empty: the change may begin. */
+  List<String> refusals() {
+    return List.copyOf(refusals);
+  }
+
   List<String> overridden() {
     return List.copyOf(overridden);
   }
@@ -26,14 +33,21 @@ final class Objections {
   void refuseUnlessForced(List<String> reasons, String remedy) {
     if (force) {
       overridden.addAll(reasons);
-    } else if (!reasons.isEmpty()) {
-      refuseIfAny(Stream.concat(reasons.stream(), Stream.of(remedy)).toList());
+    } else {
+      refuseIfAny(reasons, remedy);
+    }
+  }
+
+  void refuseIfAny(List<String> reasons, String remedy) {
+    if (!reasons.isEmpty()) {
+      refuseIfAny(reasons);
+      // Several directors may share a remedy, which then follows the last of them.
+      remedy.lines().forEach(refusals::remove);
+      refuseIfAny(List.of(remedy));
     }
   }
 
   void refuseIfAny(List<String> reasons) {
-    if (!reasons.isEmpty()) {
-      throw CommandException.failed(String.join("\n", reasons));
-    }
+    reasons.stream().flatMap(String::lines).forEach(refusals::add);
   }
 }

@@ -14,115 +14,187 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Locks the directors, and has each check its new files. Changes nothing. */
 final class Preflight {
   /** For hints: whoever forces one thing has to know of the other. */
   static final String FORCE = "--force (which also keeps a file whose trial fails)";
 
+  /** How a daemon words a refusal that can be overridden. */
+  private static final String DAEMONS_OFFER = "'sluice apply --force'";
+
   private final Goal goal;
   private final List<Member> members;
   private final Directors directors;
   private final Objections objections;
+  private final RolloutOptions options;
   private final List<Participant> all = new ArrayList<>();
   private final List<String> left = new ArrayList<>();
+  private final List<Member> untouched = new ArrayList<>();
 
-  /** Who takes part, who is left out, and the number of this change. */
-  record Result(List<Participant> all, List<String> left, long number) {}
+  /**
+   * Who takes part, who is left out, and the number of this change.
+   *
+   * @param untouched those that a rollback leaves alone, because the change never got there
+   */
+  record Result(List<Participant> all, List<String> left, List<Member> untouched, long number) {}
 
-  Preflight(Goal goal, List<Member> members, Directors directors, Objections objections) {
+  Preflight(
+      Goal goal,
+      List<Member> members,
+      Directors directors,
+      Objections objections,
+      RolloutOptions options) {
     this.goal = goal;
     this.members = members;
     this.directors = directors;
     this.objections = objections;
+    this.options = options;
   }
 
   Result run() {
     Map<Member, Step.State> states = open();
+    List<Member> removed =
+        states.values().stream()
+            .flatMap(state -> state.running().members().stream())
+            .distinct()
+            .filter(old ->
+                members.stream()
+                    .noneMatch(
+                        m -> m.name().equals(old.name()) || m.address().equals(old.address())))
+            .toList();
+    checkSkippedNames(Stream.concat(members.stream(), removed.stream()).toList());
     offer(states);
-    states.values().stream()
-        .flatMap(state -> state.running().members().stream())
-        .distinct()
-        .filter(old ->
-            members.stream()
-                .noneMatch(m -> m.name().equals(old.name()) || m.address().equals(old.address())))
-        .forEach(this::demandStopped);
-    return new Result(all, left, Goal.lastNumber(states) + 1);
+    removed.forEach(this::demandStopped);
+    var leftOut = new LeftOut(all, directors);
+    members.stream()
+        .filter(options::skips)
+        .forEach(member -> objections.refuseIfAny(leftOut.secondMasters(member)));
+    return new Result(all, left, untouched, Goal.lastNumber(states) + 1);
+  }
+
+  private void checkSkippedNames(List<Member> known) {
+    for (String word : options.skipped()) {
+      if (known.stream().noneMatch(member -> RolloutOptions.names(word, member))) {
+        objections.refuseIfAny(
+            List.of(
+                "--skip "
+                    + word
+                    + ": there is no such director; the block names "
+                    + members.stream().map(Member::name).collect(Collectors.joining(", "))));
+      }
+    }
   }
 
   private Map<Member, Step.State> open() {
     Map<Member, Step.State> states = new LinkedHashMap<>();
-    List<String> unreachable = new ArrayList<>();
+    Map<String, String> unreachable = new LinkedHashMap<>();
     // Whatever their files say, two commands lock in the same order, so that one gets all locks.
     for (Member member : members.stream().sorted(Comparator.comparing(Member::address)).toList()) {
-
+      if (options.skips(member)) {
+        left.add(member.name());
+        continue;
+      }
       try {
-        states.put(member, directors.ask(member, Step.Plain.OPEN, Step.State.class));
+        states.put(member, open(member));
       } catch (CommandException e) {
         if (e.exitCode() == Agent.BUSY) {
           throw e;
         }
-        unreachable.add(String.valueOf(e.getMessage()));
+        unreachable.put(member.name(), String.valueOf(e.getMessage()));
         left.add(member.name());
       }
     }
     if (states.isEmpty()) {
-      objections.refuseIfAny(unreachable);
+      throw CommandException.failed(
+          unreachable.isEmpty()
+              ? "--skip leaves out every director"
+              : String.join("\n", unreachable.values()));
     }
-    objections.refuseUnlessForced(unreachable, "fix that, or change only the others with " + FORCE);
+    objections.refuseUnlessForced(
+        List.copyOf(unreachable.values()), "fix that, or " + onlyTheOthers(unreachable));
     return states;
   }
 
+  private Step.State open(Member member) {
+    return options.dryRun()
+        ? directors.look(member)
+        : directors.ask(member, Step.Plain.OPEN, Step.State.class);
+  }
+
+  private static String onlyTheOthers(Map<String, String> reasonsByName) {
+    return "change only the others with " + RolloutOptions.skipping(reasonsByName.keySet());
+  }
+
   private void offer(Map<Member, Step.State> states) {
-    List<String> refusals = new ArrayList<>();
-    List<String> without = new ArrayList<>();
+    Map<String, String> failed = new LinkedHashMap<>();
+    Map<String, String> without = new LinkedHashMap<>();
+    WayBack back = WayBack.of(states);
     for (Member member : members) {
       Step.State state = states.get(member);
       if (state == null) {
         continue;
       }
+      String name = member.name();
       Optional<FileSet> files = goal.filesOf(member, states);
       if (state.running().trial() == RunningFiles.Trial.OPERATOR) {
-        refusals.add(
-            member.name() + ": another file is on trial; end that with 'sluice rollback' there");
+        objections.refuseIfAny(
+            List.of(name + ": another file is on trial; end that with 'sluice rollback' there"));
+      } else if (files.isEmpty() && back.missed(state)) {
+        untouched.add(member);
       } else if (files.isEmpty()) {
-        without.add(member.name());
+        without.put(name, name + ": no previous configuration is stored");
       } else {
-        var offered =
-            directors.ask(
-                member,
-                new Step.Offer(files.get(), goal.name(), objections.isForced()),
-                Step.Offered.class);
-        String self = offered.preview().self();
-        if (offered.preview().refused() != null) {
-          refusals.add(
-              member.name()
-                  + ": "
-                  + offered
-                      .preview()
-                      .refused()
-                      .replace("'sluice apply --force'", "'" + goal.command() + " --force'"));
-        } else if (goal instanceof Goal.Apply && !member.name().equals(self)) {
-          refusals.add(
-              member.name()
-                  + ": ssh to "
-                  + member.address()
-                  + " leads to "
-                  + self
-                  + "; check your ssh configuration");
-        }
-        all.add(new Participant(member, state, offered));
-        if (goal instanceof Goal.Apply apply) {
-          checkIncludes(apply, all.getLast());
+        // The daemon of a director that leaves would refuse to give up all that it runs.
+        boolean force = options.force() || (goal instanceof Goal.Rollback && back.removes(member));
+        try {
+          var offer = new Step.Offer(files.get(), goal.name(), force);
+          admit(new Participant(member, state, directors.ask(member, offer, Step.Offered.class)));
+        } catch (CommandException e) {
+          failed.put(name, String.valueOf(e.getMessage()));
         }
       }
     }
-    objections.refuseIfAny(refusals);
+    objections.refuseIfAny(
+        List.copyOf(failed.values()),
+        failed.size() < states.size() ? "fix that, or " + onlyTheOthers(failed) : "");
     if (all.stream().anyMatch(Participant::changes)) {
-      left.addAll(without);
+      left.addAll(without.keySet());
       objections.refuseUnlessForced(
-          without.stream().map(name -> name + ": no previous configuration is stored").toList(),
-          "apply the file that you want, or change only the others with " + FORCE);
+          List.copyOf(without.values()),
+          "apply the file that you want, or " + onlyTheOthers(without));
+    }
+  }
+
+  /** Leaves a director out of the further checks if they would judge files that cannot run. */
+  private void admit(Participant director) {
+    String prefix = director.name() + ": ";
+    String refused = director.preview().refused();
+    String self = director.preview().self();
+    if (refused != null && !refused.contains(DAEMONS_OFFER)) {
+      objections.refuseIfAny(List.of(prefix + refused));
+    } else if (goal instanceof Goal.Apply && refused == null && !director.name().equals(self)) {
+      objections.refuseIfAny(
+          List.of(
+              prefix
+                  + "ssh to "
+                  + director.member().address()
+                  + " leads to "
+                  + self
+                  + "; check your ssh configuration"));
+    } else {
+      all.add(director);
+      boolean lacksIncludes = goal instanceof Goal.Apply apply && checkIncludes(apply, director);
+      if (refused != null) {
+        objections.refuseIfAny(
+            List.of(
+                prefix
+                    + (lacksIncludes
+                        ? refused.replaceFirst("[;?]? [iI]f that is intended.*", "")
+                        : refused.replace(DAEMONS_OFFER, FORCE))));
+      }
     }
   }
 
@@ -130,13 +202,16 @@ final class Preflight {
   private void demandStopped(Member removed) {
     RunningFiles running;
     try {
-      running = directors.ask(removed, Step.Plain.OPEN, Step.State.class).running();
+      running = open(removed).running();
     } catch (CommandException e) {
-      if (e.exitCode() != Agent.STOPPED) {
+      if (e.exitCode() == Agent.BUSY) {
+        throw e;
+      }
+      if (e.exitCode() != Agent.STOPPED && !options.skips(removed)) {
         objections.refuseUnlessForced(
             List.of(String.valueOf(e.getMessage())),
-            "the file removes it, so it would become a second master; if it is gone for good, use "
-                + FORCE);
+            "the file removes it, so it would become a second master; if it is gone for good, add "
+                + RolloutOptions.skipping(List.of(removed.name())));
       }
       return;
     }
@@ -145,15 +220,18 @@ final class Preflight {
     }
   }
 
-  private void checkIncludes(Goal.Apply apply, Participant director) {
+  /** Returns whether the operator seems to have copied only the main file. */
+  private boolean checkIncludes(Goal.Apply apply, Participant director) {
     ChangePreview preview = director.preview();
     Set<String> running = director.state().running().checksums().keySet();
     boolean keepsNone =
         running.stream()
             .allMatch(name -> name.equals(FileText.MAIN) || !preview.files().contains(name));
-    if (keepsNone
-        && preview.strays().stream().anyMatch(running::contains)
-        && preview.changes().stream().anyMatch(change -> change.contains(" removed"))) {
+    boolean forgotten =
+        keepsNone
+            && preview.strays().stream().anyMatch(running::contains)
+            && preview.changes().stream().anyMatch(change -> change.contains(" removed"));
+    if (forgotten) {
       objections.refuseUnlessForced(
           List.of(
               director.name()
@@ -161,8 +239,7 @@ final class Preflight {
                   + director.path(preview.strays().getFirst())),
           "includes are read on this machine, beside "
               + goal.name()
-              + ": copy the whole folder; or remove them with "
-              + FORCE);
+              + ": copy the whole folder; to do without them, remove their include line");
     }
     int expected = apply.fileCounts().getOrDefault(director.name(), preview.files().size());
     if (director.name().equals(preview.self()) && expected != preview.files().size()) {
@@ -175,5 +252,6 @@ final class Preflight {
                   + (expected - 1)
                   + " here; write them as plain relative paths"));
     }
+    return forgotten;
   }
 }

@@ -3,13 +3,12 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -21,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One change of all directors: lock, check, try one after the other, confirm.
  *
- * <p>It may be killed anywhere. Until the first confirmation no file is replaced, and the trials
- * end with the sessions. From then until the last one, every director has a stored warning.
+ * <p>It may be killed anywhere. Until the first confirmation no file is replaced, the way back is
+ * as it was, and the trials end with the sessions. From then until the last one, every director has
+ * a stored warning.
  */
 final class Rollout {
   /** Added to a trial for each director, for slow reloads and connections. */
@@ -32,18 +32,22 @@ final class Rollout {
 
   private final Goal goal;
   private final List<Member> members;
+  private final RolloutOptions options;
   private final Objections objections;
   private final Consumer<String> difference;
   private final Consumer<String> progress;
   private final Directors directors;
   private final List<Participant> all = new ArrayList<>();
   private final List<String> left = new ArrayList<>();
+  private final List<Member> untouched = new ArrayList<>();
+  private final List<RolloutAnswer.Director> differences = new ArrayList<>();
   private final List<String> active = new ArrayList<>();
   private final Set<String> tried = new HashSet<>();
 
   /** How a change ends. */
   enum Result {
     DONE,
+    POSSIBLE,
     REFUSED,
     ROLLED_BACK,
     INCOMPLETE,
@@ -51,64 +55,67 @@ final class Rollout {
   }
 
   /** See {@link RolloutAnswer}. */
-  record Outcome(Result result, List<String> active, List<String> left, List<String> reasons) {}
+  record Outcome(
+      Result result,
+      List<String> active,
+      List<String> left,
+      List<String> reasons,
+      List<RolloutAnswer.Director> directors) {}
 
   Rollout(
       Goal goal,
       List<Member> members,
       Function<Member, Session> connect,
-      boolean force,
+      RolloutOptions options,
       Consumer<String> difference,
       Consumer<String> progress) {
     this.goal = goal;
     this.members = members;
     this.directors = new Directors(connect);
-    this.objections = new Objections(force);
+    this.options = options;
+    this.objections = new Objections(options.force());
     this.difference = difference;
     this.progress = progress;
   }
 
   Outcome run() {
     try (directors) {
-      Preflight.Result checked = new Preflight(goal, members, directors, objections).run();
+      Preflight.Result checked = new Preflight(goal, members, directors, objections, options).run();
       all.addAll(checked.all());
       left.addAll(checked.left());
+      untouched.addAll(checked.untouched());
+      all.forEach(director -> differences.add(Differences.of(director)));
+      Differences.print(differences, difference);
       var rules = new RolloutRules(all);
-      showDifference();
-      objections.refuseIfAny(rules.splitBrain(goal.command()));
-      objections.refuseIfAny(rules.foreignKeys());
-      objections.refuseUnlessForced(
-          rules.handEdits(goal instanceof Goal.Rollback),
-          "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
-              + "to drop them, restore the file there, or use "
-              + Preflight.FORCE);
+      check(rules);
       List<Participant> order = rules.order();
       FileText key = key(rules);
-      List<String> failures = tryAll(order, key, checked.number());
-      return failures.isEmpty() ? confirm(order) : abort(order, failures);
+      if (!objections.refusals().isEmpty()) {
+        return outcome(Result.REFUSED, objections.refusals());
+      }
+      if (options.dryRun()) {
+        all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
+        return outcome(success(order, Result.POSSIBLE), objections.overridden());
+      }
+      List<String> failures = tryAll(order, key);
+      return failures.isEmpty()
+          ? confirm(order, new Step.Begin(checked.number(), members))
+          : abort(order, failures);
     } catch (CommandException e) {
-      return outcome(Result.REFUSED, reason(e).lines().toList());
+      objections.refuseIfAny(List.of(reason(e)));
+      return outcome(Result.REFUSED, objections.refusals());
     }
   }
 
-  private void showDifference() {
-    Map<List<String>, List<String>> alike = new LinkedHashMap<>();
-    for (Participant director : all) {
-      List<String> lines = new ArrayList<>(director.preview().changes());
-      for (String file : director.offered().replaced()) {
-        if (director.preview().strays().contains(file)) {
-          lines.add(director.path(file) + " removed");
-        } else if (!file.equals(FileText.MAIN) || lines.isEmpty()) {
-          lines.add(director.path(file) + " differs");
-        }
-      }
-      lines.addAll(director.preview().remarks());
-      alike.computeIfAbsent(lines, _ -> new ArrayList<>()).add(director.name());
-    }
-    alike.forEach((lines, names) -> {
-      difference.accept(String.join(", ", names) + (lines.isEmpty() ? ": no difference" : ":"));
-      lines.forEach(line -> difference.accept("  " + line));
-    });
+  /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
+  private void check(RolloutRules rules) {
+    objections.refuseIfAny(rules.splitBrain(goal.command()));
+    objections.refuseIfAny(rules.foreignKeys());
+    objections.refuseUnlessForced(
+        rules.handEdits(goal instanceof Goal.Rollback),
+        "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
+            + "to drop them, undo them there and reload ('sluice rollback' does that for the main"
+            + " file)");
   }
 
   /** Null: nobody needs it. */
@@ -128,19 +135,16 @@ final class Rollout {
   }
 
   /** Returns why the change must not be confirmed. */
-  private List<String> tryAll(List<Participant> order, @Nullable FileText key, long number) {
+  private List<String> tryAll(List<Participant> order, @Nullable FileText key) {
     int seconds =
         order.stream()
             .mapToInt(p -> p.preview().checkSeconds() + HealthGate.GRACE_SECONDS + SPARE_SECONDS)
             .sum();
     try {
-      if (goal instanceof Goal.Apply) {
-        all.forEach(director -> tell(director, new Step.Begin(number, members)));
-      }
       List<Participant> passed = new ArrayList<>();
       for (Participant director : order) {
         if (key != null && director.lacksKey()) {
-          tell(director, new Step.WriteKey(key));
+          store(director, new Step.WriteKey(key));
           progress.accept(director.name() + ": received the key " + director.preview().keyFile());
         }
         tried.add(director.name());
@@ -157,11 +161,23 @@ final class Rollout {
       passed.forEach(director -> verify(director, _ -> {}));
       if (!order.isEmpty() || !left.isEmpty()) {
         all.forEach(
-            director -> tell(director, new Step.Warn(warning(director, !director.changes()))));
+            director -> store(director, new Step.Warn(warning(director, !director.changes()))));
       }
       return List.of();
     } catch (CommandException e) {
       return reason(e).lines().toList();
+    }
+  }
+
+  /** A step that fails because of the director's disk or connection, whatever the file says. */
+  private void store(Participant director, Step step) {
+    try {
+      tell(director, step);
+    } catch (CommandException e) {
+      throw CommandException.failed(
+          reason(e)
+              + "\nfix that, or change only the others with "
+              + RolloutOptions.skipping(List.of(director.name())));
     }
   }
 
@@ -191,7 +207,11 @@ final class Rollout {
           return true;
         }
         case FAILED -> {
-          objections.refuseUnlessForced(reasons, "fix that, or go on in spite of it with --force");
+          String remedy = "fix that; only if the failure is expected, go on with --force";
+          objections.refuseUnlessForced(reasons, remedy);
+          if (!options.force()) {
+            throw CommandException.failed(String.join("\n", objections.refusals()));
+          }
           progress.accept(prefix + "FAILED, going on because of --force");
           return false;
         }
@@ -221,11 +241,13 @@ final class Rollout {
   }
 
   /** The decision is made: a failure of one director does not hold up the others. */
-  private Outcome confirm(List<Participant> order) {
-    all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
+  private Outcome confirm(List<Participant> order, Step.Begin begin) {
     List<String> failures = new ArrayList<>();
     for (Participant director : order) {
       try {
+        if (goal instanceof Goal.Apply) {
+          tell(director, begin);
+        }
         tell(director, Step.Plain.CONFIRM);
         active.add(director.name());
         tell(director, new Step.Warn(warning(director, true)));
@@ -236,6 +258,13 @@ final class Rollout {
         }
       }
     }
+    boolean counts = goal instanceof Goal.Apply && (order.isEmpty() || !active.isEmpty());
+    for (Participant director : all.stream().filter(p -> !p.changes()).toList()) {
+      active.add(director.name());
+      if (counts) {
+        attempt(director.member(), begin, failures);
+      }
+    }
     String warning =
         left.isEmpty()
             ? ""
@@ -244,21 +273,27 @@ final class Rollout {
                 + "' has changed this director, but not "
                 + String.join(", ", left)
                 + changes();
-    for (Participant director : all.stream().filter(p -> active.contains(p.name())).toList()) {
-      try {
-        tell(director, new Step.Warn(warning));
-      } catch (CommandException e) {
-        failures.add(reason(e));
-      }
+    all.stream()
+        .filter(p -> active.contains(p.name()))
+        .forEach(p -> attempt(p.member(), new Step.Warn(warning), failures));
+    if (left.isEmpty()) {
+      untouched.forEach(member -> attempt(member, new Step.Warn(""), failures));
     }
-    if (!failures.isEmpty()) {
-      return outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+    return failures.isEmpty()
+        ? outcome(success(order, Result.DONE), objections.overridden())
+        : outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+  }
+
+  private void attempt(Member member, Step step, List<String> failures) {
+    try {
+      var _ = directors.ask(member, step, Step.Done.class);
+    } catch (CommandException e) {
+      failures.add(reason(e));
     }
-    return outcome(
-        order.isEmpty() && goal instanceof Goal.Rollback
-            ? Result.NOTHING_TO_ROLL_BACK
-            : Result.DONE,
-        objections.overridden());
+  }
+
+  private Result success(List<Participant> order, Result usual) {
+    return order.isEmpty() && goal instanceof Goal.Rollback ? Result.NOTHING_TO_ROLL_BACK : usual;
   }
 
   private String warning(Participant director, boolean installed) {
@@ -301,6 +336,7 @@ final class Rollout {
         result,
         members.stream().map(Member::name).filter(active::contains).toList(),
         List.copyOf(left),
-        reasons);
+        reasons,
+        List.copyOf(differences));
   }
 }

@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -25,7 +27,10 @@ import picocli.CommandLine.ParseResult;
 
 /** The command line and the output of {@code apply --all} and {@code rollback --all}. */
 public record RolloutCall(ParseResult line, Verb.Context context) {
-  private static final String SSH = "ssh -T -o ConnectTimeout=10 -o ServerAliveInterval=5";
+  private static final String TIME_LIMITS = "-o ConnectTimeout=10 -o ServerAliveInterval=5";
+
+  /** A command that runs ssh itself, and not a script whose arguments we do not know. */
+  private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
 
   /** All that a remote shell gets to see; names and texts travel on standard input. */
   private static final List<String> AGENT = List.of("apply", "--agent", "-");
@@ -48,6 +53,22 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             .type(boolean.class)
             .description("with --all: run sluice on the directors with 'sudo -n'")
             .build());
+    spec.addOption(
+        OptionSpec.builder("--skip")
+            .paramLabel("NAME")
+            .type(List.class)
+            .auxiliaryTypes(String.class)
+            .description(
+                "with --all: leave out a director that is unreachable, stopped or has a full disk,"
+                    + " and keep every other safeguard; may be repeated")
+            .build());
+    spec.addOption(
+        OptionSpec.builder("--dry-run")
+            .type(boolean.class)
+            .description(
+                "with --all: only show each director's changes, the connections that would break,"
+                    + " and all refusals")
+            .build());
   }
 
   /** Whether the line has {@code --all}. */
@@ -56,7 +77,14 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
       throw CommandException.usage("--ssh and --sudo need --all");
     }
-    if (line.matchedOptionValue("--ssh", SSH).isBlank()) {
+    if (!all && line.hasMatchedOption("--skip")) {
+      throw CommandException.usage("--skip needs --all");
+    }
+    if (!all && line.hasMatchedOption("--dry-run")) {
+      throw CommandException.usage(
+          "--dry-run needs --all; 'sluice diff FILE' shows what a file would change here");
+    }
+    if (line.matchedOptionValue("--ssh", "ssh").isBlank()) {
       throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
     }
     return all;
@@ -77,11 +105,20 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     return run(new Goal.Rollback(), file == null ? ownMembers() : SourceFile.read(file).members());
   }
 
+  private RolloutOptions options() {
+    return new RolloutOptions(
+        line.hasMatchedOption("--force"),
+        line.matchedOptionValue("--skip", List.<String>of()).stream()
+            .flatMap(names -> Stream.of(names.split(",", -1)))
+            .toList(),
+        line.hasMatchedOption("--dry-run"));
+  }
+
   private List<Member> ownMembers() {
     String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
     Step.State state;
     try (var session = new ProcessSession(localAgent())) {
-      state = session.ask(Step.Plain.OPEN, Step.State.class);
+      state = session.ask(options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
     } catch (CommandException e) {
       throw CommandException.failed(e.getMessage() + (e.exitCode() == Agent.BUSY ? "" : hint));
     }
@@ -102,7 +139,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                 goal,
                 members,
                 member -> new ProcessSession(agent(member)),
-                line.hasMatchedOption("--force"),
+                options(),
                 out::println,
                 terminal.err()::println)
             .run();
@@ -116,8 +153,10 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                       outcome.result().name().toLowerCase(Locale.ROOT),
                       outcome.active(),
                       outcome.left(),
-                      outcome.reasons())));
-    } else if (outcome.result() == Rollout.Result.DONE) {
+                      outcome.reasons(),
+                      outcome.directors())));
+    } else if (outcome.result() == Rollout.Result.DONE
+        || outcome.result() == Rollout.Result.POSSIBLE) {
       out.println(summary);
       outcome.reasons().forEach(reason -> out.println("overridden by --force: " + reason));
     } else {
@@ -125,13 +164,13 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
       outcome.reasons().forEach(reason -> terminal.err().println("  " + reason));
     }
     return switch (outcome.result()) {
-      case DONE -> ExitCode.OK;
+      case DONE, POSSIBLE -> ExitCode.OK;
       case REFUSED, INCOMPLETE -> ExitCode.FAILED;
       case ROLLED_BACK, NOTHING_TO_ROLL_BACK -> ExitCode.NO;
     };
   }
 
-  private static String summary(Goal goal, Rollout.Outcome outcome) {
+  private String summary(Goal goal, Rollout.Outcome outcome) {
     String active =
         goal.name()
             + " is active on "
@@ -143,7 +182,14 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
               + (left.isEmpty()
                   ? ""
                   : "\nleft to do: " + left + "; repeat '" + goal.command() + "' when possible");
-      case REFUSED -> "the change was refused, and no director was touched:";
+      case POSSIBLE ->
+          "dry run: nothing refuses "
+              + goal.name()
+              + (left.isEmpty() ? "" : ", with " + left + " left out")
+              + "; no trial was run, and no director was touched";
+      case REFUSED ->
+          (options().dryRun() ? "dry run: the change would be" : "the change was")
+              + " refused, and no director was touched:";
       case ROLLED_BACK -> "the trial failed and was rolled back:";
       case INCOMPLETE ->
           active + ", but the change did not finish; fix this and repeat the command:";
@@ -165,13 +211,20 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             List.of(
                 "/bin/sh",
                 "-c",
-                line.matchedOptionValue("--ssh", SSH) + " \"$@\"",
+                withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T")) + " \"$@\"",
                 "sh",
                 member.address()));
     command.addAll(sudo());
     command.add("sluice");
     command.addAll(AGENT);
     return command;
+  }
+
+  /** They come last, because ssh takes the first value of an option, which is the operator's. */
+  static String withTimeLimits(String ssh) {
+    return RUNS_SSH.matcher(ssh).find()
+        ? ssh.strip().replaceFirst("\\s+--$", "") + " " + TIME_LIMITS
+        : ssh;
   }
 
   /** A process of its own, so that it ends the trial when this one is killed. */

@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -128,17 +127,18 @@ record RolloutRules(List<Participant> all) {
               .filter(p -> p.state().serves())
               .findFirst()
               .orElse(disagreeing.getFirst());
-      String others =
+      List<String> names =
           Stream.concat(
                   all.stream().map(Participant::name).filter(name -> !name.equals(master.name())),
                   outsiders.stream())
-              .collect(Collectors.joining(", "));
+              .toList();
+      String others = String.join(", ", names);
       return List.of(
           "all directors must agree on "
               + String.join(", ", master.preview().disagreements())
               + ", so changing one after the other would make two masters. Instead, in a quiet hour:",
           "1. on " + others + ": systemctl stop sluice",
-          "2. " + command + " " + Preflight.FORCE,
+          "2. " + command + " " + RolloutOptions.skipping(names),
           "3. copy "
               + master.path(FileText.MAIN)
               + " from "

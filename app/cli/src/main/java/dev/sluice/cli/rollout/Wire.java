@@ -17,6 +17,10 @@ import java.util.stream.Stream;
 final class Wire {
   static final String MARK = "sluice-rollout-1 ";
 
+  /** Every release answers an unknown step with these words, and goes on. */
+  static final String NOT_UNDERSTOOD =
+      "a message was cut off or not understood: are both versions of sluice the same?";
+
   private static final String ANSWER = "answer";
   private static final Map<String, Integer> FAILURES =
       Map.of("busy", Agent.BUSY, "stopped", Agent.STOPPED);
@@ -90,7 +94,6 @@ final class Wire {
   }
 
   private static CommandException garbled() {
-    return CommandException.failed(
-        "a message was cut off or not understood: are both versions of sluice the same?");
+    return CommandException.failed(NOT_UNDERSTOOD);
   }
 }

@@ -10,6 +10,8 @@ public sealed interface Step {
   enum Plain implements Step {
     /** Locks the director for this command. Answered by {@link State}. */
     OPEN,
+    /** The same for a dry run: the trial of a killed command is left to run. */
+    LOOK,
     /** Answered by the {@link FileText} of the sync key. */
     READ_KEY,
     /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
@@ -28,7 +30,7 @@ public sealed interface Step {
   @Json
   record WriteKey(FileText key) implements Step {}
 
-  /** Stores the {@link LastRollout}. */
+  /** Stores the {@link LastRollout}; during a trial, only with the first installed file. */
   @Json
   record Begin(long number, List<Member> members) implements Step {}
 
