@@ -35,4 +35,16 @@
 - name: Apply it
   ansible.builtin.command: sluice apply /etc/sluice/sluice.conf.ansible
   when: sluice_difference.rc != 0
+  register: sluice_applied
+  changed_when: sluice_applied.rc == 0
+  failed_when: sluice_applied.rc != 0 and 'gets no adverts' not in sluice_applied.stderr
+
+# A new director refuses the file until the master has it and sends it adverts.
+- name: Apply it on the directors that had to wait for the others
+  ansible.builtin.command: sluice apply /etc/sluice/sluice.conf.ansible
+  delegate_to: "{{ item }}"
+  loop: "{{ ansible_play_hosts_all }}"
+  when:
+    - inventory_hostname == ansible_play_hosts_all | last
+    - hostvars[item].sluice_applied.rc | default(0) != 0
   changed_when: true

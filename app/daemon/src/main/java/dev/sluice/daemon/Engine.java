@@ -33,6 +33,7 @@ import dev.sluice.linux.state.StateFile;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.report.source.Version;
+import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -279,6 +280,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     @Override
     public LoadResult judged(LoadResult file) {
       return parts.choice.judged(file);
+    }
+
+    @Override
+    public VrrpSnapshot vrrp() {
+      return parts.vrrp.snapshot();
     }
 
     @Override

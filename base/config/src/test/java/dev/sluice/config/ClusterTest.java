@@ -123,6 +123,31 @@ final class ClusterTest {
   }
 
   @Test
+  void peerLinesThatOmitADirectorAreNamed() {
+    String site = FILE + "connection_sync {\n  peer 198.51.100.1\n}\n";
+    assertThat(omissions(load(site, "192.0.2.11")))
+        .singleElement()
+        .satisfies(d -> {
+          assertThat(d.severity()).isEqualTo(Diagnostic.Severity.WARNING);
+          assertThat(d.message()).endsWith("omit lb2 (192.0.2.12)");
+          assertThat(d.remedy()).endsWith("peer 192.0.2.11, peer 192.0.2.12");
+        });
+    assertThat(omissions(load(site, "192.0.2.11", "198.51.100.2")))
+        .extracting(Diagnostic::severity)
+        .containsExactly(Diagnostic.Severity.INFO);
+    assertThat(omissions(load(site.replace("198.51.100.1", "192.0.2.12"), "192.0.2.11"))).isEmpty();
+    assertThat(
+            ConfigurationChanges.between(
+                load(FILE, "192.0.2.11").configuration(), load(site, "192.0.2.11").configuration()))
+        .containsExactly(
+            "connection_sync changed (peer 192.0.2.12 removed; peer 198.51.100.1 added)");
+  }
+
+  private static List<Diagnostic> omissions(LoadResult loaded) {
+    return loaded.diagnostics().stream().filter(d -> d.code().equals("omitted-sync-peer")).toList();
+  }
+
+  @Test
   void serversWithACheckOrWithoutAPortGetNoTcpCheck() {
     for (String text :
         List.of(

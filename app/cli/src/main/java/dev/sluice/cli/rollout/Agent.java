@@ -49,6 +49,9 @@ final class Agent {
               .read(keyFile())
               .orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
       case Step.WriteKey(FileText key) -> done(() -> writeKey(key));
+      case Step.ReplaceKey(FileText key) ->
+          done(() -> machine.write(new FileText(keyFile(), key.base64(), true)));
+      case Step.AwaitPeers(List<String> addresses) -> PeerWait.await(machine, addresses);
       case Step.Begin begin -> done(() -> begin(begin));
       case Step.Try(int seconds) -> done(() -> beginTrial(seconds));
       case Step.Plain.VERIFY -> verify();

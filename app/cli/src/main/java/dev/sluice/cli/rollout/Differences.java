@@ -24,6 +24,8 @@ final class Differences {
     }
     if (director.lacksKey()) {
       changes.add(director.preview().keyFile() + " added");
+    } else if (director.getsNewKey()) {
+      changes.add(director.preview().keyFile() + " is replaced by a newer one");
     }
     List<String> remarks = new ArrayList<>(director.preview().remarks());
     if (director.state().running().trial() == RunningFiles.Trial.ROLLOUT) {

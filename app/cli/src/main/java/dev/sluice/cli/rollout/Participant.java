@@ -4,9 +4,19 @@ import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import java.util.Objects;
+import java.util.Optional;
 
 /** A director that is locked, and has checked the new files. */
-record Participant(Member member, Step.State state, Step.Offered offered) {
+record Participant(Member member, Step.State state, Step.Offered offered, boolean getsNewKey) {
+  Participant(Member member, Step.State state, Step.Offered offered) {
+    this(member, state, offered, false);
+  }
+
+  /** The same with a key file that is to be replaced. */
+  Participant withNewKey() {
+    return new Participant(member, state, offered, true);
+  }
+
   String name() {
     return member.name();
   }
@@ -20,12 +30,23 @@ record Participant(Member member, Step.State state, Step.Offered offered) {
   }
 
   boolean changes() {
-    return lacksKey() || !offered.replaced().isEmpty() || !preview().changes().isEmpty();
+    return lacksKey()
+        || getsNewKey
+        || !offered.replaced().isEmpty()
+        || !preview().changes().isEmpty();
   }
 
   /** Whether it already shares connections with the key that the new files name. */
   boolean usesKey() {
     return offered.key() != null && Objects.equals(state.running().keyFile(), preview().keyFile());
+  }
+
+  /** The address that its running file has for a director, if the new files have another. */
+  Optional<String> formerAddressOf(Member director) {
+    return state.running().members().stream()
+        .filter(old -> old.name().equals(director.name()) && !old.equals(director))
+        .map(Member::address)
+        .findFirst();
   }
 
   /** Where it has the file with this name. */

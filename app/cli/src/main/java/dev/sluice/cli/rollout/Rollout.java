@@ -1,7 +1,6 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.config.ReloadAnswer;
-import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.Step;
@@ -15,7 +14,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One change of all directors: lock, check, try one after the other, confirm.
@@ -81,15 +79,17 @@ final class Rollout {
   Outcome run() {
     try (directors) {
       Preflight.Result checked = new Preflight(goal, members, directors, objections, options).run();
-      all.addAll(checked.all());
+      var keys = new KeyPlan(checked.all(), goal, directors);
+      all.addAll(keys.check(objections));
       left.addAll(checked.left());
       untouched.addAll(checked.untouched());
       all.forEach(director -> differences.add(Differences.of(director)));
       Differences.print(differences, difference);
       var rules = new RolloutRules(all);
       check(rules);
-      List<Participant> order = rules.order();
-      FileText key = key(rules);
+      List<Participant> order =
+          TrialOrder.choose(
+              all, rules.order(), goal instanceof Goal.Rollback, objections, difference);
       if (!objections.refusals().isEmpty()) {
         return outcome(Result.REFUSED, objections.refusals());
       }
@@ -97,10 +97,10 @@ final class Rollout {
         all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
         return outcome(success(order, Result.POSSIBLE), objections.overridden());
       }
-      List<String> failures = tryAll(order, key);
+      List<String> failures = tryAll(order, keys);
       return failures.isEmpty()
           ? confirm(order, new Step.Begin(checked.number(), members))
-          : abort(order, failures);
+          : abort(order, Stream.concat(failures.stream(), keys.undo().stream()).toList());
     } catch (CommandException e) {
       objections.refuseIfAny(List.of(reason(e)));
       return outcome(Result.REFUSED, objections.refusals());
@@ -110,7 +110,10 @@ final class Rollout {
   /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
   private void check(RolloutRules rules) {
     objections.refuseIfAny(rules.splitBrain(goal.command()));
-    objections.refuseIfAny(rules.foreignKeys());
+    new NewAddresses(all, members, directors).check(objections, difference);
+    if (goal instanceof Goal.Apply) {
+      new SyncRules(all, members).check(objections);
+    }
     objections.refuseUnlessForced(
         rules.handEdits(goal instanceof Goal.Rollback),
         "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
@@ -118,24 +121,8 @@ final class Rollout {
             + " file)");
   }
 
-  /** Null: nobody needs it. */
-  private @Nullable FileText key(RolloutRules rules) {
-    Optional<Participant> needy = all.stream().filter(Participant::lacksKey).findFirst();
-    if (needy.isEmpty()) {
-      return null;
-    }
-    return rules
-        .keyHolder()
-        .map(holder -> directors.ask(holder.member(), Step.Plain.READ_KEY, FileText.class))
-        .or(() -> Optional.ofNullable(goal instanceof Goal.Apply apply ? apply.key() : null))
-        .orElseThrow(() ->
-            CommandException.failed(
-                "no director has the key; create it on one of them: sluice sync-key "
-                    + needy.get().preview().keyFile()));
-  }
-
   /** Returns why the change must not be confirmed. */
-  private List<String> tryAll(List<Participant> order, @Nullable FileText key) {
+  private List<String> tryAll(List<Participant> order, KeyPlan keys) {
     int seconds =
         order.stream()
             .mapToInt(p -> p.preview().checkSeconds() + HealthGate.GRACE_SECONDS + SPARE_SECONDS)
@@ -143,8 +130,9 @@ final class Rollout {
     try {
       List<Participant> passed = new ArrayList<>();
       for (Participant director : order) {
-        if (key != null && director.lacksKey()) {
-          store(director, new Step.WriteKey(key));
+        Optional<Step> key = keys.stepFor(director);
+        if (key.isPresent()) {
+          store(director, key.get());
           progress.accept(director.name() + ": received the key " + director.preview().keyFile());
         }
         tried.add(director.name());
@@ -156,6 +144,9 @@ final class Rollout {
         if (verify(director, progress)) {
           passed.add(director);
         }
+      }
+      if (goal instanceof Goal.Apply && !order.isEmpty()) {
+        new SyncRules(all, members).verify(directors, objections);
       }
       // The first ones have met the new configuration of the others only now.
       passed.forEach(director -> verify(director, _ -> {}));

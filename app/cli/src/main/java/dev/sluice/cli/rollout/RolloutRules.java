@@ -5,15 +5,18 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What forbids a change of these directors, and the order in which it is safe. */
 record RolloutRules(List<Participant> all) {
-  /** The directors that change, with those that clients depend on as late as possible. */
+  /**
+   * The directors that change, with those that clients depend on as late as possible. {@link
+   * TrialOrder} improves on it where all can tell their priorities.
+   */
   List<Participant> order() {
     return all.stream()
         .filter(Participant::changes)
@@ -39,7 +42,8 @@ record RolloutRules(List<Participant> all) {
         all.stream()
             .map(p -> p.state().running().unicastPeers())
             .anyMatch(peers -> !peers.isEmpty() && !peers.contains(director.member().address()));
-    if (unknown && !director.state().running().advertises()) {
+    boolean moves = director.formerAddressOf(director.member()).isPresent();
+    if (unknown && (moves || !director.state().running().advertises())) {
       return Turn.AWAITS_ADVERTS;
     }
     return leaves(director) ? Turn.LEAVES : Turn.BACKUP;
@@ -120,6 +124,12 @@ record RolloutRules(List<Participant> all) {
     Set<String> outsiders = new TreeSet<>();
     all.forEach(p -> outsiders.addAll(p.state().livePeers()));
     all.forEach(p -> outsiders.remove(p.member().address()));
+    // Only then is the order judged, and do the trials send adverts to a former address.
+    if (all.stream().allMatch(p -> p.preview().links() != null)) {
+      all.stream()
+          .flatMap(p -> Stream.ofNullable(p.preview().links()))
+          .forEach(links -> links.addresses().forEach(outsiders::remove));
+    }
     // A single director may change: it is alone, or comes to agree with the others.
     if (!disagreeing.isEmpty() && (order().size() > 1 || !outsiders.isEmpty())) {
       Participant master =
@@ -152,39 +162,21 @@ record RolloutRules(List<Participant> all) {
         .flatMap(p -> p.preview().droppedPeers().stream())
         .filter(outsiders::contains)
         .distinct()
-        .map(RolloutRules::stopFirst)
+        .map(address -> stopFirst(address) + orRemove(address))
         .toList();
+  }
+
+  private String orRemove(String address) {
+    return all.stream()
+        .filter(p -> p.formerAddressOf(p.member()).filter(address::equals).isPresent())
+        .map(
+            p -> "; but if it is the same machine, remove that address from " + p.name() + " first")
+        .collect(Collectors.joining());
   }
 
   static String stopFirst(String director) {
     return director
         + " would get no more adverts and become a second master: run"
         + " 'systemctl disable --now sluice' there first";
-  }
-
-  /** Whose key the others get. */
-  Optional<Participant> keyHolder() {
-    return all.stream()
-        .filter(p -> p.offered().key() != null)
-        .min(Comparator.comparing(p -> !p.usesKey()));
-  }
-
-  /** Newcomers with a key of their own. Keys that are in use may differ: they are being rotated. */
-  List<String> foreignKeys() {
-    return keyHolder().stream()
-        .flatMap(holder ->
-            all.stream()
-                .filter(p ->
-                    p.offered().key() != null
-                        && !p.usesKey()
-                        && !Objects.equals(p.offered().key(), holder.offered().key()))
-                .map(p ->
-                    p.name()
-                        + ": "
-                        + p.preview().keyFile()
-                        + " differs from the key of "
-                        + holder.name()
-                        + ", so they could not share connections; remove it there, and it will be copied"))
-        .toList();
   }
 }

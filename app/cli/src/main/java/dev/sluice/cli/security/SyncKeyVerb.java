@@ -16,6 +16,9 @@ import picocli.CommandLine.ParseResult;
 public final class SyncKeyVerb implements Verb {
   private static final String ADD = "--add";
   private static final String DROP_OLD = "--drop-old";
+  private static final String SPREAD =
+      "'sluice apply /etc/sluice/sluice.conf --all' sends it to the directors of a cluster block;"
+          + " copy it to any others and reload each";
 
   @Override
   public void declare(CommandSpec spec) {
@@ -27,10 +30,12 @@ public final class SyncKeyVerb implements Verb {
         .footer(
             "",
             "To rotate the key without interrupting connection sync:",
-            "  1. on one director:  sluice sync-key --add FILE",
-            "  2. copy FILE to every director, and reload each",
-            "  3. on one director:  sluice sync-key --drop-old FILE",
-            "  4. copy FILE to every director, and reload each",
+            "  1. sluice sync-key --add FILE",
+            "  2. sluice apply /etc/sluice/sluice.conf --all",
+            "  3. sluice sync-key --drop-old FILE",
+            "  4. sluice apply /etc/sluice/sluice.conf --all",
+            "Directors outside the cluster block need a copy of FILE and a reload instead of"
+                + " steps 2 and 4.",
             "",
             "The file is PKCS #12 with the password 'sluice'; only its file mode protects it.");
     spec.addPositional(
@@ -62,25 +67,27 @@ public final class SyncKeyVerb implements Verb {
               + ADD
               + " and "
               + DROP_OLD
-              + " are two steps: copy the file to every director in between");
+              + " are two steps: every director has to get the file in between");
     }
     String done;
     try {
       if (add) {
         KeyChange.add(file);
         done =
-            " now has the old and a new key: copy it to every director and reload each;"
-                + " then run 'sluice sync-key "
+            " now has the old and a new key: "
+                + SPREAD
+                + "; then run 'sluice sync-key "
                 + DROP_OLD
                 + " "
                 + file
                 + "'";
       } else if (drop) {
         KeyChange.dropOld(file);
-        done = " now has only the new key: copy it to every director and reload each";
+        done = " now has only the new key: " + SPREAD;
       } else {
         KeyChange.make(file);
-        done = " was created: copy it to every director (scp -p keeps its mode)";
+        done =
+            " was created: copy it to every director ('sluice apply --all' does; scp -p keeps its mode)";
       }
     } catch (KeyFileException e) {
       throw CommandException.failed(String.valueOf(e.getMessage()));

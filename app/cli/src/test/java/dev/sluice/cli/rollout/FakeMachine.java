@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
@@ -34,6 +35,7 @@ final class FakeMachine implements Machine {
   List<String> peers = List.of();
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
+  Links links;
   boolean master;
   boolean reachable = true;
   boolean locked;
@@ -58,13 +60,14 @@ final class FakeMachine implements Machine {
   }
 
   static FileText text(String name, String text) {
-    return FileText.of(name, text.getBytes(StandardCharsets.UTF_8), false);
+    return FileText.of(name, text.getBytes(StandardCharsets.ISO_8859_1), false);
   }
 
   private static Map<String, String> map(List<FileText> files) {
     return files.stream()
         .collect(
-            Collectors.toMap(FileText::name, f -> new String(f.bytes(), StandardCharsets.UTF_8)));
+            Collectors.toMap(
+                FileText::name, f -> new String(f.bytes(), StandardCharsets.ISO_8859_1)));
   }
 
   private static boolean has(Map<String, String> files, String word) {
@@ -125,7 +128,8 @@ final class FakeMachine implements Machine {
         List.copyOf(next.keySet()),
         files().keySet().stream().filter(name -> !next.containsKey(name)).toList(),
         List.of(),
-        0);
+        0,
+        links);
   }
 
   @Override

@@ -38,7 +38,8 @@ class HealthGateTest {
             List.of(),
             List.of(),
             List.of(server),
-            5);
+            5,
+            null);
     return new HealthGate(change, health("up", -1, before), at(0));
   }
 

@@ -79,7 +79,8 @@ abstract class RolloutRig {
   }
 
   Session connect(Member member) {
-    FakeMachine machine = machines.get(MEMBERS.indexOf(member));
+    FakeMachine machine =
+        machines.get(MEMBERS.stream().map(Member::name).toList().indexOf(member.name()));
     var agent = new Agent(machine);
     return new Session() {
       private boolean holdsLock;

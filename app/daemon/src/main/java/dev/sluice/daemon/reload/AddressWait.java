@@ -5,11 +5,14 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.OwnAddress;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.process.StartException;
+import dev.sluice.linux.Diagnosis;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -55,13 +58,16 @@ public final class AddressWait {
       return entered;
     }
     List<OwnAddress> seen = List.of();
-    while (reportMissingAddress(loaded, options)) {
+    boolean corrected = false;
+    while (report(loaded, options, corrected)) {
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       if (stopRequested.getAsBoolean()) {
         throw new StartException(ExitCode.OK, "stopped while waiting for a director's address");
       }
       ConfigEnvironment machine = ConfigEnvironment.ofThisMachine(options.configId());
-      if (!machine.ownAddresses().equals(seen) || !source.lastReading().edited().isEmpty()) {
+      boolean edited = !source.lastReading().edited().isEmpty();
+      corrected |= edited && options.vrrp();
+      if (!machine.ownAddresses().equals(seen) || edited) {
         seen = machine.ownAddresses();
         LoadResult next = source.read(machine);
         // A file that is being saved is empty or absent for a moment.
@@ -75,15 +81,29 @@ public final class AddressWait {
     return new HomeNamespace.Entered(entered.home(), loaded);
   }
 
-  /** Returns whether the address is missing. */
-  private boolean reportMissingAddress(LoadResult loaded, RunOptions options) {
+  private static Optional<String> missingAddress(LoadResult loaded, RunOptions options) {
+    return loaded.diagnostics().stream()
+        .filter(d -> d.code().equals(LoadResult.NO_DIRECTOR))
+        .map(d ->
+            "%s; add the address, or correct %s on all directors"
+                .formatted(d.message(), options.configFile()))
+        .findFirst();
+  }
+
+  /** After a correction of this file alone, the others still send to the old address. */
+  private static Optional<String> unaddressed(LoadResult loaded) {
+    return Optional.ofNullable(
+            SecondMaster.refusal(
+                Configuration.empty(), loaded.configuration(), new ClusterNetwork()))
+        .map(Diagnosis::sentence);
+  }
+
+  /** Returns whether there is a cause to wait. */
+  private boolean report(LoadResult loaded, RunOptions options, boolean corrected) {
     String now =
-        loaded.diagnostics().stream()
-            .filter(d -> d.code().equals(LoadResult.NO_DIRECTOR))
-            .map(d ->
-                "the daemon is waiting to start, because %s; add the address, or correct %s"
-                    .formatted(d.message(), options.configFile()))
-            .findFirst()
+        missingAddress(loaded, options)
+            .or(() -> corrected ? unaddressed(loaded) : Optional.empty())
+            .map(cause -> "the daemon is waiting to start, because " + cause)
             .orElse(null);
     boolean changed = !Objects.equals(now, reason);
     reason = now;

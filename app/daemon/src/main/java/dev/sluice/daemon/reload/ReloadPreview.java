@@ -8,6 +8,7 @@ import dev.sluice.config.ConfigFile;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.Reloader.Running;
 import dev.sluice.daemon.reload.Reloader.Target;
@@ -69,7 +70,7 @@ final class ReloadPreview {
     ConfigFile other =
         candidate == null ? source.successor(file, name, file) : successor(source, candidate, file);
     LoadResult next = target.judged(HomeNamespace.load(options, other));
-    Diagnosis refusal = refusal(next, running, force, rival, candidate);
+    Diagnosis refusal = refusalNow(next, running, force, rival, candidate);
     return refusal == null
         ? possible(name, next, running)
         : new ReloadResult.Refused(name, running.generation(), refusal).answer();
@@ -98,6 +99,27 @@ final class ReloadPreview {
     return candidate.rollsOut()
         ? source.successor(content, candidate.name(), file, options.runtimeDir().offeredIncludes())
         : source.successor(content, candidate.name(), file);
+  }
+
+  /** The configuration that runs for a file. */
+  static Configuration toRun(LoadResult file, Running running, @Nullable Candidate offered) {
+    Configuration before = running.loaded().configuration();
+    Configuration next = file.configuration().keeping(before);
+    return offered != null && offered.rollsOut() ? FormerAddresses.kept(before, next) : next;
+  }
+
+  /** The {@link #refusal}, or why the other directors are not ready for the file at this moment. */
+  @Nullable Diagnosis refusalNow(
+      LoadResult next,
+      Running running,
+      boolean force,
+      @Nullable String rival,
+      @Nullable Candidate offered) {
+    Diagnosis refusal = refusal(next, running, force, rival, offered);
+    return refusal != null || force || !options.vrrp()
+        ? refusal
+        : SecondMaster.refusal(
+            running.loaded().configuration(), next.configuration(), new ClusterNetwork());
   }
 
   /** Why a file may not replace the running one; null: it may. */

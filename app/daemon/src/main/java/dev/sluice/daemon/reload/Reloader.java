@@ -16,6 +16,7 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.PlaneException;
+import dev.sluice.vrrp.VrrpSnapshot;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -83,6 +84,9 @@ public final class Reloader {
 
     /** Parts of the running file that do not run, a sentence each. */
     List<String> faults();
+
+    /** The state of VRRP. */
+    VrrpSnapshot vrrp();
 
     /** A file with the complaints that depend on the plane. */
     default LoadResult judged(LoadResult file) {
@@ -339,14 +343,14 @@ public final class Reloader {
     Running running = target.running();
     LoadResult loaded =
         new LoadResult(
-            read.configuration().keeping(running.loaded.configuration()),
+            ReloadPreview.toRun(read, running, onTrial),
             read.diagnostics(),
             read.verdict(),
             read.positions(),
             List.of(),
             read.text());
     ConfigurationLog.write(loaded, running.loaded, name);
-    Diagnosis refusal = preview.refusal(loaded, running, force, rival, onTrial);
+    Diagnosis refusal = preview.refusalNow(loaded, running, force, rival, onTrial);
     return refusal == null
         ? enter(name, loaded, KeyFiles.of(loaded.configuration()), "", onTrial != null)
         : new ReloadResult.Refused(name, running.generation, refusal);

@@ -5,10 +5,13 @@ import dev.sluice.api.Failure;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
+import dev.sluice.config.OwnAddress;
 import dev.sluice.config.diff.ConfigurationChanges;
 import dev.sluice.config.diff.VrrpAgreement;
 import dev.sluice.config.model.Configuration;
@@ -112,7 +115,16 @@ public final class RolloutPreview {
                 .toList(),
             unread(loaded, file),
             servers.all(),
-            servers.checkSeconds()));
+            servers.checkSeconds(),
+            links(before, next)));
+  }
+
+  private Links links(Configuration before, Configuration next) {
+    return new LinkForecast(before, FormerAddresses.kept(before, next), target.vrrp().instances())
+        .links(
+            ConfigEnvironment.ofThisMachine().ownAddresses().stream()
+                .map(OwnAddress::address)
+                .toList());
   }
 
   private static String name(Path path, Path main) {

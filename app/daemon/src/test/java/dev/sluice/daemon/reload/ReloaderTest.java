@@ -14,6 +14,7 @@ import dev.sluice.daemon.process.StartException;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.PlaneException;
+import dev.sluice.vrrp.VrrpSnapshot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -87,6 +88,11 @@ class ReloaderTest {
     @Override
     public List<String> overridden(LoadResult other) {
       return List.of("10.0.0.2:80 keeps weight 9");
+    }
+
+    @Override
+    public VrrpSnapshot vrrp() {
+      return VrrpSnapshot.empty();
     }
 
     @Override

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param strays files on its disk that their includes match, and that are not among them
  * @param servers new or changed
  * @param checkSeconds the longest time until each of these has a verdict
+ * @param links null: its daemon or agent is too old to tell
  */
 @Json
 public record ChangePreview(
@@ -30,7 +31,8 @@ public record ChangePreview(
     List<String> files,
     List<String> strays,
     List<Server> servers,
-    int checkSeconds) {
+    int checkSeconds,
+    @Nullable Links links) {
   /**
    * A server that has to pass its checks.
    *

@@ -30,6 +30,14 @@ public sealed interface Step {
   @Json
   record WriteKey(FileText key) implements Step {}
 
+  /** Replaces the key file by another step of its rotation. */
+  @Json
+  record ReplaceKey(FileText key) implements Step {}
+
+  /** Waits until the director is connected to these peers. Answered by a {@link Verdict}. */
+  @Json
+  record AwaitPeers(List<String> addresses) implements Step {}
+
   /** Stores the {@link LastRollout}; during a trial, only with the first installed file. */
   @Json
   record Begin(long number, List<Member> members) implements Step {}

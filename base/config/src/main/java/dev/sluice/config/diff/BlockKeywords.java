@@ -96,6 +96,8 @@ final class BlockKeywords {
           Map.entry("lowerPrioDelay", "garp_lower_prio_delay"),
           Map.entry("lowerPrioRepeat", "garp_lower_prio_repeat"),
           Map.entry("GarpSettings.interval", "vrrp_garp_interval"),
+          // connection_sync
+          Map.entry("ConnectionSync.peers", "peer"),
           // site
           Map.entry("Site.backup", "backup"),
           Map.entry("PoolPolicy.nodes", "kubernetes"),

@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.Forwarding;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.Kubernetes;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
@@ -180,6 +181,7 @@ public final class ConfigurationChanges {
       case SelectedService a when after instanceof SelectedService b ->
           BlockComparison.between(a, b);
       case Site a when after instanceof Site b -> BlockComparison.between(a, b);
+      case ConnectionSync a when after instanceof ConnectionSync b -> BlockComparison.between(a, b);
       case List<?> a when after instanceof List<?> b -> BlockComparison.between(a, b);
       default -> List.of();
     };

@@ -140,6 +140,21 @@ class SyncDriverTest {
   }
 
   @Test
+  void anybodyWithTheKeyCanAskForTheSummary() {
+    Node two = node(TWO, 1).with(key, port, ONE);
+    two.driver.tell(inSite("north"));
+    InetAddress address = InetAddress.ofLiteral(TWO);
+    until(
+        "an answer",
+        () ->
+            PeerQuery.summary(key, address, port)
+                .filter(s -> "north".equals(s.site()))
+                .isPresent());
+    assertThat(PeerQuery.summary(otherKey, address, port)).isEmpty();
+    assertThat(PeerQuery.summary(key, InetAddress.ofLiteral(ONE), port)).isEmpty();
+  }
+
+  @Test
   void aRestartedDirectorGetsAllBack() {
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);

@@ -57,6 +57,32 @@ public record VrrpInstance(
         notification);
   }
 
+  /** This instance with other unicast peers. */
+  public VrrpInstance withPeers(List<UnicastPeer> peers) {
+    var other =
+        new Transport(
+            transport.ipv6,
+            transport.multicastGroup,
+            transport.multicastSource,
+            peers,
+            transport.unicastSource,
+            transport.unicastTtl,
+            transport.checkUnicastSource,
+            transport.unicastFaultNoPeer,
+            transport.trackSourceAddress);
+    return new VrrpInstance(
+        name,
+        virtualRouterId,
+        link,
+        other,
+        adverts,
+        timing,
+        election,
+        held,
+        tracking,
+        notification);
+  }
+
   /** Whether adverts go to listed peers rather than to the group. */
   public boolean unicast() {
     return !transport.unicastPeers().isEmpty();

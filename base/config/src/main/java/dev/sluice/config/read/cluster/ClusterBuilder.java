@@ -212,7 +212,8 @@ public final class ClusterBuilder {
     }
     var instances = new InstanceDefaults(member, config, context);
     config.instances.values().forEach(instances::apply);
-    Path usedKey = ConnectionSyncBuilder.applyDefaults(config, member, key, keyAt, context);
+    Path usedKey =
+        ConnectionSyncBuilder.applyDefaults(config, member, directors, key, keyAt, context);
     var cluster = new Cluster(usedKey, directors, self);
     context
         .reader()

@@ -2,6 +2,7 @@ package dev.sluice.config.read.service;
 
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.FileFacts;
+import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code connection_sync} while it is read, and its table. */
@@ -43,7 +45,12 @@ public final class ConnectionSyncBuilder {
 
   /** Adds or completes the block for a cluster, and returns the key that applies. */
   public static Path applyDefaults(
-      ConfigurationBuilder config, Member member, Path key, TextSpan keyAt, Context context) {
+      ConfigurationBuilder config,
+      Member member,
+      List<Director> directors,
+      Path key,
+      TextSpan keyAt,
+      Context context) {
     if (config.connectionSync == null) {
       if (member.peers().isEmpty()) {
         return key;
@@ -62,11 +69,44 @@ public final class ConnectionSyncBuilder {
           b.peers.add(peer);
         }
       }
+    } else {
+      b.lintOmitted(directors, member, context);
     }
     if (b.shareChanges == null && context.useDefault(b, "share_changes", "on")) {
       b.shareChanges = true;
     }
     return b.key == null ? key : b.key;
+  }
+
+  /** A peer on another link of this machine may be a director's second address. */
+  private void lintOmitted(List<Director> directors, Member member, Context context) {
+    boolean ownNetwork =
+        context.environment().ownAddresses().stream()
+            .filter(own -> !own.isOnLink(member.address()))
+            .anyMatch(own -> peers.stream().anyMatch(own::isOnLink));
+    List<Director> omitted =
+        directors.stream()
+            .filter(d -> member.peers().contains(d.address()) && !peers.contains(d.address()))
+            .toList();
+    if (omitted.isEmpty()) {
+      return;
+    }
+    String message =
+        "the peer lines replace the directors of the cluster block, and omit "
+            + omitted.stream().map(Director::toString).collect(Collectors.joining(", "));
+    String consequence =
+        "a takeover from there breaks all connections, unless a peer line has another address of that director";
+    String remedy =
+        "list every director: "
+            + directors.stream()
+                .filter(d -> !peers.contains(d.address()))
+                .map(d -> "peer " + Addresses.text(d.address()))
+                .collect(Collectors.joining(", "));
+    if (ownNetwork) {
+      context.diagnostics().info(peerAt, "omitted-sync-peer", message, consequence, remedy);
+    } else {
+      context.diagnostics().lint(peerAt, "omitted-sync-peer", message, consequence, remedy);
+    }
   }
 
   /** What it says; null, with a warning, when it says too little to begin. */
@@ -177,7 +217,8 @@ public final class ConnectionSyncBuilder {
         .absentIsError()
         .since("sluice")
         .standard("each unicast_peer of the VRRP instances")
-        .meaning("Another director; may be repeated.");
+        .meaning(
+            "Another director; may be repeated. These lines replace the directors of a cluster block, so list those too.");
     TABLE
         .row("port", Types.integer(1, 65535), (b, v) -> b.port = v.intValue())
         .absentIsError()

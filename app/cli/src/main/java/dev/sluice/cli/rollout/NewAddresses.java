@@ -1,0 +1,47 @@
+package dev.sluice.cli.rollout;
+
+import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.cli.command.CommandException;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** A director that gets a new address and is left out keeps a file that names the old one. */
+record NewAddresses(List<Participant> all, List<Member> members, Directors directors) {
+  /** Refuses to leave out one that could still run at its old address, where no adverts come. */
+  void check(Objections objections, Consumer<String> notes) {
+    for (Member member : members) {
+      if (all.stream().anyMatch(p -> p.member().equals(member))) {
+        continue;
+      }
+      for (Participant witness : all) {
+        String old = witness.formerAddressOf(member).orElse(null);
+        if (old != null && witness.preview().droppedPeers().contains(old)) {
+          if (answers(new Member(member.name(), old))) {
+            objections.refuseIfAny(
+                List.of(
+                    member.name()
+                        + " still has "
+                        + old
+                        + ", and would become a second master there with its old file"),
+                "start sluice there and do not leave it out, or first remove that address");
+          } else {
+            notes.accept(
+                "%s must not start at %s again: change the others first, then copy %s to it"
+                    .formatted(member.name(), old, witness.path(FileText.MAIN)));
+          }
+          break;
+        }
+      }
+    }
+  }
+
+  private boolean answers(Member at) {
+    try {
+      var _ = directors.look(at);
+      return true;
+    } catch (CommandException e) {
+      return e.exitCode() == Agent.STOPPED || e.exitCode() == Agent.BUSY;
+    }
+  }
+}
