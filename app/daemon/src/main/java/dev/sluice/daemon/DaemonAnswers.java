@@ -22,6 +22,7 @@ import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.GenerationGuard;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.reload.Restoration;
+import dev.sluice.diagnose.symptom.VipProbes;
 import dev.sluice.director.port.Order;
 import java.io.FilterOutputStream;
 import java.io.IOException;
@@ -128,6 +129,8 @@ final class DaemonAnswers implements DaemonApi {
           asked(network, e -> Answer.ofText(out -> e.metrics(exporterNames, out)));
       case Request.Services(@Nullable IpvsKey only, boolean templates) ->
           asked(network, e -> Answer.of(e.services(only, templates)));
+      case Request.ProbeVips(var probes) ->
+          asked(network, _ -> Answer.of(VipProbes.send(probes, inspect(r -> r.rollout().vips()))));
       case Request.DiffPeers _ -> asked(network, e -> Answer.of(e.drift()));
       case Request.Connections _ -> asked(network, e -> Answer.of(e.connections()));
       case Request.Change(var changes) -> asked(network, e -> Answer.of(e.ipvsChange(changes)));

@@ -14,6 +14,7 @@ import dev.sluice.daemon.reload.AddressWait;
 import dev.sluice.daemon.reload.ConfigurationLog;
 import dev.sluice.daemon.reload.HomeNamespace;
 import dev.sluice.daemon.reload.KeyFiles;
+import dev.sluice.daemon.reload.ReferredFileWatch;
 import dev.sluice.daemon.reload.ReloadRule;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.systemd.Supervision;
@@ -147,6 +148,8 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.healthFile::tick,
             parts.events::tick,
             reloader::tick,
+            new ReferredFileWatch(configuration::get, parts.director::post, StateFile.thread())
+                ::tick,
             answers::tick,
             () -> parts.traffic.tick(parts.plane.get(), Instant.now()),
             () -> parts.rows.tick(parts.plane.get()),

@@ -163,6 +163,7 @@ public final class Director {
       }
       case Input.OwnProblems own ->
           problems = PeerProblems.of(own.version(), own.worst(), own.count());
+      case Input.OwnFiles files -> parts.drift().files().on(files);
       case Input.CompareServices asked -> parts.drift().on(asked);
       case Input.ProviderAnswered answer -> parts.floating().on(answer, now);
       case Input.Ordered order when isStopping() || parts.stop().isRequested() ->

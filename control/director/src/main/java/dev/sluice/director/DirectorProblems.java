@@ -38,6 +38,7 @@ record DirectorProblems(Parts parts) {
             parts.shared().problems(),
             parts.standing().problems(),
             parts.drift().problems(),
+            parts.drift().files().problems(),
             parts.tables().problems())
         .flatMap(List::stream)
         .toList();

@@ -41,7 +41,8 @@ final class OwnSummary {
             problems.lines(),
             parts.drift().told(),
             parts.quorums().told(),
-            stopping ? null : parts.kubernetes().told()),
+            stopping ? null : parts.kubernetes().told(),
+            parts.drift().files().digests()),
         parts.shared().told());
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.sync;
 
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param services null: it has none to compare, or no peer compares
  * @param quorums null: neither it nor a peer has {@code track_quorum}
  * @param kubernetes null: it serves no cluster
+ * @param files keyed digests of the scripts, certificates and lists that its configuration names:
+ *     those of the contents by those of the names
  */
 public record PeerReport(
     String version,
@@ -23,7 +26,14 @@ public record PeerReport(
     List<ProblemLine> problems,
     @Nullable ServiceDigests services,
     @Nullable Quorums quorums,
-    @Nullable Kubernetes kubernetes) {
+    @Nullable Kubernetes kubernetes,
+    Map<Long, Long> files) {
+  /** The most files that are compared. */
+  public static final int MOST_FILES = 1_000;
+
+  /** In the place of the digest of a file's contents. */
+  public static final long MISSING_FILE = 0;
+
   /** The most sentences, and the most problems, that are sent. */
   public static final int MOST_WARNINGS = 5;
 
@@ -33,6 +43,7 @@ public record PeerReport(
   public PeerReport {
     trouble = List.copyOf(trouble);
     problems = List.copyOf(problems);
+    files = Map.copyOf(files);
   }
 
   /** Of a director without problem codes and without the block {@code kubernetes}. */
@@ -42,7 +53,7 @@ public record PeerReport(
       int troubleCount,
       @Nullable ServiceDigests services,
       @Nullable Quorums quorums) {
-    this(version, trouble, troubleCount, List.of(), services, quorums, null);
+    this(version, trouble, troubleCount, List.of(), services, quorums, null, Map.of());
   }
 
   /**

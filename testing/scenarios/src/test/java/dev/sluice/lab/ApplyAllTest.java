@@ -81,6 +81,12 @@ class ApplyAllTest {
     assertThat(beside(lb1, "servers/first")).content().has(phrases("10.77.1.21"));
     assertThat(beside(lb1, "servers/.first.rejected")).content().has(phrases("10.77.1.9"));
 
+    WebServer.start(lan.join(lab.host("bare"), "10.77.1.23/24"), 80, 0);
+    Files.writeString(servers.resolve("second"), "real_server 10.77.1.23 80 { }\n");
+    Command.Result withoutVip = run(lb1, "apply", file, "--all", ssh);
+    assertThat(withoutVip.status()).as(withoutVip.err()).isEqualTo(3);
+    assertThat(withoutVip.err()).contains("lb2: 10.77.1.23 does not accept 10.77.1.10:80/tcp");
+
     Files.delete(servers.resolve("first"));
     Files.writeString(
         servers.resolve("second"),

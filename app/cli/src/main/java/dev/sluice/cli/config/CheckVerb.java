@@ -118,7 +118,7 @@ public final class CheckVerb implements Verb {
     if (remote != null) {
       result = CheckCommand.forPlane(ConfigLoader.load(file, remote), plane);
     }
-    result = CheckWarnings.addTo(result, CheckCommand.isIpvs(result, plane));
+    result = CheckWarnings.addTo(result, file, CheckCommand.isIpvs(result, plane));
     result = remote == null ? withPorts(result, context) : result;
     int status =
         line.hasMatchedOption("--strict")

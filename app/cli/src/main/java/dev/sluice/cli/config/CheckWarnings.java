@@ -1,11 +1,15 @@
 package dev.sluice.cli.config;
 
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.SourcePosition;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServerGroup;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +25,7 @@ final class CheckWarnings {
    *
    * @param ipvs whether the kernel's IPVS forwards, which sees the firewall's marks
    */
-  static LoadResult addTo(LoadResult loaded, boolean ipvs) {
+  static LoadResult addTo(LoadResult loaded, Path file, boolean ipvs) {
     List<Diagnostic> all = new ArrayList<>(loaded.diagnostics());
     if (all.isEmpty() && loaded.text().blocksWith("", 1).lines().isEmpty()) {
       all.add(
@@ -47,6 +51,12 @@ final class CheckWarnings {
                 "repeat the firewall's rule as 'match destination ADDRESS port N'; or 'lvs_plane"
                     + " ipvs'"));
       }
+    }
+    if (Files.isRegularFile(file)) { // A pipe cannot be read again.
+      all.addAll(
+          ClusterWeights.of(
+              loaded,
+              name -> ConfigLoader.load(file, ConfigEnvironment.ofDirector(name)).configuration()));
     }
     return new LoadResult(
         loaded.configuration(),

@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
@@ -28,6 +29,7 @@ final class Agent {
   private Step.@Nullable State state;
   private @Nullable Change change;
   private @Nullable HealthGate gate;
+  private List<String> brokenElsewhere = List.of();
   private @Nullable LastRollout record;
   private boolean stored;
   private String formerWarning = "";
@@ -53,6 +55,8 @@ final class Agent {
           done(() -> machine.write(new FileText(keyFile(), key.base64(), true)));
       case Step.AwaitPeers(List<String> addresses) -> PeerWait.await(machine, addresses);
       case Step.Begin begin -> done(() -> begin(begin));
+      case Step.Inspect(String salt) -> inspect(salt);
+      case Step.Tolerate(List<String> broken) -> done(() -> brokenElsewhere = broken);
       case Step.Try(int seconds) -> done(() -> beginTrial(seconds));
       case Step.Plain.VERIFY -> verify();
       case Step.Warn(String text) -> done(() -> machine.warn(text));
@@ -104,6 +108,12 @@ final class Agent {
     return new Step.Offered(preview, files.replaced(), files.edited(), files.unrecorded(), key);
   }
 
+  private Step.Inspected inspect(String salt) {
+    List<String> files = inOrder(inOrder(change).preview.inspection()).compared();
+    var now = new Baseline(machine.health(), List.of());
+    return new Step.Inspected(Fingerprints.of(machine, files, salt), now.outages(), now.symptoms());
+  }
+
   private String keyFile() {
     return inOrder(inOrder(change).preview.keyFile());
   }
@@ -141,9 +151,12 @@ final class Agent {
     if (!running.checksums().equals(inOrder(state).running().checksums())) {
       throw CommandException.failed("somebody has loaded another file there meanwhile");
     }
-    Health before = machine.health();
+    var before = new Baseline(machine.health(), brokenElsewhere);
     machine.beginTrial(offered.offer, seconds);
-    gate = new HealthGate(offered.preview, before, machine.now());
+    Inspection inspection = offered.preview.inspection();
+    var vips =
+        new VipGate(inspection == null ? List.of() : inspection.vips(), before, machine::probe);
+    gate = new HealthGate(offered.preview, before, vips, machine.now());
   }
 
   private Step.Verdict verify() {

@@ -5,6 +5,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.linux.Addresses;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -28,8 +29,27 @@ record Health(
             .map(StatusReport.Peer::address)
             .toList(),
         status.services(),
-        Problems.distinct(Stream.concat(status.problems().stream(), unreachable(status)).toList()),
+        Problems.distinct(
+            Stream.of(status.problems().stream(), unreachable(status), undecided(status))
+                .flatMap(problems -> problems)
+                .toList()),
         !status.overrides().isEmpty());
+  }
+
+  /** A service as {@code ChangePreview} names it. */
+  static String nameOf(StatusReport.Service service) {
+    return Addresses.endpoint(service.vip(), service.port()) + "/" + service.protocol();
+  }
+
+  /** A trial must not pass before a new script has run. */
+  private static Stream<Problem> undecided(StatusReport status) {
+    return status.vrrp().stream()
+        .flatMap(instance -> Stream.ofNullable(instance.trackers()).flatMap(List::stream))
+        .filter(tracker -> tracker.kind().equals("script") && tracker.standing().equals("pending"))
+        .map(tracker -> Subject.tracker(tracker.kind(), tracker.name()))
+        .map(subject ->
+            ProblemCode.TRACKER_FAILED.of(
+                subject, subject.id() + " has no result yet", "make the script end sooner"));
   }
 
   /** Only a master reports these by itself, and then its clients have failed already. */

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +25,8 @@ final class HealthGate {
   static final int GRACE_SECONDS = 20;
 
   private final ChangePreview change;
-  private final Set<Problem.Key> known;
+  private final Baseline before;
+  private final VipGate vips;
   private final Instant begun;
   private Instant lastTrouble;
   private Instant lastHarmless;
@@ -34,9 +34,10 @@ final class HealthGate {
   private boolean passed;
 
   /** Begins when the files have become active. */
-  HealthGate(ChangePreview change, Health before, Instant begun) {
+  HealthGate(ChangePreview change, Baseline before, VipGate vips, Instant begun) {
     this.change = change;
-    this.known = before.problems().stream().map(Problem::key).collect(Collectors.toSet());
+    this.before = before;
+    this.vips = vips;
     this.begun = begun;
     this.lastTrouble = begun;
     this.lastHarmless = begun;
@@ -56,6 +57,9 @@ final class HealthGate {
 
   private Verdict evaluate(Health health, Instant now) {
     List<Verdict> servers = servers(health);
+    if (servers.stream().allMatch(server -> server.result() == Verdict.Result.PASSED)) {
+      servers.addAll(vips.verdicts(health));
+    }
     List<String> failed = reasons(servers, Verdict.Result.FAILED);
     if (!failed.isEmpty()) {
       return new Verdict(Verdict.Result.FAILED, failed);
@@ -89,9 +93,10 @@ final class HealthGate {
 
   /** A backup reports a critical code as a warning, so the code decides. */
   private boolean counts(Problem problem) {
-    return !known.contains(problem.key())
-        && ProblemCode.named(problem.code()).map(ProblemCode::severity).orElse(problem.severity())
-            == Severity.CRITICAL;
+    Severity worst =
+        ProblemCode.named(problem.code()).map(ProblemCode::severity).orElse(problem.severity());
+    return (worst == Severity.CRITICAL || problem.is(ProblemCode.TRACKER_FAILED))
+        && !before.had(problem);
   }
 
   private static List<String> reasons(List<Verdict> all, Verdict.Result result) {
@@ -108,7 +113,7 @@ final class HealthGate {
   private List<Verdict> servers(Health health) {
     Map<Place, List<Found>> index = new HashMap<>();
     for (StatusReport.Service service : health.services()) {
-      String name = Addresses.endpoint(service.vip(), service.port()) + "/" + service.protocol();
+      String name = Health.nameOf(service);
       for (StatusReport.Real real : service.reals()) {
         String endpoint = Addresses.endpoint(real.address(), real.port());
         for (Place place : List.of(new Place(name, endpoint), new Place(name, null))) {
@@ -122,7 +127,12 @@ final class HealthGate {
       if (found != null) {
         found.forEach(one -> all.add(server(server, one.service, one.real)));
       } else if (server.endpoint() == null) {
-        all.add(of(Verdict.Result.WAITING, "no server was discovered for " + server.service()));
+        all.add(
+            before.wasEmpty(server.service())
+                ? of(
+                    Verdict.Result.PASSED,
+                    server.service() + " is not verified: it had no server before either")
+                : of(Verdict.Result.WAITING, "no server was discovered for " + server.service()));
       } else {
         all.add(
             of(
@@ -148,6 +158,8 @@ final class HealthGate {
     for (StatusReport.CheckDetail check : real.checks()) {
       if (check.at() == null || (server.inherits() && !Instant.parse(check.at()).isAfter(begun))) {
         lacking = "no result yet";
+      } else if (!check.passed() && before.wasDown(service, real)) {
+        return of(Verdict.Result.PASSED, name + " is not verified: it was down before the change");
       } else if (!check.passed() && check.phase().equals("down")) {
         return of(
             Verdict.Result.FAILED, name + " fails its " + check.type() + ": " + check.evidence());

@@ -12,6 +12,7 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
@@ -32,6 +33,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
@@ -148,6 +150,12 @@ final class LocalMachine implements Machine {
   @Override
   public void beginTrial(Step.Offer offered, int seconds) {
     order(new Request.Apply(Candidate.ofRollout(offered.name()), seconds, offered.force()));
+  }
+
+  @Override
+  public List<VipProbe.Result> probe(List<VipProbe> probes) {
+    return DaemonQuestion.ask(runtime, new Request.ProbeVips(probes), VipProbe.Results.class)
+        .results();
   }
 
   @Override

@@ -5,7 +5,9 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.VipProbe;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,9 @@ interface Machine {
   ChangePreview offer(Step.Offer offer);
 
   void beginTrial(Step.Offer offered, int seconds);
+
+  /** Has the daemon send the probes; the results are in their order. */
+  List<VipProbe.Result> probe(List<VipProbe> probes);
 
   void endTrial();
 

@@ -109,6 +109,7 @@ final class Rollout {
 
   /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
   private void check(RolloutRules rules) {
+    new Inspections(goal, all).check(directors, objections, difference);
     objections.refuseIfAny(rules.splitBrain(goal.command()));
     new NewAddresses(all, members, directors).check(objections, difference);
     if (goal instanceof Goal.Apply) {

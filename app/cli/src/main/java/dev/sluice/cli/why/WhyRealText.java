@@ -8,6 +8,7 @@ import dev.sluice.api.why.WhyReal.Place;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.cli.text.TroubleText;
+import dev.sluice.diagnose.symptom.ServerRemedy;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.time.Instant;
@@ -130,8 +131,7 @@ final class WhyRealText {
     if (r.checks().stream().anyMatch(c -> timesOutThroughVip(c, r))) {
       text.append(
               "    the check connects to the VIP on this server (through_vip): if the service is running, the server has probably lost the VIP\n")
-          .append(
-              "      remedy    on " + r.address() + ": sluice realserver add " + p.vip() + "\n");
+          .append("      remedy    " + ServerRemedy.addVip(r.address(), p.vip()) + "\n");
     }
   }
 

@@ -6,11 +6,13 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -27,6 +29,7 @@ import java.util.stream.Collectors;
  */
 final class FakeMachine implements Machine {
   static final String KEY = "/key";
+  static final String SCRIPT = "/script";
 
   final Member member;
   final Map<String, String> disk = new TreeMap<>();
@@ -36,6 +39,8 @@ final class FakeMachine implements Machine {
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
   Links links;
+  Inspection inspection = new Inspection(List.of(), List.of(), List.of());
+  VipProbe.Result probed = VipProbe.Result.ACCEPTED;
   boolean master;
   boolean reachable = true;
   boolean locked;
@@ -77,6 +82,7 @@ final class FakeMachine implements Machine {
   Map<String, String> files() {
     Map<String, String> files = new TreeMap<>(disk);
     files.remove(KEY);
+    files.remove(SCRIPT);
     return files;
   }
 
@@ -129,7 +135,13 @@ final class FakeMachine implements Machine {
         files().keySet().stream().filter(name -> !next.containsKey(name)).toList(),
         List.of(),
         0,
-        links);
+        links,
+        inspection);
+  }
+
+  @Override
+  public List<VipProbe.Result> probe(List<VipProbe> probes) {
+    return probes.stream().map(_ -> probed).toList();
   }
 
   @Override

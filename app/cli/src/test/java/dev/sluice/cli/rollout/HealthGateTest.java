@@ -24,6 +24,10 @@ class HealthGateTest {
   }
 
   private static HealthGate gate(boolean inherits, Problem... before) {
+    return gate(inherits, new Baseline(health("up", -1, before), List.of()));
+  }
+
+  private static HealthGate gate(boolean inherits, Baseline before) {
     var server = new ChangePreview.Server("192.0.2.10:80/tcp", "192.0.2.21:80", 1, inherits, false);
     var change =
         new ChangePreview(
@@ -39,11 +43,17 @@ class HealthGateTest {
             List.of(),
             List.of(server),
             5,
+            null,
             null);
-    return new HealthGate(change, health("up", -1, before), at(0));
+    return new HealthGate(change, before, new VipGate(List.of(), before, _ -> List.of()), at(0));
   }
 
-  private static Health health(String phase, int tried, Problem... problems) {
+  static Health health(String phase, int tried, Problem... problems) {
+    return health("192.0.2.21", 80, phase, tried, problems);
+  }
+
+  /** One server, behind a service with its port. */
+  static Health health(String server, int port, String phase, int tried, Problem... problems) {
     var detail =
         new StatusReport.CheckDetail(
             "TCP_CHECK",
@@ -62,11 +72,11 @@ class HealthGateTest {
     var check = new StatusReport.Check("TCP_CHECK", !phase.equals("down"), "evidence", 0, null);
     var real =
         new StatusReport.Real(
-            "192.0.2.21", 80, 1, 1, phase, 0, 0, 0, 0, 0, check, List.of(detail), false);
+            server, port, 1, 1, phase, 0, 0, 0, 0, 0, check, List.of(detail), false);
     var service =
         new StatusReport.Service(
             "192.0.2.10",
-            80,
+            port,
             "tcp",
             "wlc",
             "DR",
@@ -101,6 +111,68 @@ class HealthGateTest {
   void aServerHasToPassItsOwnCheck(
       String phase, boolean inherits, int tried, int now, Result expected) {
     assertThat(gate(inherits).verdict(health(phase, tried), at(now)).result()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "192.0.2.21, 80, down, PASSED",
+    "192.0.2.21, 443, down, PASSED",
+    "192.0.2.21, 443, up, FAILED",
+    "192.0.2.21, 80, unchecked, FAILED",
+    "192.0.2.22, 80, down, FAILED"
+  })
+  void aServerThatWasDownBeforeDoesNotFailTheTrial(
+      String server, int port, String phase, Result expected) {
+    var before = new Baseline(health(server, port, phase, -1), List.of());
+    var verdict = gate(false, before).verdict(health("down", 1), at(4));
+    assertThat(verdict.result()).isEqualTo(expected);
+    assertThat(verdict.reasons().getFirst().contains("not verified"))
+        .isEqualTo(expected == Result.PASSED);
+  }
+
+  @Test
+  void theOutagesOfOthersCountUnlessThisDirectorKnowsBetter() {
+    Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "down");
+    List<String> outages = new Baseline(health("down", -1, down), List.of()).outages();
+    var fresh = new Baseline(health("192.0.2.99", 443, "up", -1), outages);
+    assertThat(gate(false, fresh).verdict(health("down", 1, down), at(4)).result())
+        .isEqualTo(Result.PASSED);
+    var informed = new Baseline(health("up", -1), outages);
+    assertThat(gate(false, informed).verdict(health("down", 1), at(4)).result())
+        .isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void aServiceThatWasDownMayBeBelowItsQuorumButNotTheReverse() {
+    Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "down");
+    Problem few = ProblemCode.SERVICE_BELOW_QUORUM.of(Subject.DIRECTOR, "few");
+    assertThat(gate(false, down).verdict(health("up", 1, few), at(4)).result())
+        .isEqualTo(Result.PASSED);
+    assertThat(gate(false, few).verdict(health("up", 1, down), at(4)).result())
+        .isEqualTo(Result.FAILED);
+  }
+
+  @Test
+  void aTrackerWithAWeightFailsTheTrialUnlessItHadFailedBefore() {
+    Problem nginx = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "nginx"), "down");
+    Problem other = ProblemCode.TRACKER_FAILED.of(Subject.tracker("process", "other"), "down");
+    assertThat(gate(false, other).verdict(health("up", 1, nginx), at(26)).result())
+        .isEqualTo(Result.FAILED);
+    assertThat(gate(false, nginx).verdict(health("up", 1, nginx), at(4)).result())
+        .isEqualTo(Result.PASSED);
+  }
+
+  @Test
+  void aScriptWithoutAResultIsAwaited() {
+    String status =
+        """
+        {"vrrp":[{"state":"BACKUP","trackers":[{"kind":"script","name":"x","standing":"pending"}]}],
+         "services":[]}
+        """;
+    assertThat(Health.of(Api.from(StatusReport.class, status)).problems())
+        .anyMatch(p -> p.is(ProblemCode.TRACKER_FAILED));
+    assertThat(Health.of(Api.from(StatusReport.class, status.replace("pending", "up"))).problems())
+        .isEmpty();
   }
 
   @Test

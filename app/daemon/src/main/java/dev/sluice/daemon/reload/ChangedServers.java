@@ -63,15 +63,13 @@ final class ChangedServers {
 
   private void add(
       VirtualServer service, @Nullable String endpoint, RealServer server, boolean inherits) {
-    // As the status names it.
-    String vip =
-        service.mark() == 0 ? Addresses.text(service.address()) : "fwmark " + service.mark();
-    VirtualServer.Key key = service.key();
-    String name =
-        Addresses.endpoint(vip, key.port()) + "/" + key.protocol().name().toLowerCase(Locale.ROOT);
     all.add(
         new ChangePreview.Server(
-            name, endpoint, server.checkers().size(), inherits, service.pool().haSuspend()));
+            name(service),
+            endpoint,
+            server.checkers().size(),
+            inherits,
+            service.pool().haSuspend()));
     for (Checker checker : server.checkers()) {
       Checker.Pace pace = checker.pace();
       int rounds = pace.rhythm() == null ? 1 : pace.rhythm().rise();
@@ -81,6 +79,16 @@ final class ChangedServers {
               .plus(pace.delayBeforeRetry().multipliedBy(pace.retry()));
       seconds = Math.max(seconds, longest.toSeconds());
     }
+  }
+
+  /** As the status names it. */
+  static String name(VirtualServer service) {
+    String vip =
+        service.mark() == 0 ? Addresses.text(service.address()) : "fwmark " + service.mark();
+    VirtualServer.Key key = service.key();
+    return Addresses.endpoint(vip, key.port())
+        + "/"
+        + key.protocol().name().toLowerCase(Locale.ROOT);
   }
 
   private static String endpoint(RealServer server) {

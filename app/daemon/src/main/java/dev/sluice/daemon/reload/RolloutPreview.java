@@ -19,11 +19,13 @@ import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Tells {@code apply --all} what runs here, and what its files would change. Changes nothing. */
@@ -97,7 +99,9 @@ public final class RolloutPreview {
     List<String> remarks = new ArrayList<>(target.overridden(loaded));
     FileFaults.of(loaded, candidate.name()).forEach(fault -> remarks.add(fault.sentence()));
     List<String> peers = unicastPeers(next);
-    var servers = new ChangedServers(plan(before), plan(next));
+    ServicePlan planBefore = plan(before);
+    ServicePlan planAfter = plan(next);
+    var servers = new ChangedServers(planBefore, planAfter);
     Cluster.Director self = next.cluster() == null ? null : next.cluster().self();
     return Answer.of(
         new ChangePreview(
@@ -116,7 +120,15 @@ public final class RolloutPreview {
             unread(loaded, file),
             servers.all(),
             servers.checkSeconds(),
-            links(before, next)));
+            links(before, next),
+            Inspector.of(running.loaded(), loaded, planBefore, planAfter)));
+  }
+
+  /** The addresses of the running services. */
+  public Set<InetAddress> vips() {
+    return options.configFile() == null
+        ? Set.of()
+        : plan(target.running().loaded().configuration()).addresses();
   }
 
   private Links links(Configuration before, Configuration next) {

@@ -8,6 +8,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.request.RequestLine;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyAnswer;
@@ -125,6 +126,7 @@ public final class RequestReader {
       case "ipvs-templates" -> new Request.Services(service(in), true);
       case "files" -> new Request.ListFiles();
       case "preview" -> new Request.Preview(candidate(in.object("candidate")), in.flag("force"));
+      case "probe-vips" -> probes(in);
       case "diff-peers" -> new Request.DiffPeers();
       case "ipvs-connections" -> new Request.Connections();
       case "trace" -> new Request.Trace(trace(in.object("trace")));
@@ -142,6 +144,18 @@ public final class RequestReader {
                   + Names.quoted(verb)
                   + ": it knows 'status', 'metrics', 'ipvs-table', 'reload', 'stop' and others");
     };
+  }
+
+  private static Request probes(Fields in) {
+    List<Fields> probes = in.objects("probes");
+    if (probes.size() > VipProbe.MOST) {
+      throw in.error("at most " + VipProbe.MOST + " probes can be sent at once");
+    }
+    return new Request.ProbeVips(
+        probes.stream()
+            .map(p ->
+                new VipProbe(p.text("server"), p.text("vip"), (int) p.unsigned("port", 65_535)))
+            .toList());
   }
 
   private static Request why(Fields in) {

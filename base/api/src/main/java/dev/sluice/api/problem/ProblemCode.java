@@ -27,8 +27,8 @@ public enum ProblemCode {
       "fix the cause that 'sluice doctor' names; until then, let another director serve the address"),
   FORWARDING_OFF(
       CRITICAL,
-      "IP forwarding is off, so the replies of servers with NAT or full NAT are dropped.",
-      "turn forwarding on in a file in /etc/sysctl.d, and run 'sysctl --system'"),
+      "IP forwarding is off, so the replies of servers with NAT or full NAT are dropped. A service without lb_kind uses NAT.",
+      "turn forwarding on in a file in /etc/sysctl.d, and run 'sysctl --system'; if you meant direct routing, write 'lb_kind DR' instead"),
   LOCAL_ADDRESS_MISSING(
       CRITICAL,
       "No interface has a local_address of full NAT, so the servers' replies do not arrive.",
@@ -52,7 +52,7 @@ public enum ProblemCode {
   ADDRESS_TAKEN(
       CRITICAL,
       "Another machine answers ARP or neighbor discovery for a virtual address.",
-      "remove the address there; on a real server, run 'sluice realserver add VIP --persist' to hide it"),
+      "remove the address there; on a real server, hide it with 'sluice realserver script VIP | ssh root@SERVER sh'"),
   ADDRESS_NOT_ADDED(
       CRITICAL,
       "A master could not add a virtual address to its interface.",
@@ -64,7 +64,7 @@ public enum ProblemCode {
   SERVER_LOOPS(
       CRITICAL,
       "A server sends the clients' packets back to the director.",
-      "put the virtual address on the server's loopback interface; 'sluice realserver add VIP --persist' does that"),
+      "put the virtual address on the server's loopback interface; 'sluice realserver script VIP | ssh root@SERVER sh' does that"),
   LOCAL_PORTS_EXHAUSTED(
       CRITICAL,
       "Full NAT has no free local port to a server, so new clients are dropped.",
@@ -105,6 +105,10 @@ public enum ProblemCode {
       CRITICAL,
       "A VRRP instance is in FAULT, so this director cannot hold its addresses. It is critical only if connection_sync shows that no peer can either.",
       "fix the interface or the tracker that 'sluice why instance NAME' shows"),
+  TRACKER_FAILED(
+      WARNING,
+      "A tracker with a weight has failed, which lowers the priority of a VRRP instance. A master keeps its addresses unless a backup then has a higher priority. Without a weight, the problem is instance_fault.",
+      "fix what it tracks; if the addresses should have moved, raise the weight or remove it"),
   PEER_DOWN(
       WARNING,
       "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same.",
@@ -177,6 +181,10 @@ public enum ProblemCode {
       WARNING,
       "A peer has other services or servers, so a failover would change how clients are served.",
       "run 'sluice diff --peer', and apply the same configuration to both"),
+  PEER_FILES_DIFFER(
+      WARNING,
+      "A script, certificate, key, token or server list that the configuration names has other contents on a peer, or is missing on one. 'sluice apply --all' does not copy these. Directors of one site with a cluster block compare them by keyed digests, except compiled programs. A differing credential is only a notice.",
+      "copy the right file to the other directors; if each needs its own, give each another path on an @NAME line"),
   PEER_TABLES_DIFFER(
       WARNING,
       "A peer's maglev table sends clients to other servers.",

@@ -67,6 +67,11 @@ public record Subject(Kind kind, String id, @Nullable String name) {
     return of(Kind.ADDRESS, Addresses.text(address));
   }
 
+  /** A tracker of VRRP instances, by the kind and name that the status gives it. */
+  public static Subject tracker(String kind, String name) {
+    return of(Kind.SETTING, "track_" + kind + " " + name);
+  }
+
   /** Another director. */
   public static Subject peer(InetAddress address, @Nullable String name) {
     return new Subject(Kind.PEER, Addresses.text(address), name);

@@ -22,6 +22,7 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.trace.TraceAnswer;
@@ -211,6 +212,9 @@ public sealed interface Request {
    */
   record Apply(Candidate candidate, int seconds, boolean force) implements Order, Guardable {}
 
+  /** Asks servers whether they accept VIPs; the answer is a {@link VipProbe.Results}. */
+  record ProbeVips(List<VipProbe> probes) implements Request {}
+
   /** Compare the services with those of the peers; the answer is a {@link DriftAnswer}. */
   record DiffPeers() implements Request {}
 
@@ -251,6 +255,7 @@ public sealed interface Request {
       case Diff _ -> "diff";
       case ListFiles _ -> "files";
       case Preview _ -> "preview";
+      case ProbeVips _ -> "probe-vips";
       case DiffPeers _ -> "diff-peers";
       case Apply _ -> "apply";
       case Rollback _ -> "rollback";

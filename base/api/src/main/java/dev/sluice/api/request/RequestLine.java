@@ -8,6 +8,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import io.avaje.jsonb.Json;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param director of {@code director}; else null
  * @param since of {@code overview}; null: all services
  * @param servers of {@code wait}; else null
+ * @param probes of {@code probe-vips}; else null
  * @param dryRun of a {@link Request.Guardable} command; else null. Releases up to b0b6032a ignore
  *     it, and run the command
  * @param generation that such a command expects; null: any. Those releases ignore it, too
@@ -65,6 +67,7 @@ public record RequestLine(
     @Nullable DirectorOrder director,
     @Nullable Long since,
     @Nullable ServerWait servers,
+    @Nullable List<VipProbe> probes,
     @Nullable Boolean dryRun,
     @Nullable Long generation) {
 
@@ -91,6 +94,7 @@ public record RequestLine(
         line.director,
         line.since,
         line.servers,
+        line.probes,
         line.dryRun,
         line.generation);
   }
@@ -112,6 +116,7 @@ public record RequestLine(
       case Request.Which(WhichQuestion question) -> line.which = question;
       case Request.Events(EventQuestion question) -> line.events = question;
       case Request.Wait(ServerWait question) -> line.servers = question;
+      case Request.ProbeVips(List<VipProbe> probes) -> line.probes = probes;
       case Request.Switchover(SwitchoverOrder order) -> line.switchover = order;
       case Request.Director(DirectorOrder order) -> line.director = order;
       case Request.Site(String name, DirectorOrder order) -> {
@@ -163,6 +168,7 @@ public record RequestLine(
     private @Nullable DirectorOrder director;
     private @Nullable Long since;
     private @Nullable ServerWait servers;
+    private @Nullable List<VipProbe> probes;
     private @Nullable Boolean dryRun;
     private @Nullable Long generation;
   }

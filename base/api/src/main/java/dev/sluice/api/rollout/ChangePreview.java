@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param servers new or changed
  * @param checkSeconds the longest time until each of these has a verdict
  * @param links null: its daemon or agent is too old to tell
+ * @param inspection null: the agent or the daemon is of a version without it
  */
 @Json
 public record ChangePreview(
@@ -32,7 +33,8 @@ public record ChangePreview(
     List<String> strays,
     List<Server> servers,
     int checkSeconds,
-    @Nullable Links links) {
+    @Nullable Links links,
+    @Nullable Inspection inspection) {
   /**
    * A server that has to pass its checks.
    *

@@ -2,6 +2,7 @@ package dev.sluice.api.rollout;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A step that {@code apply --all} asks of one director. */
@@ -42,6 +43,14 @@ public sealed interface Step {
   @Json
   record Begin(long number, List<Member> members) implements Step {}
 
+  /** For a director whose preview has an {@link Inspection}. Answered by {@link Inspected}. */
+  @Json
+  record Inspect(String salt) implements Step {}
+
+  /** Names what is broken on other directors already, and so does not fail the trial. */
+  @Json
+  record Tolerate(List<String> broken) implements Step {}
+
   /** Activates the offered files on trial. */
   @Json
   record Try(int seconds) implements Step {}
@@ -80,6 +89,16 @@ public sealed interface Step {
       List<String> edited,
       List<String> unrecorded,
       @Nullable String key) {}
+
+  /**
+   * What the directors compare before a change.
+   *
+   * @param fingerprints salted digests of {@link Inspection#compared}, by path
+   * @param outages servers and services that are down, for {@link Tolerate}
+   * @param symptoms likewise, the problems of clients
+   */
+  @Json
+  record Inspected(Map<String, String> fingerprints, List<String> outages, List<String> symptoms) {}
 
   /** What became of files that were edited in place, a sentence each. */
   @Json

@@ -18,6 +18,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
 import java.util.List;
@@ -82,6 +83,7 @@ class RequestLineTest {
         new Request.Preview(Candidate.ofRollout("new.conf"), true),
         new Request.Diff(null),
         new Request.DiffPeers(),
+        new Request.ProbeVips(List.of(new VipProbe("192.0.2.21", "192.0.2.10", 80))),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),
         new Request.Rollback(),
         new Request.Restore(),

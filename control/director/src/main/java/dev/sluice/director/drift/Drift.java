@@ -51,6 +51,7 @@ public final class Drift {
   private final ServiceSources sources;
   private final LocalServices local;
   private final SiteDrains drains;
+  private final FileDrift files = new FileDrift();
   private final Outbox out;
 
   private @Nullable String site;
@@ -90,6 +91,9 @@ public final class Drift {
   public void reconcile(Moment now) {
     boolean ticked = due;
     due = false;
+    if (ticked) {
+      files.compare(peers.all().stream().filter(this::isOfThisSite).toList(), now);
+    }
     if (!hasServices || peers.all().stream().allMatch(peer -> report(peer) == null)) {
       told = null;
       compared = Map.of();
@@ -253,6 +257,11 @@ public final class Drift {
             + peer.label()
             + ", so a failover would change how clients are served",
         "run 'sluice diff --peer', then make the missing change or reload");
+  }
+
+  /** The same comparison of the files that the configuration names. */
+  public FileDrift files() {
+    return files;
   }
 
   /** What the peers hear; null: nothing is compared. */

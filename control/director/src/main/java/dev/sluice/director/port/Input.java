@@ -280,6 +280,18 @@ public sealed interface Input {
   /** This daemon's version, and the worst of its {@code count} problems, for the peers. */
   record OwnProblems(String version, List<ProblemGroup> worst, int count) implements Input {}
 
+  /** The scripts, certificates and lists that the configuration names, as the disk has them. */
+  record OwnFiles(List<File> files) implements Input {
+    /**
+     * One of them.
+     *
+     * @param id a keyed digest of its name
+     * @param digest the same of its contents, or {@code PeerReport.MISSING_FILE}
+     * @param individual whether it is a credential, of which each director may well have its own
+     */
+    public record File(String name, long id, long digest, boolean individual) {}
+  }
+
   /** Asks the peers for their settings, by a number that no other director uses; 0 ends that. */
   record CompareServices(long question) implements Input {}
 

@@ -53,12 +53,18 @@ final class ReportFormat {
   /** See {@link ProblemFrame}. */
   static final int PROBLEM = 50;
 
+  /** The digests of a file's name and of its contents (64 bits each). */
+  static final int FILE = 60;
+
   /** The most characters of a name or a value; four of them fit into one frame. */
   static final int LONGEST_WORD = 72;
 
   private ReportFormat() {}
 
   static boolean has(int type) {
-    return (type >= REPORT && type <= BARRED) || type == KUBERNETES || type == PROBLEM;
+    return (type >= REPORT && type <= BARRED)
+        || type == KUBERNETES
+        || type == PROBLEM
+        || type == FILE;
   }
 }

@@ -23,6 +23,7 @@ final class ReportReader {
   private final List<String> trouble = new ArrayList<>();
 
   private final List<PeerReport.ProblemLine> problems = new ArrayList<>();
+  private final Map<Long, Long> files = new HashMap<>();
   private final List<Long> buckets = new ArrayList<>();
   private long listed;
   private long question;
@@ -40,7 +41,7 @@ final class ReportReader {
   /** Most words of a long answer repeat; each is cleaned and kept once. */
   private final Map<String, String> words = new HashMap<>();
 
-  private final int[] counts = new int[ReportFormat.PROBLEM - ReportFormat.REPORT + 1];
+  private final int[] counts = new int[ReportFormat.FILE - ReportFormat.REPORT + 1];
 
   void read(int type, ByteBuffer body) throws ProtocolException {
     if (begun == (type == ReportFormat.REPORT)) {
@@ -57,6 +58,8 @@ final class ReportReader {
       }
       case ReportFormat.TROUBLE -> trouble.add(FrameReader.oneLine(body, FrameFormat.MAX_REASON));
       case ReportFormat.PROBLEM -> problems.add(ProblemFrame.read(body));
+      case ReportFormat.FILE ->
+          files.put(FrameReader.need(type, body, 2 * Long.BYTES).getLong(), body.getLong());
       case ReportFormat.DIGESTS -> digests(body);
       case ReportFormat.SERVICE_DIGEST -> {
         long digest = FrameReader.need(type, body, Long.BYTES).getLong();
@@ -139,6 +142,7 @@ final class ReportReader {
             ? null
             : new ServiceDigests(buckets, listed, services, drains, question, answer),
         tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred),
-        kubernetes);
+        kubernetes,
+        files);
   }
 }

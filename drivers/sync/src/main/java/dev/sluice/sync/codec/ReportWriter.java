@@ -27,6 +27,9 @@ final class ReportWriter {
     for (var problem : report.problems().stream().limit(PeerReport.MOST_WARNINGS).toList()) {
       ProblemFrame.write(problem, out);
     }
+    for (var file : report.files().entrySet().stream().limit(PeerReport.MOST_FILES).toList()) {
+      out.begin(ReportFormat.FILE, 2 * Long.BYTES).putLong(file.getKey()).putLong(file.getValue());
+    }
     ServiceDigests digests = report.services();
     if (digests != null
         && fit(digests.services().keySet(), digests.drains(), digests.answer().settings())) {

@@ -33,11 +33,17 @@ record ClusterKey(int number, String id, PrivateKey secret, X509Certificate cert
 
   /** A key for one purpose, which reveals nothing of this one: HMAC-SHA-256 of its name. */
   Secret derive(String purpose) {
+    ByteBuffer bytes = hmac(purpose, new byte[0]);
+    return new Secret(bytes.getLong(), bytes.getLong());
+  }
+
+  /** HMAC-SHA-256 of a purpose's name and some data. */
+  ByteBuffer hmac(String purpose, byte[] data) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
       mac.init(new SecretKeySpec(secret.getEncoded(), "HmacSHA256"));
-      ByteBuffer bytes = ByteBuffer.wrap(mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8)));
-      return new Secret(bytes.getLong(), bytes.getLong());
+      mac.update(purpose.getBytes(StandardCharsets.UTF_8));
+      return ByteBuffer.wrap(mac.doFinal(data));
     } catch (NoSuchAlgorithmException | InvalidKeyException e) {
       throw new IllegalStateException("every Java has HMAC-SHA-256, for keys of any length", e);
     }

@@ -101,6 +101,11 @@ public final class ClusterKeys {
         .toList();
   }
 
+  /** A digest that only the holders of the oldest key can compute. */
+  public long digest(byte[] data) {
+    return keys.getFirst().hmac("sluice files ", data).getLong();
+  }
+
   /** Whether these certificates belong to one of our keys. */
   boolean accepts(Certificate[] shown) {
     return shown.length > 0 && keys.stream().anyMatch(k -> k.certificate().equals(shown[0]));

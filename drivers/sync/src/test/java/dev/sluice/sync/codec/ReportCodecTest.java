@@ -32,7 +32,8 @@ class ReportCodecTest {
 
   private static Message problems(int times, PeerReport.ProblemLine line) {
     return summary(
-        new PeerReport("1", List.of("w"), 1, Collections.nCopies(times, line), null, null, null));
+        new PeerReport(
+            "1", List.of("w"), 1, Collections.nCopies(times, line), null, null, null, Map.of()));
   }
 
   private static byte[] hex(String text) {
@@ -94,7 +95,8 @@ class ReportCodecTest {
         List.of(line("web is FAULT", "fix it")),
         digests,
         quorums,
-        cluster);
+        cluster,
+        Map.of(random.nextLong(), random.nextLong()));
   }
 
   /** Its frames come first, and have types that earlier releases skip. */
@@ -109,10 +111,13 @@ class ReportCodecTest {
             + "00000005 27 c0000264"
             + DIRECTOR,
         summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
+    CodecTest.same(
+        REPORT + "00000011 3c 0000000000000002 0000000000000003" + DIRECTOR,
+        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L))));
     var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
     CodecTest.same(
         REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster)));
+        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster, Map.of())));
   }
 
   @Test

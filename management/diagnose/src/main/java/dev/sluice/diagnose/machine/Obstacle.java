@@ -66,9 +66,11 @@ sealed interface Obstacle {
       case ForwardingOff(String setting) ->
           ProblemCode.FORWARDING_OFF.of(
               Subject.of(Subject.Kind.SETTING, setting),
-              said.prefixed(
-                  services
-                      + ": servers with NAT or full NAT cannot serve, as this director drops their answers while "));
+              services
+                  + ": servers with NAT or full NAT cannot serve, as this director drops their answers while "
+                  + said.fact()
+                  + ". NAT is also the default: direct routing needs 'lb_kind DR', and no forwarding",
+              said.remedy());
       case LocalAddressMissing missing ->
           ProblemCode.LOCAL_ADDRESS_MISSING.of(Subject.address(missing.address()), named);
       case DeadGateway(NextHop.Gateway hop) ->

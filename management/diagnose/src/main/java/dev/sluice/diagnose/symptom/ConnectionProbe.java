@@ -29,6 +29,7 @@ final class ConnectionProbe {
    */
   private static final long PATIENCE_NANOS = 3_000_000_000L;
 
+  private static final long REPLY_NANOS = 1_000_000_000L;
   private static final long AT_ONCE_NANOS = 300_000_000L;
   private static final long PAUSE_NANOS = 5_000_000L;
   private static final int ETHERNET = 14;
@@ -71,9 +72,13 @@ final class ConnectionProbe {
    * Tests the servers.
    *
    * @param ipv4 the family of all servers
+   * @param watch whether to wait for answers to clients, too
    * @throws dev.sluice.linux.SyscallException without CAP_NET_RAW
    */
-  static Map<ServerProbe.Asked, ProbeResult> ask(Collection<Question> questions, boolean ipv4) {
+  static Map<ServerProbe.Asked, ProbeResult> ask(
+      Collection<Question> questions, boolean ipv4, boolean watch) {
+    long patience = watch ? PATIENCE_NANOS : REPLY_NANOS;
+    Direct open = watch ? Direct.ANSWERS : Direct.SILENT;
     Map<ServerProbe.Asked, Direct> replies = new HashMap<>();
     questions.forEach(q -> replies.put(q.about, Direct.SILENT));
     try (var arena = Arena.ofConfined();
@@ -85,8 +90,8 @@ final class ConnectionProbe {
       long begin = System.nanoTime();
       // The server answers us at once; an answer to a client may come before that.
       while (System.nanoTime() - begin < AT_ONCE_NANOS
-          || (System.nanoTime() - begin < PATIENCE_NANOS
-              && replies.values().stream().anyMatch(r -> r.compareTo(Direct.ANSWERS) <= 0))) {
+          || (System.nanoTime() - begin < patience
+              && replies.values().stream().anyMatch(r -> r.compareTo(open) <= 0))) {
         int length = socket.receive(frame);
         if (length <= 0) {
           LockSupport.parkNanos(PAUSE_NANOS);

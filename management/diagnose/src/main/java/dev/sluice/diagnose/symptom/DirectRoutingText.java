@@ -140,9 +140,7 @@ final class DirectRoutingText {
             + vip(scope)
             + "; checks use its own address",
         on(scope, SymptomText.ip(scope) + " addr show to " + vip(scope) + "  (must say: on lo)"),
-        on(
-            scope,
-            "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "") + " --persist"),
+        SymptomText.addVip(scope, tunnel),
         on(scope, "permanently open the firewall for " + vip(scope) + " port " + port(scope)));
   }
 

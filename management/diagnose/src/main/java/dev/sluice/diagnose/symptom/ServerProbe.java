@@ -57,6 +57,12 @@ public final class ServerProbe {
    * @param vips the addresses of all services, which no probe is sent from
    */
   public static Map<Asked, ProbeResult> at(Collection<Asked> servers, Set<InetAddress> vips) {
+    return at(servers, vips, true);
+  }
+
+  /** The same; without {@code watch}, it does not wait for the servers' answers to clients. */
+  static Map<Asked, ProbeResult> at(
+      Collection<Asked> servers, Set<InetAddress> vips, boolean watch) {
     Map<Asked, ProbeResult> replies = new HashMap<>();
     List<ConnectionProbe.Question> questions = new ArrayList<>();
     try (var netlink = RouteNetlink.open()) {
@@ -86,7 +92,7 @@ public final class ServerProbe {
                 .filter(q -> q.about().vip() instanceof Inet4Address == ipv4)
                 .toList();
         if (!ofFamily.isEmpty()) {
-          replies.putAll(ConnectionProbe.ask(ofFamily, ipv4));
+          replies.putAll(ConnectionProbe.ask(ofFamily, ipv4, watch));
         }
       }
     } catch (SyscallException e) {

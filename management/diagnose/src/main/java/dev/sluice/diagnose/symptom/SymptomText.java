@@ -158,8 +158,8 @@ public final class SymptomText {
               + here,
           on(scope, ip + " get " + client + "  (must say: via " + here + ")"),
           on(scope, Permanent.network(ip + " replace " + client + " via " + here)),
-          "the same for the whole network of such clients; or 'lb_kind DR' and, "
-              + on(scope, "sluice realserver add " + vip(scope) + " --persist"));
+          "the same for the whole network of such clients; or 'lb_kind DR' and: "
+              + addVip(scope, false));
     }
     return new Explanation(
         "unanswered",
@@ -251,9 +251,7 @@ public final class SymptomText {
             + " and, as it forwards packets, sends them back to this director; or it is a director"
             + " itself, and balances them to this one",
         on(scope, ip(scope) + " addr show to " + vip(scope) + "  (must say: on lo)"),
-        on(
-            scope,
-            "sluice realserver add " + vip(scope) + (tunnel ? " --tunnel" : "") + " --persist"),
+        addVip(scope, tunnel),
         "if it is a director, let a vrrp_instance own "
             + vip(scope)
             + " on both, so that only the MASTER balances");
@@ -283,8 +281,7 @@ public final class SymptomText {
             + scope.host()
             + ": direct routing (DR) needs the server on this director's link",
         ip(scope) + " route get " + server + "  (must not say: via)",
-        "'lb_kind TUN' in the virtual_server and, "
-            + on(scope, "sluice realserver add " + vip(scope) + " --tunnel --persist"),
+        "'lb_kind TUN' in the virtual_server and, " + addVip(scope, true),
         "give the server an address on this link");
   }
 
@@ -308,15 +305,14 @@ public final class SymptomText {
               + who
               + " has the address and does not hide it (arp_ignore): clients that use its ARP"
               + " reply bypass this director";
-      remedy = "on " + who + ": sluice realserver add " + vip + " --persist";
+      remedy = ServerRemedy.addVip(who, vip);
     } else {
       likely = who + " has the address, too: clients that use its ARP reply bypass this director";
       remedy =
           "on one of the two take the address off its interface and out of the saved configuration; if "
               + there
-              + " is a real server, there: sluice realserver add "
-              + vip
-              + " --persist";
+              + " is a real server: "
+              + ServerRemedy.addVip(host == null ? "SERVER" : who, vip);
     }
     return new Explanation(
         "address_taken",
@@ -365,6 +361,10 @@ public final class SymptomText {
         + (scope.servers().size() == 1 ? "" : " and the others")
         + ": "
         + command;
+  }
+
+  static String addVip(NamedScope scope, boolean tunnel) {
+    return ServerRemedy.addVip(server(scope), scope.servers().size() > 1, vip(scope), tunnel);
   }
 
   static String listeners(NamedScope scope) {

@@ -9,6 +9,7 @@ import dev.sluice.diagnose.symptom.LinkProbe;
 import dev.sluice.diagnose.symptom.NetworkContext;
 import dev.sluice.diagnose.symptom.ProbeResult;
 import dev.sluice.diagnose.symptom.ServerProbe;
+import dev.sluice.diagnose.symptom.ServerRemedy;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
@@ -248,9 +249,10 @@ final class ClientSymptoms {
         LOG.log(
             System.Logger.Level.WARNING,
             "{0} sends ICMP packets for the virtual address back here. It keeps its clients,"
-                + " as it may take the port by a NAT rule; if not, run there: sluice realserver add {1} --persist",
+                + " as it may take the port by a NAT rule; if not: {1}",
             names.get().label(s.key()) + ": " + names.get().label(s.key(), r.key()),
-            Addresses.text(s.key().address()));
+            ServerRemedy.addVip(
+                Addresses.text(r.key().address()), Addresses.text(s.key().address())));
       }
       if (looping) {
         left.computeIfAbsent(s.key(), _ -> new HashSet<>()).add(r.key());

@@ -118,7 +118,7 @@ class ObstaclesTest {
     var life = raised(ProblemCode.FORWARDING_OFF, obstacles::problems);
     assertThat(life.problem().severity()).isEqualTo(Severity.WARNING);
     assertThat(life.problem().sentence())
-        .contains("192.0.2.10:80", "servers with NAT or full NAT")
+        .contains("192.0.2.10:80", "servers with NAT or full NAT", "'lb_kind DR'")
         .endsWith("; remedy: sysctl -w net.ipv4.ip_forward=1 >> /etc/sysctl.d/zz-sluice.conf");
 
     director.become(VrrpState.MASTER);

@@ -151,7 +151,8 @@ class SymptomTextTest {
             null,
             false);
     assertThat(explain(sign, scene.with(ProbeResult.Direct.SILENT)).remedy())
-        .isEqualTo("on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
+        .isEqualTo(
+            "sluice realserver script 192.0.2.1 | ssh root@10.0.0.11 sh; or, with sluice on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.OWN_ADDRESS_ONLY)).remedy())
         .contains("listen on all addresses");
     assertThat(explain(sign, scene.with(ProbeResult.Direct.ANSWERS)).remedy())
@@ -196,7 +197,8 @@ class SymptomTextTest {
                         + " unlike those to other servers"))
         .satisfies(e ->
             assertThat(e.remedy())
-                .isEqualTo("on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
+                .isEqualTo(
+                    "sluice realserver script 192.0.2.1 | ssh root@10.0.0.12 sh; or, with sluice on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
   }
 
   /**

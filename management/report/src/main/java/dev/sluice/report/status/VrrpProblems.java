@@ -48,6 +48,7 @@ final class VrrpProblems {
                       + a.failure()))
           .forEach(all::add);
     }
+    all.addAll(TrackerProblems.of(states.instances()));
     for (VrrpSnapshot.Missing missing : states.missing()) {
       all.add(
           ProblemCode.ROUTE_MISSING.of(

@@ -1,0 +1,64 @@
+package dev.sluice.report.status;
+
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.vrrp.VrrpSnapshot.Instance;
+import dev.sluice.vrrp.VrrpSnapshot.Tracker;
+import dev.sluice.vrrp.VrrpState;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Reports failed trackers that have a weight. The others put their instance into FAULT. */
+final class TrackerProblems {
+  private TrackerProblems() {}
+
+  /**
+   * One problem for each tracker. Of its instances it names a master, as clients depend on that.
+   */
+  static List<Problem> of(List<Instance> instances) {
+    Map<Subject, Problem> all = new LinkedHashMap<>();
+    for (Instance instance :
+        instances.stream()
+            .sorted(Comparator.comparing(i -> i.state() != VrrpState.MASTER))
+            .toList()) {
+      for (Tracker tracker : instance.trackers()) {
+        if (lowersPriority(tracker)) {
+          all.computeIfAbsent(
+              Subject.tracker(tracker.kind(), tracker.name()),
+              subject -> problem(subject, tracker, instance));
+        }
+      }
+    }
+    return List.copyOf(all.values());
+  }
+
+  private static boolean lowersPriority(Tracker tracker) {
+    if (tracker.weight() == 0) {
+      return false;
+    }
+    return switch (tracker.kind()) {
+      case "plane" -> false; // It has codes of its own.
+      case "file" -> tracker.term() < 0;
+      default -> tracker.standing().equals(tracker.reverse() ? "up" : "down");
+    };
+  }
+
+  private static Problem problem(Subject subject, Tracker tracker, Instance instance) {
+    boolean master = instance.state() == VrrpState.MASTER;
+    return ProblemCode.TRACKER_FAILED.of(
+        subject,
+        "%s %s %s%s, which lowers %s to priority %d%s"
+            .formatted(
+                subject.id(),
+                tracker.kind().equals("file") ? "reads" : "is",
+                tracker.standing(),
+                tracker.evidence().isEmpty() ? "" : " (" + tracker.evidence() + ")",
+                instance.name(),
+                instance.effectivePriority(),
+                master ? "; it is still MASTER" : ""),
+        master ? "" : "fix what it tracks; 'sluice get trackers' has details");
+  }
+}
