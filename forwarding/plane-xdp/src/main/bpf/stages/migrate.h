@@ -120,6 +120,22 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 	return h->kind == MIGRATED_HALF_OPEN || h->kind == MIGRATED_RECORDED;
 }
 
+/*
+ * Is this handshake here already? During a handover the peers send ours back. Replacing it would undo what has
+ * happened since, and race with its next segment.
+ */
+__noinline int is_opening(struct flow *f, struct migrated_conn *h)
+{
+	__u32 meta;
+	struct conn *c = f && h && is_handshake(h) ? find_conn(EMBRYONIC, f, &meta) : 0;
+
+	if (!c || (meta & REAL_MASK) != h->real || !is_half_open(state_of(meta)))
+		return 0;
+	if ((__s32)(f->since - READ(c->seen)) > 0)
+		WRITE(c->seen, f->since);
+	return 1;
+}
+
 /* A failover loses nothing if such a copy has found no room. */
 static __always_inline int is_dispensable(const struct migrated_conn *h)
 {
@@ -184,7 +200,10 @@ __noinline int migrate_conn(struct migrated_conn *h)
 	lock = lock_key(&f);
 	if (!lock)
 		return ONE_HOMELESS;
-	room = config.features & FEATURE_FULL && has_port_to(&f, h->real) ? ROOM_MADE : enter_migrated(&f, h);
+	if (is_opening(&f, h) || (config.features & FEATURE_FULL && has_port_to(&f, h->real)))
+		room = ROOM_MADE;
+	else
+		room = enter_migrated(&f, h);
 	unlock_key(lock);
 	if (is_nat(h->real))
 		remember_server(&f, h->real); /* else its next reply would go through all services */

@@ -169,6 +169,18 @@ __noinline int forget_flow(struct flow *f)
 	return 0;
 }
 
+/* Has the flow, which is locked, this port here? */
+__noinline int has_same_port(struct flow *f, struct migrated_port *m)
+{
+	struct given_port given;
+	struct holder h = {};
+
+	if (!f || !m || !find_holder(f, &h))
+		return 0;
+	given = read_given(h.given);
+	return given.owner == h.owner && given.port == m->port && (given.local & (LOCALS - 1)) == m->local;
+}
+
 /* An enum port_outcome. */
 __noinline int migrate_with_port(struct migrated_port *m)
 {
@@ -186,7 +198,7 @@ __noinline int migrate_with_port(struct migrated_port *m)
 	lock = lock_key(&f);
 	if (!lock)
 		return OUTCOME_NO_ROOM;
-	room = enter_migrated(&f, &m->conn);
+	room = has_same_port(&f, m) && is_opening(&f, &m->conn) ? ROOM_MADE : enter_migrated(&f, &m->conn);
 	if (room != ROOM_NONE)
 		outcome = enter_port(&f, m);
 	if (outcome != OUTCOME_ENTERED)

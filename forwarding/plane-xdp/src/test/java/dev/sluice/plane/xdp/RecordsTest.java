@@ -365,6 +365,23 @@ class RecordsTest {
   }
 
   @Test
+  void aHandshakeThatAPeerSendsBackChangesNothing() {
+    run(r -> {
+      List<Real> one = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.HIDDEN));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, one));
+      int first = open(r, r.master, 1).syn().port();
+      assertThat(r.share()).hasSize(1);
+      var echo = r.backup.plane.connectionStore().halfOpen();
+      r.master.plane.setClock(1001);
+
+      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+
+      assertThat(open(r, r.master, 2).syn().port()).isEqualTo(first + 1);
+      assertThat(r.records()).hasSize(1);
+    });
+  }
+
+  @Test
   void whatSyncSkipsHasNoRecordAndDoesNotWait() {
     run(r -> {
       List<Real> servers = servers(ForwardingMethod.DR, ClientAddress.HIDDEN);
