@@ -17,4 +17,9 @@ public record HandoverNotice(String reason, boolean returning, Set<Integer> rout
     reason = reason.substring(0, Math.min(reason.length(), MAX_REASON));
     routerIds = Set.copyOf(routerIds);
   }
+
+  /** Whether it is about {@code drain director} or {@code drain site}. Only the reason says so. */
+  public boolean isDrain() {
+    return reason.contains(" (drain ");
+  }
 }

@@ -6,12 +6,16 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.SyncSnapshot.Way;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The peers of {@code connection_sync}, as they were heard of last. */
@@ -23,6 +27,9 @@ public final class Peers {
   private List<Peer> all = List.of();
   private List<InetAddress> unnamed = List.of();
   private long heardAt;
+
+  /** Those that are on standby by a switchover, which their summary calls drained, too. */
+  private final Set<InetAddress> switchedOver = new HashSet<>();
 
   /** Begins without {@code connection_sync}. */
   public Peers(Outbox out) {
@@ -49,6 +56,26 @@ public final class Peers {
     all = running == null ? List.of() : input.peers();
     unnamed = running == null ? List.of() : input.unnamed();
     heardAt = now.nanos();
+    all.forEach(this::followStandby);
+  }
+
+  private void followStandby(Peer peer) {
+    DirectorSummary its = peer.summary();
+    if (its == null) {
+      return;
+    }
+    HandoverNotice notice = its.handover();
+    if (notice != null && notice.isDrain()) {
+      switchedOver.remove(peer.address());
+    } else if (its.standing() != null && !its.standing().drained()) {
+      boolean leaves = notice != null && !notice.returning();
+      boolean _ = leaves ? switchedOver.add(peer.address()) : switchedOver.remove(peer.address());
+    }
+  }
+
+  /** Whether this daemon has seen a peer go on standby by a switchover, and no drain since. */
+  public boolean hasSwitchedOver(Peer peer) {
+    return switchedOver.contains(peer.address());
   }
 
   /** The block of the configuration, whether it runs or not; null: there is none. */

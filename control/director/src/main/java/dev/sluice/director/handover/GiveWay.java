@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.port.Moment;
+import dev.sluice.director.readiness.AddressServices;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -38,11 +39,17 @@ final class GiveWay {
   private long gatewayAt = Moment.NEVER;
   private long heldUntil;
 
+  /** Without sync. The pause doubles, as two directors with the same fault take turns. */
+  private long offerAt;
+
+  private long offerPause = RETRY_NANOS;
+
   // The reasons that count in the present attempt.
   private boolean retries;
   private boolean compares;
   private boolean blamesGateway;
   private boolean untested;
+  private boolean offers;
 
   /** Until when each offer is not tried again. Another group or backup does not wait for that. */
   private final Map<Offer, Long> pausedUntil = new HashMap<>();
@@ -67,6 +74,10 @@ final class GiveWay {
     gatewayAt = timer(gatewayAt, barred, time.nanos() + GATEWAY_NANOS);
     blamesGateway = time.nanos() >= gatewayAt;
     untested = split.isUntested(time);
+    if (dueAt == Moment.NEVER) {
+      offerAt = 0;
+      offerPause = RETRY_NANOS;
+    }
   }
 
   private static long timer(long at, boolean runs, long first) {
@@ -83,8 +94,14 @@ final class GiveWay {
     pausedUntil.values().removeIf(end -> time.nanos() >= end || dueAt == Moment.NEVER);
     retries = time.nanos() >= dueAt;
     compares = time.nanos() >= compareAt;
-    return (retries || compares || untested)
-        && masters().anyMatch(group -> backup(group) != null || rival(group) != null);
+    offers =
+        retries
+            && !now.peers().runs()
+            && time.nanos() >= offerAt
+            && masters().anyMatch(this::hasNothingToLose);
+    return offers
+        || ((retries || compares || untested)
+            && masters().anyMatch(group -> backup(group) != null || rival(group) != null));
   }
 
   /** Whether clients fail here until the next attempt, so that no order may wait for a provider. */
@@ -115,7 +132,7 @@ final class GiveWay {
    *
    * @param patient whether the peers still have time to answer
    */
-  @Nullable Plan judge(Inquiry inquiry, boolean patient) {
+  @Nullable Plan judge(Inquiry inquiry, boolean patient, Moment time) {
     List<Group> groups = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
     Map<String, String> held = new HashMap<>();
@@ -128,7 +145,10 @@ final class GiveWay {
                   && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
         groups.add(group);
         successors.add(backup.address());
-      } else if (backup != null && !patient && isBarred(group) && inquiry.forwardsNothing(group)) {
+      } else if (offers && hasNothingToLose(group)) {
+        // Without sync, the offer itself finds out whether a backup lives.
+        groups.add(group);
+      } else if (backup != null && !patient && isBarred(group) && forwardsNothing(group)) {
         // A stalled backup neither answers nor prepares, but its VRRP and its plane go on.
         groups.add(group);
       } else if (rival != null && isBetter(rival, group, inquiry)) {
@@ -136,6 +156,10 @@ final class GiveWay {
         successors.add(rival.address());
         group.names().forEach(name -> held.put(name, rival.label() + " serves more"));
       }
+    }
+    if (offers && !groups.isEmpty()) {
+      offerAt = time.nanos() + offerPause;
+      offerPause *= 2;
     }
     now.instances().holdBackAfterGivingWay(held);
     judged.clear();
@@ -178,6 +202,20 @@ final class GiveWay {
   private boolean isBarred(Group group) {
     return group.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null)
         && (blamesGateway || isObstructed(group));
+  }
+
+  /** A dead gateway is no reason: the backup is likely to miss it, too. */
+  private boolean hasNothingToLose(Group group) {
+    return isBarred(group) && isObstructed(group) && forwardsNothing(group);
+  }
+
+  /** Whether this director forwards no service of a group, so that a move can cost no client. */
+  private boolean forwardsNothing(Group group) {
+    Set<InetAddress> addresses = group.addresses();
+    AddressServices finder = now.readiness().finder();
+    return now.services().table().services().stream()
+        .filter(service -> finder.isFor(service.key(), addresses))
+        .allMatch(service -> now.survey().failsClients(service.key()));
   }
 
   /** Whether it cannot forward an address, for another reason than a dead gateway. */

@@ -170,7 +170,7 @@ public final class Handover {
       return follow(stop.judge(inquiry), patient ? judging : null, time);
     }
     if (ordered == null) {
-      Plan plan = giveWay.judge(inquiry, patient);
+      Plan plan = giveWay.judge(inquiry, patient, time);
       giveWay.tried(time);
       return plan != null ? start(plan, time) : patient && giveWay.awaits(inquiry) ? judging : null;
     }

@@ -299,15 +299,6 @@ final class Inquiry {
         && its.of(group.addresses(), finder).stream().anyMatch(s -> s.forwarded() && s.quorum());
   }
 
-  /** Whether this director forwards no service of a group, so that a move can cost no client. */
-  boolean forwardsNothing(Group group) {
-    ServiceIndex here = services(null);
-    return here != null
-        && here.of(group.addresses(), finder).stream()
-            .map(Service::key)
-            .allMatch(survey::failsClients);
-  }
-
   /** Servers that are only presumed alive do not make a director the better one. */
   private static boolean isServed(@Nullable Service service) {
     return service != null

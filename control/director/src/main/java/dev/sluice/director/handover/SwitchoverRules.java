@@ -62,7 +62,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
                     .flatMap(peer ->
                         Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
                     .toList());
-        String refusal = found.refusal();
+        String refusal = found.refusal() != null ? found.refusal() : drained(possible);
         if (refusal != null && !order.force()) {
           yield new Verdict.Wait(refused(group, refusal));
         }
@@ -72,6 +72,18 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
             .waitingIf(!found.isComplete());
       }
     };
+  }
+
+  /** The standby that a switchover leaves does not bar one in the other direction. */
+  private @Nullable String drained(List<Peer> successors) {
+    return successors.stream()
+        .filter(peer -> DirectorRules.isDrained(peer) && !now.peers().hasSwitchedOver(peer))
+        .map(peer ->
+            peer.label()
+                + " is drained: run 'sluice undrain director' there first"
+                + SiteMove.FORCE)
+        .findFirst()
+        .orElse(null);
   }
 
   private static @Nullable String notMaster(Group group) {

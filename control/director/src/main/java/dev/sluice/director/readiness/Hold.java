@@ -45,7 +45,7 @@ public enum Hold {
   SITE_ORDERS(SITE_HEALTH),
 
   /** An operator drains this director or its site. */
-  DRAIN(ANNOUNCE);
+  DRAIN(ANNOUNCE, HANDOVER);
 
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
   private final Set<Purpose> purposes;
