@@ -10,7 +10,6 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
@@ -34,12 +33,10 @@ import org.jspecify.annotations.Nullable;
  * Watches shared changes and site orders. It compares no versions: a change is older than another
  * if some director had it first, and then the other.
  */
-final class ChangeInvariant implements Watcher {
+final class ChangeInvariant extends Witness implements Watcher {
   /** A link that stalls is given up after 3 s, and the director's thread may be late. */
   private static final long DELIVERY = 5 * Time.SECOND;
 
-  private final World world;
-  private final Story story;
   private final Findings findings;
   private final List<Memory> memories = new ArrayList<>();
 
@@ -61,8 +58,7 @@ final class ChangeInvariant implements Watcher {
   }
 
   ChangeInvariant(World world, Findings findings) {
-    this.world = world;
-    this.story = world.story();
+    super(world);
     this.findings = findings;
     world.machines().forEach(_ -> memories.add(new Memory()));
   }
@@ -72,12 +68,12 @@ final class ChangeInvariant implements Watcher {
   }
 
   private String site(Machine machine) {
-    return story.layout().siteOf(machine.index());
+    return layout.siteOf(machine.index());
   }
 
   private List<Item> items(Machine machine) {
     List<Item> all = new ArrayList<>();
-    for (InetAddress server : story.layout().servers()) {
+    for (InetAddress server : layout.servers()) {
       for (Aspect aspect : Aspect.values()) {
         all.add(new Item(site(machine), Layout.MANAGED.toString(), Layout.managed(server), aspect));
       }
@@ -168,7 +164,7 @@ final class ChangeInvariant implements Watcher {
     }
     // Of each server three items for each site, and two drains for all.
     require(
-        memory.known.all().size() <= 8 * story.layout().servers().size(),
+        memory.known.all().size() <= 8 * layout.servers().size(),
         machine + " keeps " + memory.known.all().size() + " changes");
   }
 
@@ -188,7 +184,7 @@ final class ChangeInvariant implements Watcher {
 
   private void requireConfirmed(Machine machine, Map<Item, Object> made, List<PeerResult> peers) {
     for (Machine peer : world.machines()) {
-      String address = Addresses.text(story.layout().address(peer.index()));
+      String address = Addresses.text(layout.address(peer.index()));
       if (peers.stream()
               .anyMatch(p -> p.address().equals(address) && p.state() == PeerResult.State.APPLIED)
           && site(peer).equals(site(machine))
@@ -253,10 +249,10 @@ final class ChangeInvariant implements Watcher {
             fault ->
                 fault.kind() == Kind.SHARING_OFF
                     || fault.is(Kind.SLOW_DIRECTOR, master.index())
-                    || (story.layout().directors() > 2
+                    || (layout.directors() > 2
                         && fault.director() != machine.index()
                         && !fault.kind().isChange())
-                    || (story.layout().directors() > 2
+                    || (layout.directors() > 2
                         && fault.dropsSync(master.index(), machine.index())));
     // Only silence tells that a link is dead, and a daemon that wakes first reads what has waited.
     boolean unaware =
@@ -284,7 +280,7 @@ final class ChangeInvariant implements Watcher {
             .filter(one ->
                 one.runs()
                     && !world.has(Kind.CABLE, one)
-                    && story.layout().has(Layout.Option.CONNECTION_SYNC))
+                    && layout.has(Layout.Option.CONNECTION_SYNC))
             .toList();
     for (Machine one : living) {
       for (Machine other : living) {
@@ -301,7 +297,7 @@ final class ChangeInvariant implements Watcher {
   }
 
   private boolean shares(Machine machine) {
-    return story.layout().has(Layout.Option.SHARE_CHANGES) && !world.has(Kind.SHARING_OFF, machine);
+    return layout.has(Layout.Option.SHARE_CHANGES) && !world.has(Kind.SHARING_OFF, machine);
   }
 
   /** By the tables of their planes. */
@@ -318,7 +314,7 @@ final class ChangeInvariant implements Watcher {
         sameSite
             && (site(one).isEmpty()
                 || !(world.has(Kind.SERVER_REMOVED, one) || world.has(Kind.SERVER_REMOVED, other)));
-    for (InetAddress server : story.layout().servers()) {
+    for (InetAddress server : layout.servers()) {
       if (isWritten(one, server) && isWritten(other, server)) {
         boolean same =
             samePool

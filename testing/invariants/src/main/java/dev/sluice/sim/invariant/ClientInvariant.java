@@ -5,7 +5,6 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Loss;
@@ -21,25 +20,24 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Wants an {@link Excuse} for each failed client: a fault that explains where its packet died. */
-final class ClientInvariant implements Watcher {
+/** Wants an {@link Excuse} for each failed or stalled client: a fault that explains its losses. */
+final class ClientInvariant extends Witness implements Watcher {
   /** With NAT, a plane that holds resets back does not follow an older half-open entry. */
   private static final long STALE_HANDSHAKE = 500 * Time.MILLI;
 
-  private final World world;
-  private final Story story;
-  private final Windows windows;
+  /** A client that gets no answer for longer needs an excuse, even if it goes on. */
+  private static final long STALL = 2 * Time.SECOND;
+
   private final Handicaps handicaps;
   private final Placement placement;
   private final Records records;
   private final Custodies custodies;
   private final ServerExcuses servers;
-  private final DeliveryInvariant delivery;
+  private final Abilities abilities;
   private final Findings findings;
   private final BiConsumer<Loss, Excuse> excused;
 
-  /** The clients that retransmit with an excuse. One that gives up would not have without it. */
-  private final Map<Connection, Excuse> delayed = new HashMap<>();
+  private final Map<Connection, Stall> stalls = new HashMap<>();
 
   /**
    * Those whose lost packet has replaced their entry by a closed one or one of another server, with
@@ -50,34 +48,46 @@ final class ClientInvariant implements Watcher {
   /** The entries that unanswered SYNs have left on masters, and when. */
   private final Map<Attempt, Long> abandoned = new HashMap<>();
 
+  /**
+   * A client that retransmits.
+   *
+   * @param excuse the first of a lost packet: the client would not give up without that loss
+   * @param unexcusedSince from then on none of its lost packets had one
+   */
+  private record Stall(
+      long since, Loss last, long lastAt, @Nullable Excuse excuse, long unexcusedSince) {}
+
   private record Attempt(Connection client, Machine at, @Nullable RealKey server) {}
 
   ClientInvariant(
       World world,
-      Windows windows,
+      Handicaps handicaps,
+      Abilities abilities,
       Orders orders,
+      Placement placement,
       ServerOrders serverOrders,
-      DeliveryInvariant delivery,
       Findings findings,
       BiConsumer<Loss, Excuse> excused) {
-    this.world = world;
-    this.story = world.story();
-    this.windows = windows;
+    super(world);
     this.findings = findings;
-    this.delivery = delivery;
+    this.abilities = abilities;
     this.excused = excused;
-    this.handicaps = new Handicaps(world, windows);
-    this.records = new Records(world, windows);
-    var masters = new Masters(world);
-    this.placement = new Placement(world, windows, handicaps, orders, masters);
-    this.custodies = new Custodies(world, windows, orders, masters, placement, records, findings);
-    this.servers = new ServerExcuses(world, windows, handicaps, serverOrders, placement);
-    List.of(placement, masters, records, custodies).forEach(world::watch);
+    this.handicaps = handicaps;
+    this.records = new Records(world);
+    this.placement = placement;
+    this.custodies =
+        new Custodies(world, handicaps, abilities, orders, placement, records, findings);
+    this.servers = new ServerExcuses(world, handicaps, serverOrders, placement);
+    List.of(placement, placement.masters, records, custodies).forEach(world::watch);
   }
 
   @Override
   public void forwarded(Connection connection, Machine by) {
-    delayed.remove(connection);
+    Stall stall = stalls.remove(connection);
+    if (stall != null && world.now() - stall.since > STALL) {
+      findings.stall(
+          require(either(stall.excuse, () -> ofHold(stall.last, stall.lastAt)), stall.last));
+    }
   }
 
   @Override
@@ -91,24 +101,52 @@ final class ClientInvariant implements Watcher {
               || (client.entry() == null && client.isClosing()))) {
         rescheduled.computeIfAbsent(client, _ -> ofBroken(client, at));
       }
-      if (at != null && client.isNew() && loss.server() != null && story.layout().usesVrrp()) {
+      if (at != null && client.isNew() && loss.server() != null && layout.usesVrrp()) {
         abandoned.put(new Attempt(client, at, loss.server()), world.now());
       }
-      delayed.computeIfAbsent(loss.connection(), _ -> excuse(loss));
+      prolongStall(loss);
       return;
     }
-    findings.apply(Invariant.CLIENTS);
-    Excuse earlier = delayed.remove(loss.connection());
-    Excuse excuse = earlier != null && isTimeout(loss) ? earlier : excuse(loss);
-    if (excuse == null && delivery.explains(loss)) {
-      excuse = Excuse.FORCED;
-    }
-    if (excuse == null) {
-      throw new Violation(
-          Invariant.CLIENTS, loss.cause().text(), loss + custodies.history(loss.connection()));
-    }
+    Stall stall = stalls.remove(loss.connection());
+    Excuse earlier = stall != null && isTimeout(loss) ? stall.excuse : null;
+    Excuse excuse = require(either(earlier, () -> excuse(loss)), loss);
     findings.excuse(excuse);
     excused.accept(loss, excuse);
+  }
+
+  private void prolongStall(Loss loss) {
+    long now = world.now();
+    Excuse excuse = excuse(loss);
+    Stall before = stalls.getOrDefault(loss.connection(), new Stall(now, loss, now, null, now));
+    long unexcused = excuse == null ? Math.min(before.unexcusedSince, now) : Time.NEVER;
+    if (unexcused < now - STALL) {
+      require(ofHold(loss, now), loss);
+    }
+    stalls.put(
+        loss.connection(),
+        new Stall(before.since, loss, now, either(before.excuse, () -> excuse), unexcused));
+  }
+
+  /** The winner of a split holds resets back for at most sync_wait. That excuses only a stall. */
+  private @Nullable Excuse ofHold(Loss loss, long lostAt) {
+    Machine at = loss.at();
+    return at != null
+            && loss.cause() == Cause.DROPPED
+            && placement.mayBeSplit(loss.connection(), at, lostAt - windows.syncWait, true)
+        ? Excuse.TWO_MASTERS
+        : null;
+  }
+
+  private Excuse require(@Nullable Excuse excuse, Loss loss) {
+    findings.apply(Invariant.CLIENTS);
+    if (excuse == null) {
+      String stall = loss.fatal() ? "" : ", for more than 2 s";
+      throw new Violation(
+          Invariant.CLIENTS,
+          loss.cause().text() + stall,
+          loss + stall + custodies.history(loss.connection()));
+    }
+    return excuse;
   }
 
   private static boolean isTimeout(Loss loss) {
@@ -152,21 +190,24 @@ final class ClientInvariant implements Watcher {
    */
   private boolean wasScheduledTwice(Connection client, Machine at) {
     Long sent = abandoned.get(new Attempt(client, at, client.entry()));
-    boolean translates = story.layout().has(Option.NAT) || story.layout().has(Option.FULL_NAT);
+    boolean translates = layout.has(Option.NAT) || layout.has(Option.FULL_NAT);
     return sent != null
         && !(translates && world.now() - sent > STALE_HANDSHAKE)
         && placement.mayBeSplit(
-            at, world.now() + windows.failover - Contact.RECONNECT, records.isMissing(client, at));
+            client,
+            at,
+            world.now() + windows.failover - Contact.RECONNECT,
+            records.isMissing(client, at));
   }
 
   private @Nullable Excuse ofUnreached(Connection client, @Nullable Machine at) {
     Excuse excuse = placement.ofUnreached(client, at);
-    if (excuse != null || story.layout().usesVrrp() || at != null) {
+    if (excuse != null || layout.usesVrrp() || at != null) {
       return excuse;
     }
     // A director without servers withdraws its route.
     for (Machine machine : world.machines()) {
-      if (handicaps.isFit(machine.index(), world.now(), world.now())) {
+      if (abilities.forwards(machine, layout.serviceAt(client.address()), world.now())) {
         excuse = servers.ofShortage(client, machine, windows.join);
         if (excuse == null) {
           return null;
@@ -194,12 +235,7 @@ final class ClientInvariant implements Watcher {
   private @Nullable Excuse ofUnforwarded(Connection client, Machine at) {
     if (lacksService(client, at.index(), world.now())) {
       long changed = story.lastChange(world.now(), fault -> fault.kind() == Kind.SERVICE_ADDED);
-      return placement.tookKnowingly(
-              at,
-              client.service().address(),
-              changed + windows.rise,
-              false,
-              other -> !lacksService(client, other, changed + windows.rise))
+      return placement.tookKnowingly(client, at, changed + windows.rise, false, _ -> true)
           ? null
           : Excuse.GIVEN_UP;
     }
@@ -214,7 +250,7 @@ final class ClientInvariant implements Watcher {
 
   /** Whether a director's file has lacked a client's service at some time since then. */
   private boolean lacksService(Connection client, int director, long since) {
-    return client.service().equals(story.layout().addedService())
+    return client.service().equals(layout.addedService())
         && !story.throughout(
             Math.min(since, handicaps.tableSince(director, windows.margin)),
             world.now(),
@@ -223,9 +259,14 @@ final class ClientInvariant implements Watcher {
 
   private @Nullable Excuse ofUnable(Connection client, Machine at, Predicate<Fault> explains) {
     for (Fault fault : handicaps.of(at.index(), handicaps.tableSince(at.index(), 0), explains)) {
-      if (!placement.tookKnowingly(
-          at, client.service().address(), fault.from() + windows.notice, true, _ -> true)) {
-        Excuse excuse = placement.ofUnfit(client, at, fault.from(), windows.giveWay);
+      if (!placement.tookKnowingly(client, at, fault.from() + windows.notice, true, _ -> true)) {
+        // Without sync, only a master that forwards nothing gives way.
+        boolean stays =
+            layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC) && handicaps.stalls(fault);
+        Excuse excuse =
+            stays
+                ? Excuse.NO_FAILOVER_CONFIGURED
+                : placement.ofUnfit(client, at, fault.from(), windows.giveWay);
         if (excuse != null) {
           return excuse;
         }

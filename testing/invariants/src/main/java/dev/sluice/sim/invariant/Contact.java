@@ -31,7 +31,6 @@ final class Contact {
     return switch (fault.kind()) {
       case POWER_CUT, KILL, STOP, FREEZE, SLOW_DIRECTOR, PLANE_REFUSED, TABLES_REFUSED ->
           fault.director() == sender || fault.director() == receiver;
-      case TRACKED_LINK -> fault.director() == sender;
       default -> false;
     };
   }

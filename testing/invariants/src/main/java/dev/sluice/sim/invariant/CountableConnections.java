@@ -14,18 +14,17 @@ import java.util.Map;
  * The connections that directors have had the time to count. One that comes by sync after a split,
  * or whose server returns to the table, is as new to them as one that has just begun.
  */
-final class CountableConnections {
+final class CountableConnections extends Witness {
   /** Counters are read once a second, and then travel. */
   static final long COUNTED = 1_600 * Time.MILLI;
 
-  private final World world;
   private final Masters masters;
 
   /** By connection, since when its directors have had it. */
   private final Map<Integer, Long> since = new HashMap<>();
 
   CountableConnections(World world) {
-    this.world = world;
+    super(world);
     this.masters = new Masters(world);
     world.watch(masters);
   }
@@ -50,12 +49,10 @@ final class CountableConnections {
   }
 
   private boolean wasCutOff(Machine machine) {
-    return world
-        .story()
-        .any(
-            world.now() - COUNTED,
-            world.now(),
-            fault -> fault.kind().cutsOff() && fault.director() == machine.index());
+    return story.any(
+        world.now() - COUNTED,
+        world.now(),
+        fault -> fault.kind().cutsOff() && fault.director() == machine.index());
   }
 
   /** Whether a backup has no master to ask but this one, which it has to wait for then. */

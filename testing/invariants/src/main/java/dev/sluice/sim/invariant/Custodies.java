@@ -25,20 +25,17 @@ import org.jspecify.annotations.Nullable;
  * reason if it had it itself, if its record has arrived, if sync had the time to bring it, or if it
  * came from a living director.
  */
-final class Custodies implements Watcher {
+final class Custodies extends Witness implements Watcher {
   /** The time from an election to the last gateway that follows it. */
   private static final long STRAGGLERS = 20 * Time.MILLI;
 
   /** A handshake is sent for 4 s after its SYN, and a scan must fall into that time. */
   private static final long HALF_OPEN = 4 * Time.SECOND - Contact.SCAN;
 
-  private final World world;
-  private final Story story;
-  private final Contact contact;
   private final Orders orders;
   private final Masters masters;
-  private final Windows windows;
   private final Handicaps handicaps;
+  private final Abilities abilities;
   private final Placement placement;
   private final Records records;
   private final Findings findings;
@@ -50,11 +47,6 @@ final class Custodies implements Watcher {
 
   /** When each director last read an advert of each other one, in each election. */
   private final long[][][] heard;
-
-  /**
-   * Whether each daemon has loaded or adopted its plane: before that it cannot hold resets back.
-   */
-  private final boolean[] hasPlane;
 
   /** When each daemon last ended a stop, which may be long after the signal. */
   private final long[] stopped;
@@ -93,27 +85,23 @@ final class Custodies implements Watcher {
 
   Custodies(
       World world,
-      Windows windows,
+      Handicaps handicaps,
+      Abilities abilities,
       Orders orders,
-      Masters masters,
       Placement placement,
       Records records,
       Findings findings) {
-    this.world = world;
-    this.story = world.story();
-    this.contact = new Contact(story);
+    super(world);
     this.orders = orders;
-    this.masters = masters;
-    this.windows = windows;
-    this.handicaps = new Handicaps(world, windows);
+    this.masters = placement.masters;
+    this.abilities = abilities;
+    this.handicaps = handicaps;
     this.placement = placement;
     this.records = records;
     this.findings = findings;
-
-    this.hasPlane = new boolean[world.machines().size()];
     this.stopped = new long[world.machines().size()];
     this.heard =
-        new long[world.layout().virtualAddresses().size()][world.machines().size()]
+        new long[layout.virtualAddresses().size()][world.machines().size()]
             [world.machines().size()];
   }
 
@@ -124,15 +112,12 @@ final class Custodies implements Watcher {
 
   /** An advert says nothing of the master of another instance, unless they form a sync group. */
   private int election(InetAddress address) {
-    Layout layout = world.layout();
     return layout.has(Layout.Option.SYNC_GROUP) ? 0 : layout.virtualAddresses().indexOf(address);
   }
 
   @Override
   public void input(Machine machine, Input input) {
-    if (input instanceof Input.Restored || input instanceof Input.PlaneOpened) {
-      hasPlane[machine.index()] = input instanceof Input.PlaneOpened;
-    } else if (input instanceof Input.Stopped) {
+    if (input instanceof Input.Stopped) {
       stopped[machine.index()] = world.now();
     }
   }
@@ -146,7 +131,7 @@ final class Custodies implements Watcher {
     }
     if (last != null && last.keeper != by && last.orderly) {
       boolean split =
-          world.layout().usesVrrp()
+          layout.usesVrrp()
               && story.any(
                   last.since,
                   last.since,
@@ -188,7 +173,7 @@ final class Custodies implements Watcher {
     if (!connection.isKnownAt(from) || !areInContact(from, to, now)) {
       return false;
     }
-    if (!world.layout().usesVrrp()) {
+    if (!layout.usesVrrp()) {
       // Routers also move connections for reasons that no director knows in advance.
       return orders.planned() != null && isUndisturbed(now);
     }
@@ -197,8 +182,10 @@ final class Custodies implements Watcher {
     // The loser's last advert or announcement may send clients to it for a round trip.
     return heard[election(address)][receiver][sender] > apart
         && world.isMaster(to, address)
-        && hasPlane[receiver]
-        && hasPlane[sender]
+        // A daemon cannot hold resets back before it has its plane.
+        && abilities.hasPlane(to)
+        && abilities.hasPlane(from)
+        && !world.has(Kind.TRACKED_LINK, from)
         && !orders.isForcing()
         && (masters.served(from, address, now, now)
             || masters.served(from, address, now - STRAGGLERS, now - STRAGGLERS));
@@ -228,12 +215,18 @@ final class Custodies implements Watcher {
   private boolean isUndisturbed(long now) {
     long begin = now - windows.syncWait - story.checksNanos();
     return now > Story.STARTED + windows.start + windows.join
-        && !story.any(
-            begin,
-            now,
-            fault ->
-                !(fault.kind().isOrder() || fault.kind() == Kind.RELOAD)
-                    || fault.detail() == Fault.FORCED);
+        && !story.any(begin, now, Custodies::movesRoutes);
+  }
+
+  /** Without a warning to the peers: a director fails, loses its servers or its contact to them. */
+  private static boolean movesRoutes(Fault fault) {
+    return switch (fault.kind()) {
+      case POWER_CUT, KILL, STOP, FREEZE, SLOW_DIRECTOR, CABLE, ISOLATION, UPLINK -> true;
+      case HOOKS_REFUSED, TABLES_REFUSED, PLANE_REFUSED, PARTITION, SYNC_FILTERED, ONE_WAY -> true;
+      case SERVER_DIES, SERVER_SHUTS_DOWN, BLIND, SERVER_REMOVED, SERVICE_ADDED -> true;
+      case DRAIN, DRAIN_SITE -> fault.detail() == Fault.FORCED;
+      default -> ServerOrders.isOne(fault);
+    };
   }
 
   /** Who had a connection last, as the end of a sentence. */
@@ -278,8 +271,9 @@ final class Custodies implements Watcher {
             last.since,
             now,
             fault ->
-                interrupts.test(fault)
-                    && fault.from() > last.since
+                // A master that goes into FAULT stops sending on purpose.
+                ((interrupts.test(fault) && fault.from() > last.since)
+                        || fault.is(Kind.TRACKED_LINK, keeper))
                     && fault.from() - Contact.SCAN < last.established)) {
       return Excuse.TOO_YOUNG;
     }
@@ -288,13 +282,13 @@ final class Custodies implements Watcher {
         || contact.awaitsPlane(keeper, left, now)) {
       return Excuse.SYNC_INTERRUPTED;
     }
-    if (!story.layout().usesVrrp()) {
+    if (!layout.usesVrrp()) {
       // A director that fails in the middle of its drain ends its peers' reset hold.
       return isUndisturbed(left) && isUndisturbed(Math.min(now, left + Contact.SCAN))
           ? null
           : Excuse.REROUTED;
     }
-    return placement.mayBeSplit(by, last.since, unrecorded) ? Excuse.TWO_MASTERS : null;
+    return placement.mayBeSplit(connection, by, last.since, unrecorded) ? Excuse.TWO_MASTERS : null;
   }
 
   /**
@@ -305,14 +299,14 @@ final class Custodies implements Watcher {
     return switch (records.of(connection, by)) {
       case MISSING -> false;
       case QUEUED ->
-          !story.layout().has(Layout.Option.SLOPPY_TCP)
+          !layout.has(Layout.Option.SLOPPY_TCP)
               && handicaps.of(by.index(), since, handicaps::stalls).isEmpty();
       case ENTERED, OWED -> true;
     };
   }
 
   private boolean shares() {
-    return story.layout().has(Layout.Option.CONNECTION_SYNC);
+    return layout.has(Layout.Option.CONNECTION_SYNC);
   }
 
   /**
@@ -346,14 +340,14 @@ final class Custodies implements Watcher {
       return false;
     }
     if (last.orderly
-        && (story.layout().usesVrrp() || isUndisturbed(now))
+        && (layout.usesVrrp() || isUndisturbed(now))
         && connection.isKnownAt(last.keeper)
         && areInContact(last.keeper, by, last.until)
         && !outlastedHold(by, last)) {
       return true;
     }
     // A director that returns announces only when it has the connections.
-    if (!story.layout().usesVrrp()
+    if (!layout.usesVrrp()
         && story.any(
             last.until - Contact.RECONNECT,
             now,
@@ -365,8 +359,8 @@ final class Custodies implements Watcher {
             last.until, now, fault -> Contact.stopsSync(fault, last.keeper.index(), by.index()))
         && origin.keeper == last.keeper
         && placement.tookKnowingly(
+            connection,
             by,
-            connection.service().address(),
             last.until - windows.margin,
             false,
             other -> other == last.keeper.index())) {
@@ -375,7 +369,7 @@ final class Custodies implements Watcher {
     // Without VRRP there is no takeover, so a director passes on the connections of others only to
     // a daemon that starts. The rest has to come from where it began.
     boolean passedOn =
-        story.layout().usesVrrp()
+        layout.usesVrrp()
             || hadTime(connection, origin, by)
             || story.any(last.since, now, f -> f.kind().restarts() && f.director() == by.index());
     // The table may also change between the move and the client's next packet.

@@ -10,7 +10,6 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Time;
-import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import dev.sluice.vrrp.VrrpState;
@@ -21,24 +20,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Judges a director's role by what the provider of its floating address has told it. */
-final class DeliveryInvariant implements Watcher {
+final class DeliveryInvariant extends Witness implements Watcher {
   /** Denied moves, an interval apart, after which a master has had time to offer its role. */
   private static final int MOST_DENIALS = 4;
 
-  private final World world;
   private final Findings findings;
   private final Knowledge[] daemons;
 
   /** The last master that gave way after a failed move; null: none has. */
   private @Nullable Machine gaveWay;
 
-  /** It held the address by its last read, which was older than its term. */
-  private boolean guessed;
-
-  /** That master, if the address had been forced on it before. Its offer takes a moment. */
-  private @Nullable Machine returning;
-
-  private long returningSince;
   private boolean spoiledUpgrade;
 
   /** Of one daemon. */
@@ -59,16 +50,19 @@ final class DeliveryInvariant implements Watcher {
 
     /** The provider has named it in its present term as MASTER. */
     boolean confirmed;
+
+    /** Its last offer followed a failed move. */
+    boolean compelled;
   }
 
   DeliveryInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
     this.daemons = world.machines().stream().map(_ -> new Knowledge()).toArray(Knowledge[]::new);
   }
 
   private InetAddress followed() {
-    return world.layout().virtualAddresses().getFirst();
+    return layout.virtualAddresses().getFirst();
   }
 
   /** Whether a daemon has had a reason to give way for its floating address. */
@@ -78,47 +72,38 @@ final class DeliveryInvariant implements Watcher {
   }
 
   /**
-   * Whether a director has had to take over untested, as the provider sends it the clients anyway.
+   * Whether a master's offer needs no test, as the provider does not send it the clients. If its
+   * last read says otherwise, that is a guess, which does not justify a successor without servers.
    */
-  private boolean wasForcedOn(Machine machine) {
-    return gaveWay != null && gaveWay != machine;
+  boolean compels(Machine master, boolean successorHasServers) {
+    Knowledge its = daemons[master.index()];
+    return its.compelled && (successorHasServers || !its.here);
   }
 
-  /**
-   * Whether a client failed at such a director, or after its upgrade as master without a fit peer.
-   * A guess does not justify a successor without servers.
-   */
-  boolean explains(Loss loss) {
-    Machine at = loss.at();
-    return at != null
-        && (spoiledUpgrade
-            || (at == returning && world.now() < returningSince + 2 * world.layout().advertNanos())
-            || (wasForcedOn(at) && !(guessed && loss.cause() == Loss.Cause.NO_SERVER)));
+  /** Whether a successor of such a master was upgraded, and so had no peer to hand over to. */
+  boolean hasSpoiledUpgrade() {
+    return spoiledUpgrade;
   }
 
   @Override
   public void fault(Fault fault, boolean begins) {
-    if (begins && fault.isUpgrade()) {
-      spoiledUpgrade |=
-          daemons[fault.director()].master && wasForcedOn(world.machines().get(fault.director()));
+    if (begins && fault.isUpgrade() && gaveWay != null && gaveWay.index() != fault.director()) {
+      spoiledUpgrade |= daemons[fault.director()].master;
     }
   }
 
   @Override
   public void effect(Machine machine, Effect effect) {
-    if (effect instanceof Effect.MoveInstances it
-        && it.move() == Effect.MoveInstances.Move.GIVE_WAY
-        && daemons[machine.index()].moveFailed
-        && !daemons[machine.index()].confirmed) {
-      returning = wasForcedOn(machine) && !guessed ? machine : null;
-      returningSince = world.now();
-      gaveWay = machine;
-      guessed = daemons[machine.index()].here;
+    if (effect instanceof Effect.MoveInstances it) {
+      Knowledge its = daemons[machine.index()];
+      its.compelled =
+          it.move() == Effect.MoveInstances.Move.GIVE_WAY && its.moveFailed && !its.confirmed;
+      gaveWay = its.compelled ? machine : gaveWay;
     }
   }
 
   private boolean floats() {
-    return world.layout().has(Layout.Option.FLOATING_ADDRESS);
+    return layout.has(Layout.Option.FLOATING_ADDRESS);
   }
 
   @Override
@@ -187,7 +172,7 @@ final class DeliveryInvariant implements Watcher {
         if (its.call == ProviderCall.TAKE
             && refused.reason() == ProviderAnswer.Reason.DENIED
             && its.elsewhere
-            && !world.layout().has(Layout.Option.CONNECTION_SYNC)) {
+            && !layout.has(Layout.Option.CONNECTION_SYNC)) {
           demand(its.hasOffered || ++its.denials <= MOST_DENIALS, machine, "does not give way");
         }
       }

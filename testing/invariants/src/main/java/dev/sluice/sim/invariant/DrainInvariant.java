@@ -13,7 +13,6 @@ import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
@@ -33,17 +32,14 @@ import org.jspecify.annotations.Nullable;
  * Compares what directors say of a drained server with its clients. That a failing check breaks
  * none of its connections is a part of {@link Invariant.CLIENTS}.
  */
-final class DrainInvariant implements Watcher {
+final class DrainInvariant extends Witness implements Watcher {
   /** The longest connection, and then {@code drain_idle} for entries that ended unseen. */
   static final long EMPTY_AFTER = 95 * Time.SECOND;
 
   /** Of {@link Option#SHORT_DRAIN_IDLE}. */
   private static final long IDLE = 4 * Time.SECOND;
 
-  private final World world;
   private final Findings findings;
-  private final Story story;
-  private final Contact contact;
   private final CountableConnections connections;
   private final VirtualServer.Key service;
   private final boolean drains;
@@ -62,14 +58,12 @@ final class DrainInvariant implements Watcher {
   private final Set<Machine> emptyAsMaster = new HashSet<>();
 
   DrainInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
-    this.story = world.story();
-    this.contact = new Contact(story);
     this.connections = new CountableConnections(world);
-    this.service = world.layout().serviceAt(story.layout().virtualAddresses().getFirst());
+    this.service = layout.serviceAt(layout.virtualAddresses().getFirst());
     this.orders = story.faults().stream().anyMatch(ServerOrders::isOne);
-    this.undrained = new long[world.machines().size()][story.layout().servers().size()];
+    this.undrained = new long[world.machines().size()][layout.servers().size()];
     this.drains = story.faults().stream().anyMatch(fault -> fault.kind().drainsServer());
   }
 
@@ -138,7 +132,7 @@ final class DrainInvariant implements Watcher {
   /** Whether none of its packets within {@code drain_idle} can have been counted. */
   private boolean mayBeIdle(Connection connection, long now) {
     long since = now - IDLE + Time.SECOND / 10;
-    return story.layout().has(Option.SHORT_DRAIN_IDLE)
+    return layout.has(Option.SHORT_DRAIN_IDLE)
         && packets.getOrDefault(connection, List.of()).stream()
             .noneMatch(at -> at > since && at < now - CountableConnections.COUNTED);
   }
@@ -165,13 +159,13 @@ final class DrainInvariant implements Watcher {
   private void noteOverrides(Machine machine) {
     Set<RealKey> its = drained(machine);
     List<ServiceOverride> overrides = Objects.requireNonNull(machine.view()).overrides().all();
-    for (InetAddress address : story.layout().servers()) {
+    for (InetAddress address : layout.servers()) {
       var server = new RealKey(address, service.port());
       if (overrides.stream()
           .anyMatch(o -> o.admin() != null && server.toString().equals(o.real()))) {
         its.add(server);
       } else if (its.remove(server)) {
-        undrained[machine.index()][story.layout().servers().indexOf(address)] = world.now();
+        undrained[machine.index()][layout.servers().indexOf(address)] = world.now();
       }
     }
   }
@@ -180,8 +174,8 @@ final class DrainInvariant implements Watcher {
   private boolean mustKnow(Machine machine, Machine via, Connection connection) {
     long now = world.now();
     return via == machine
-        || (story.layout().has(Layout.Option.CONNECTION_SYNC)
-            && ((story.layout().usesVrrp()
+        || (layout.has(Layout.Option.CONNECTION_SYNC)
+            && ((layout.usesVrrp()
                     && !emptyAsMaster.contains(machine)
                     && isDrainedOn(via, connection)
                     && connections.isOnlyMaster(via, service.address(), machine))
@@ -190,7 +184,7 @@ final class DrainInvariant implements Watcher {
 
   @Override
   public void reportedUp(Machine machine, int server, long since) {
-    InetAddress address = story.layout().servers().get(server);
+    InetAddress address = layout.servers().get(server);
     String deed = machine + " says that " + Addresses.text(address) + " is up";
     findings.apply(Invariant.DRAINS);
     findings.reach(Landmark.SERVER_UP);
@@ -212,9 +206,7 @@ final class DrainInvariant implements Watcher {
             && table.reals().stream()
                 .anyMatch(real -> real.weight() > 0 && real.key().address().equals(address));
     // The servers of another site wait in reserve.
-    if (!used
-        && story.layout().kind() != Layout.Kind.SITES
-        && world.isMaster(machine, service.address())) {
+    if (!used && layout.kind() != Layout.Kind.SITES && world.isMaster(machine, service.address())) {
       throw new Violation(Invariant.DRAINS, deed + ", and gives it no clients");
     }
   }
@@ -228,17 +220,17 @@ final class DrainInvariant implements Watcher {
         || story.any(now - EMPTY_AFTER, now, other -> !other.equals(fault))) {
       return;
     }
-    var server = new RealKey(story.layout().servers().get(fault.detail()), service.port());
+    var server = new RealKey(layout.servers().get(fault.detail()), service.port());
     // A reload that removes the server ends a drain that is not shared. SERVERS judges that.
     if (world.machines().stream()
-        .filter(one -> !story.layout().usesVrrp() || world.isMaster(one, service.address()))
+        .filter(one -> !layout.usesVrrp() || world.isMaster(one, service.address()))
         .anyMatch(one -> !drained(one).contains(server))) {
       return;
     }
     for (Machine machine : world.machines()) {
       if (drained(machine).contains(server)
           && !isEmpty(machine, server)
-          && story.layout().has(Layout.Option.CONNECTION_SYNC)) {
+          && layout.has(Layout.Option.CONNECTION_SYNC)) {
         throw new Violation(Invariant.DRAINS, machine + " still waits for " + server);
       }
     }

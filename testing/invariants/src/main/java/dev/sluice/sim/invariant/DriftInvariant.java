@@ -26,13 +26,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the drift that directors report with the services that they really run. */
-final class DriftInvariant implements Watcher {
+final class DriftInvariant extends Witness implements Watcher {
   /** A director sees its peer's digests once a second, and late by as much as a link may stall. */
   private static final long WINDOW = 15 * Time.SECOND;
 
   private static final long LEAST_LASTING = 7 * Time.SECOND;
 
-  private final World world;
   private final Findings findings;
   private final Map<Integer, ServicePlan> plans = new HashMap<>();
 
@@ -40,7 +39,7 @@ final class DriftInvariant implements Watcher {
   private final Map<Integer, TreeMap<Long, Set<String>>> servers = new HashMap<>();
 
   DriftInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
   }
 
@@ -64,7 +63,7 @@ final class DriftInvariant implements Watcher {
   }
 
   private boolean isSameSite(Machine one, Machine other) {
-    return world.layout().kind() != Layout.Kind.SITES
+    return layout.kind() != Layout.Kind.SITES
         || Layout.site(one.index()).equals(Layout.site(other.index()));
   }
 
@@ -94,7 +93,7 @@ final class DriftInvariant implements Watcher {
           fault ->
               (fault.kind() == Fault.Kind.SLOW_DIRECTOR || fault.kind() == Fault.Kind.FREEZE)
                   && (fault.director() == machine.index() || fault.director() == peer.index());
-      if (lasted < LEAST_LASTING && !world.story().any(now - WINDOW, now, stalls)) {
+      if (lasted < LEAST_LASTING && !story.any(now - WINDOW, now, stalls)) {
         throw new Violation(
             Invariant.DRIFT,
             machine
@@ -109,7 +108,7 @@ final class DriftInvariant implements Watcher {
 
   private Machine at(InetAddress address) {
     return world.machines().stream()
-        .filter(machine -> world.layout().address(machine.index()).equals(address))
+        .filter(machine -> layout.address(machine.index()).equals(address))
         .findFirst()
         .orElseThrow();
   }

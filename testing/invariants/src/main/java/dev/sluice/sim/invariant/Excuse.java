@@ -2,11 +2,13 @@ package dev.sluice.sim.invariant;
 
 /** The only reasons for which a client may fail; docs/development/simulator.md#excuses. */
 public enum Excuse {
+  /** The cluster has only just started. */
+  STARTING,
   /** Its director has failed, and the others or the routers cannot have noticed yet. */
   FAILOVER,
   /** Its director has just become unable to serve it, and is about to give way. */
   GIVING_WAY,
-  /** Every other director is starting, has a fault too, or cannot be asked. */
+  /** No other director could have served it, or none could be asked. */
   NO_FIT_DIRECTOR,
   /** The configuration moves no address for its director's fault. */
   NO_FAILOVER_CONFIGURED,

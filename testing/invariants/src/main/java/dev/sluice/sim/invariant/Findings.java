@@ -35,6 +35,7 @@ public final class Findings {
   private final Map<Landmark, Long> landmarks = new EnumMap<>(Landmark.class);
   private final Map<Excuse, Long> excuses = new EnumMap<>(Excuse.class);
 
+  private final Map<Excuse, Long> stalls = new EnumMap<>(Excuse.class);
   private final Map<Invariant, Long> applied = new EnumMap<>(Invariant.class);
 
   /** Nothing yet. */
@@ -53,6 +54,10 @@ public final class Findings {
     excuses.merge(excuse, 1L, Long::sum);
   }
 
+  void stall(Excuse excuse) {
+    stalls.merge(excuse, 1L, Long::sum);
+  }
+
   /** How often it was applied. */
   public long count(Invariant invariant) {
     return applied.getOrDefault(invariant, 0L);
@@ -68,10 +73,16 @@ public final class Findings {
     return excuses.getOrDefault(excuse, 0L);
   }
 
+  /** How many clients stalled for more than 2 s for this reason, and went on. */
+  public long stalls(Excuse excuse) {
+    return stalls.getOrDefault(excuse, 0L);
+  }
+
   /** Adds those of another run. */
   public void add(Findings other) {
     other.applied.forEach((invariant, count) -> applied.merge(invariant, count, Long::sum));
     other.landmarks.forEach((landmark, count) -> landmarks.merge(landmark, count, Long::sum));
+    other.stalls.forEach((excuse, count) -> stalls.merge(excuse, count, Long::sum));
     other.excuses.forEach((excuse, count) -> excuses.merge(excuse, count, Long::sum));
   }
 }

@@ -11,19 +11,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /** Says from a story's faults what a director cannot do, or cannot know yet. */
-final class Handicaps {
+final class Handicaps extends Witness {
   private static final long STOP = StopRules.HANDOVER_LIMIT.toNanos();
 
-  private final World world;
-  private final Story story;
-  private final Windows windows;
-  private final Contact contact;
+  private final DeliveryInvariant delivery;
 
-  Handicaps(World world, Windows windows) {
-    this.world = world;
-    this.story = world.story();
-    this.windows = windows;
-    this.contact = new Contact(story);
+  Handicaps(World world, DeliveryInvariant delivery) {
+    super(world);
+    this.delivery = delivery;
   }
 
   /** The faults of a director, of these kinds, that it may not have got over at {@code since}. */
@@ -34,25 +29,6 @@ final class Handicaps {
         .toList();
   }
 
-  /** Whether no fault or start kept a director from serving any client in this time. */
-  boolean isFit(int director, long begin, long end) {
-    // An announcement waits for a peer that is missing.
-    boolean waits =
-        !story.layout().usesVrrp()
-            && story.any(
-                0, end, fault -> fault.from() < windows.join || fault.director() == director);
-    long join = windows.join + (waits ? windows.syncWait : 0);
-    if (begin < Story.STARTED + windows.start + join) {
-      return false;
-    }
-    for (Fault fault : story.faults()) {
-      if (fault.director() == director && lasts(fault, begin - join, end)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
   private boolean lasts(Fault fault, long begin, long end) {
     long recovery =
         switch (fault.kind()) {
@@ -61,7 +37,7 @@ final class Handicaps {
           case FREEZE, SLOW_DIRECTOR, TRACKED_LINK -> windows.margin;
           case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF -> windows.notice;
           case PLANE_REFUSED -> Contact.PLANE_RETRY;
-          case CABLE, ISOLATION, UPLINK, BLIND, SERVER_REMOVED -> windows.rise;
+          case CABLE, ISOLATION, UPLINK -> windows.rise;
           default -> -1;
         };
     return recovery >= 0 && fault.overlaps(begin - recovery, end);
@@ -140,7 +116,7 @@ final class Handicaps {
   }
 
   private boolean isUndisturbedStop(Fault stop) {
-    return story.layout().has(Option.CONNECTION_SYNC)
+    return layout.has(Option.CONNECTION_SYNC)
         && stop.from()
             > Story.STARTED
                 + Math.max(Contact.RECONNECT + story.answerNanos(), windows.start + windows.join)
@@ -169,7 +145,7 @@ final class Handicaps {
     if (fault.kind() == Fault.Kind.STOP) {
       return isUndisturbedStop(fault);
     }
-    if (!fault.isUpgrade() || !story.layout().has(Option.CONNECTION_SYNC)) {
+    if (!fault.isUpgrade() || delivery.hasSpoiledUpgrade() || !layout.has(Option.CONNECTION_SYNC)) {
       return false;
     }
     long ordered = fault.from() - Fault.HANDOVER_NANOS;
@@ -185,7 +161,7 @@ final class Handicaps {
   /** Whether a director may have taken the verdict of a peer that sees a server differently. */
   boolean mayBeMisled(int server) {
     long now = world.now();
-    return story.layout().has(Option.CONNECTION_SYNC)
+    return layout.has(Option.CONNECTION_SYNC)
         && story.any(
             now - 2 * windows.fall,
             now,
@@ -209,7 +185,7 @@ final class Handicaps {
     long now = world.now();
     long since = tableSince(director, windows.fall);
     return peer != director
-        && story.layout().has(Option.CONNECTION_SYNC)
+        && layout.has(Option.CONNECTION_SYNC)
         && (since < Story.STARTED + windows.start
             || story.any(
                 since - Contact.RECONNECT,
@@ -247,8 +223,7 @@ final class Handicaps {
   }
 
   private boolean skipsConnections() {
-    return story.layout().has(Option.SCHEDULE_ICMP)
-        && story.layout().kind() == Layout.Kind.ANNOUNCE;
+    return layout.has(Option.SCHEDULE_ICMP) && layout.kind() == Layout.Kind.ANNOUNCE;
   }
 
   private static boolean changesServers(Fault fault) {
@@ -264,7 +239,7 @@ final class Handicaps {
 
   /** Whether one director could have asked another for its services since its last start. */
   boolean couldAsk(int director, int other, long at) {
-    return story.layout().has(Option.CONNECTION_SYNC)
+    return layout.has(Option.CONNECTION_SYNC)
         && !contact.awaitsPlane(other, at, at)
         && !story.any(
             at - Contact.RECONNECT,

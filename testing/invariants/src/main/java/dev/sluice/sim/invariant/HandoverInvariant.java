@@ -1,13 +1,11 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Order;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
@@ -25,46 +23,27 @@ import org.jspecify.annotations.Nullable;
  * Judges each connection that an order moves. Its new director must not have had a handicap of its
  * own for so long that both could know of it.
  */
-final class HandoverInvariant implements Watcher {
+final class HandoverInvariant extends Witness implements Watcher {
   /** A plane counts its connections once a second. */
   private static final long COUNTED = 1_500 * Time.MILLI;
 
-  private final World world;
   private final Findings findings;
-  private final Story story;
   private final Orders orders;
+  private final Placement placement;
   private final long[] routeChanged;
   private long firstServed = Time.NEVER;
-
-  /** When each director last told VRRP to leave. */
-  private final long[] left;
 
   /** When each director last offered each address to its backups. */
   private final Map<Offer, Long> offered = new HashMap<>();
 
-  /** A master has given way for a fault of the provider, which no story lists. */
-  private boolean providerFailed;
-
   private record Offer(int director, InetAddress address) {}
 
-  HandoverInvariant(World world, Orders orders, Findings findings) {
-    this.world = world;
+  HandoverInvariant(World world, Orders orders, Placement placement, Findings findings) {
+    super(world);
     this.findings = findings;
-    this.story = world.story();
     this.orders = orders;
-    this.left = new long[world.machines().size()];
+    this.placement = placement;
     this.routeChanged = new long[world.machines().size()];
-  }
-
-  @Override
-  public void effect(Machine machine, Effect effect) {
-    if (effect instanceof Effect.MoveInstances it && it.move() == Effect.MoveInstances.Move.LEAVE) {
-      left[machine.index()] = world.now();
-    }
-    providerFailed |=
-        effect instanceof Effect.MoveInstances it
-            && it.move() == Effect.MoveInstances.Move.GIVE_WAY
-            && story.layout().has(Layout.Option.FLOATING_ADDRESS);
   }
 
   @Override
@@ -89,13 +68,13 @@ final class HandoverInvariant implements Watcher {
     // A drain never blocks the takeover of an address that nobody serves.
     if (drain != null
         && drain.at > firstServed
-        && !providerFailed
+        && !placement.wasForcedOn(by, connection.address())
         && !story.any(0, world.now() + Fault.HANDOVER_NANOS, Fault::isUpgrade)
         && !story.any(
             0,
             world.now(),
             fault ->
-                !(fault.kind() == Kind.DRAIN
+                !(fault.kind().isOrder()
                     || fault.kind() == Kind.RELOAD
                     || (fault.from() > drain.answeredAt
                         && (fault.is(Kind.KILL, by.index())
@@ -114,7 +93,7 @@ final class HandoverInvariant implements Watcher {
     long known = order.at - story.checksNanos();
     int successor = to.index();
     InetAddress address = Objects.requireNonNull(connection.server()).address();
-    int server = story.layout().servers().indexOf(address);
+    int server = layout.servers().indexOf(address);
     // Addresses may also move for other reasons meanwhile.
     if (connection.establishedAt() > order.at - COUNTED
         || connection.isHalfOpenAt(from)
@@ -122,7 +101,8 @@ final class HandoverInvariant implements Watcher {
         || !connection.isKnownAt(from)
         || !hasLeft(from, connection.service().address(), order)
         || isSurprise(order, successor)
-        || story.any(known, world.now(), fault -> isOther(fault, successor))) {
+        || story.any(
+            known, world.now(), fault -> isOther(fault, from.index(), successor, server))) {
       return;
     }
     findings.apply(Invariant.HANDOVER);
@@ -130,15 +110,14 @@ final class HandoverInvariant implements Watcher {
       throw violation(from, to, connection, "cannot forward");
     }
     // Another site gives a UDP flow to a server of its own.
-    if (connection.isUdp()
-        && !story.layout().siteOf(from.index()).equals(story.layout().siteOf(successor))) {
+    if (connection.isUdp() && !layout.siteOf(from.index()).equals(layout.siteOf(successor))) {
       return;
     }
     if (story.throughout(
         known,
         world.now(),
         fault ->
-            (fault.hides(server, successor) && !story.layout().has(Layout.Option.HA_SUSPEND))
+            (fault.hides(server, successor) && !layout.has(Layout.Option.HA_SUSPEND))
                 || (fault.is(Kind.SERVER_REMOVED, successor)
                     && fault.detail() == server
                     && !isConfigured(to, address)))) {
@@ -161,7 +140,7 @@ final class HandoverInvariant implements Watcher {
     Predicate<Fault> recovers =
         fault -> fault.is(Kind.HOOKS_REFUSED, successor) && fault.until() <= now;
     return orders.crossesAnother(order, now)
-        || (story.layout().directors() > 2 && story.any(order.at - COUNTED, now, recovers));
+        || (layout.directors() > 2 && story.any(order.at - COUNTED, now, recovers));
   }
 
   /** Not if a backup preempted while the order was waiting. */
@@ -170,7 +149,6 @@ final class HandoverInvariant implements Watcher {
     return state == null
         ? machine.announced().get(address) == RouteClass.DRAIN
         : state.standsBack()
-            && left[machine.index()] >= order.at
             && offered.getOrDefault(new Offer(machine.index(), address), 0L) >= order.at;
   }
 
@@ -183,9 +161,13 @@ final class HandoverInvariant implements Watcher {
         : order.machine == from;
   }
 
-  private static boolean isOther(Fault fault, int successor) {
+  private static boolean isOther(Fault fault, int leaving, int successor, int server) {
     return switch (fault.kind()) {
-      case BLIND, SERVER_REMOVED, HOOKS_REFUSED -> fault.director() != successor;
+      case BLIND, SERVER_REMOVED ->
+          fault.director() == leaving
+              ? fault.detail() == server || fault.detail() == Fault.ALL_SERVERS
+              : fault.director() != successor;
+      case HOOKS_REFUSED -> fault.director() != successor;
       case SWITCHOVER, DRAIN, DRAIN_SITE, RELOAD, RENAME, DISK_FULL, CLOCK_STEP -> false;
       default -> true;
     };

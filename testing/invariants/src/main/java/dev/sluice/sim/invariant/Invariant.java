@@ -2,7 +2,7 @@ package dev.sluice.sim.invariant;
 
 /** The promises. All but {@link #RECOVERY} are about safety: one moment breaks them. */
 public enum Invariant {
-  CLIENTS("no client fails, except in the window of a fault that makes it unavoidable"),
+  CLIENTS("no client fails or stalls, except in the window of a fault that makes it unavoidable"),
   SERVERS(
       "a server gets new clients if it is healthy and no order takes it out, and none otherwise"),
   REDISPATCH(

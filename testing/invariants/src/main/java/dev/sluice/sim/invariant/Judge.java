@@ -34,23 +34,26 @@ public final class Judge {
     this.findings = findings;
     this.random = new SplittableRandom(world.story().seed() + 1);
     var orders = new Orders(world, findings);
-    var windows = new Windows(world);
-    this.truth = new TruthInvariant(world, windows, findings);
+    var delivery = new DeliveryInvariant(world, findings);
+    var handicaps = new Handicaps(world, delivery);
+    var abilities = new Abilities(world, handicaps);
+    world.watch(abilities);
+    this.truth = new TruthInvariant(world, handicaps, findings);
     this.recovery = new RecoveryInvariant(world, orders);
     world.watch(orders);
     world.watch(new ShortfallInvariant(world, orders));
     world.watch(recovery);
 
-    var serverOrders = new ServerOrders(world, windows);
+    var serverOrders = new ServerOrders(world);
     world.watch(serverOrders);
-    this.servers = new ServerInvariant(world, windows, serverOrders, findings);
+    this.servers = new ServerInvariant(world, handicaps, abilities, serverOrders, findings);
     world.watch(servers);
     var drains = new DrainInvariant(world, findings);
-    var delivery = new DeliveryInvariant(world, findings);
+    var placement = new Placement(world, handicaps, abilities, orders, delivery);
     world.watch(
-        new ClientInvariant(world, windows, orders, serverOrders, delivery, findings, excused));
-    world.watch(new HandoverInvariant(world, orders, findings));
-
+        new ClientInvariant(
+            world, handicaps, abilities, orders, placement, serverOrders, findings, excused));
+    world.watch(new HandoverInvariant(world, orders, placement, findings));
     var quorums = new QuorumInvariant(world, findings, delivery);
     world.watch(quorums);
     this.shared = new ChangeInvariant(world, findings);
@@ -63,7 +66,7 @@ public final class Judge {
     world.watch(new SenderInvariant(world, findings));
     world.watch(drains);
     if (world.layout().has(Layout.Option.REDISPATCH)) {
-      world.watch(new RedispatchInvariant(world, windows, findings));
+      world.watch(new RedispatchInvariant(world, handicaps, findings));
     }
     if (SiteInvariant.judges(world.layout())) {
       world.watch(new SiteInvariant(world, findings));

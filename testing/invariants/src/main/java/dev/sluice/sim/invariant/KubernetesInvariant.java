@@ -4,7 +4,6 @@ import dev.sluice.director.port.Effect;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.ApiServer;
 import dev.sluice.sim.world.Watcher;
@@ -14,7 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Judges who allocates the addresses of Kubernetes Services, and who takes them over. */
-final class KubernetesInvariant implements Watcher {
+final class KubernetesInvariant extends Witness implements Watcher {
   private static final long AUDIT_NANOS = 100 * Time.MILLI;
 
   /** Until a change has passed a director's threads and reached VRRP or a peer. */
@@ -23,15 +22,12 @@ final class KubernetesInvariant implements Watcher {
   /** Until directors have found each other again and settled who does what. */
   private static final long SETTLING = 20 * Time.SECOND;
 
-  private final World world;
   private final Findings findings;
-  private final Story story;
   private final @Nullable ApiServer api;
 
   KubernetesInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
-    this.story = world.story();
     this.api = world.apiServer();
     if (api != null) {
       audit(api);
@@ -52,7 +48,7 @@ final class KubernetesInvariant implements Watcher {
     List<Machine> allocating =
         world.machines().stream().filter(one -> api.allocatesSince(one) != Time.NEVER).toList();
     // A master that is preempted learns of it from the first advert of the next one.
-    long begunBy = now - (story.layout().usesVrrp() ? NOTICE : 0);
+    long begunBy = now - (layout.usesVrrp() ? NOTICE : 0);
     List<Machine> lasting =
         allocating.stream().filter(one -> api.allocatesSince(one) <= begunBy).toList();
     if (lasting.size() > 1 && !lately(KubernetesInvariant::separates)) {
@@ -73,7 +69,7 @@ final class KubernetesInvariant implements Watcher {
 
   /** A master that has the block keeps its instance, also without the API server. */
   private void requireAllocator(ApiServer api, List<Machine> allocating) {
-    boolean vrrp = story.layout().usesVrrp();
+    boolean vrrp = layout.usesVrrp();
     boolean possible =
         world.machines().stream()
             .anyMatch(one -> api.isConnected(one) && (!vrrp || api.served(one, world.now()) > 0));

@@ -11,8 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Remembers when each director was MASTER for each address. */
-final class Masters implements Watcher {
-  private final World world;
+final class Masters extends Witness implements Watcher {
   private final List<Term> terms = new ArrayList<>();
 
   private static final class Term {
@@ -29,7 +28,7 @@ final class Masters implements Watcher {
   }
 
   Masters(World world) {
-    this.world = world;
+    super(world);
   }
 
   @Override
@@ -45,7 +44,7 @@ final class Masters implements Watcher {
   @Override
   public void input(Machine machine, Input input) {
     if (input instanceof Input.Restored) {
-      end(machine, world.layout().virtualAddresses());
+      end(machine, layout.virtualAddresses());
     }
   }
 
@@ -54,6 +53,17 @@ final class Masters implements Watcher {
     return terms.stream()
         .anyMatch(
             term -> term.master == machine && term.address.equals(address) && term.until > since);
+  }
+
+  /** Whether a director has been one of two masters at any time since then. */
+  boolean hadRival(int director, InetAddress address, long since) {
+    List<Term> late =
+        terms.stream().filter(t -> t.address.equals(address) && t.until > since).toList();
+    return late.stream()
+        .filter(own -> own.master.index() == director)
+        .anyMatch(own ->
+            late.stream()
+                .anyMatch(t -> t.master != own.master && t.from < own.until && own.from < t.until));
   }
 
   private void end(Machine machine, List<InetAddress> addresses) {
@@ -69,7 +79,7 @@ final class Masters implements Watcher {
    * {@code end}. A backup does not, even if a gateway still sends it clients.
    */
   boolean served(Machine machine, InetAddress address, long begin, long end) {
-    return !world.layout().usesVrrp()
+    return !layout.usesVrrp()
         || terms.stream()
             .filter(term -> term.master == machine && term.address.equals(address))
             .anyMatch(term -> term.from <= begin && term.until >= end);

@@ -12,11 +12,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The operators' orders of a run, and their answers. */
-final class Orders implements Watcher {
+final class Orders extends Witness implements Watcher {
   /** After an answer routers and gateways may still be on their way. */
   private static final long AFTERMATH = 200 * Time.MILLI;
 
-  private final World world;
   private final Findings findings;
   private final List<Given> all = new ArrayList<>();
 
@@ -56,7 +55,7 @@ final class Orders implements Watcher {
   }
 
   Orders(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
   }
 
@@ -93,7 +92,7 @@ final class Orders implements Watcher {
 
   /** Routers and gateways have followed the orders that were answered before this time. */
   private long followedUntil() {
-    return world.now() - AFTERMATH - world.story().physics().followNanos();
+    return world.now() - AFTERMATH - story.physics().followNanos();
   }
 
   private Stream<Given> underWay() {
@@ -104,12 +103,10 @@ final class Orders implements Watcher {
 
   private boolean diedWithItsDaemon(Given given) {
     return (given.restarted || !given.machine.runs())
-        && world
-            .story()
-            .any(
-                given.at - Time.SECOND,
-                world.now(),
-                fault -> fault.kind().restarts() && fault.director() == given.machine.index());
+        && story.any(
+            given.at - Time.SECOND,
+            world.now(),
+            fault -> fault.kind().restarts() && fault.director() == given.machine.index());
   }
 
   /** The order that moves addresses now; null: there is none, or one has {@code --force}. */
@@ -139,12 +136,13 @@ final class Orders implements Watcher {
         continue;
       }
       if (given.isForced()
-          || !(given.order instanceof Order.DrainDirector)
+          || given.order instanceof Order.DrainSite
           || crossesAnother(given, given.answeredAt)) {
         return null;
       }
       if (given.machine == machine) {
-        drain = given.done && !given.isBack() ? given : null;
+        boolean drains = given.order instanceof Order.DrainDirector && !given.isBack();
+        drain = drains && given.done ? given : null;
       }
     }
     return drain != null && drain.answeredAt < followedUntil() ? drain : null;

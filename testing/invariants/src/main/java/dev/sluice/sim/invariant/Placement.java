@@ -5,7 +5,6 @@ import dev.sluice.director.handover.Handover;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
@@ -25,21 +24,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Says why a client was sent to no director, or to one that a fault keeps from serving it. */
-final class Placement implements Watcher {
+final class Placement extends Witness implements Watcher {
   /** A master that has heard nobody take its offer repeats it after this time. */
   private static final long NEXT_OFFER = 5 * Time.SECOND;
 
-  private final World world;
-  private final Story story;
-  private final Layout layout;
-  private final Windows windows;
+  final Masters masters;
   private final Handicaps handicaps;
   private final Orders orders;
-  private final Masters masters;
-  private final Contact contact;
+  private final Abilities abilities;
+  private final DeliveryInvariant delivery;
   private final Map<Seat, Arrival> arrivals = new HashMap<>();
 
   /**
@@ -54,19 +51,23 @@ final class Placement implements Watcher {
    * How a director got its clients.
    *
    * @param decided when the order was given that brought them; without one, {@code at}
+   * @param forced by an order with {@code --force}, or by the provider of a floating address
    * @param displaced who served them and would have gone on
    */
   private record Arrival(long at, long decided, boolean forced, List<Machine> displaced) {}
 
-  Placement(World world, Windows windows, Handicaps handicaps, Orders orders, Masters masters) {
-    this.world = world;
-    this.story = world.story();
-    this.layout = world.layout();
-    this.windows = windows;
+  Placement(
+      World world,
+      Handicaps handicaps,
+      Abilities abilities,
+      Orders orders,
+      DeliveryInvariant delivery) {
+    super(world);
     this.handicaps = handicaps;
     this.orders = orders;
-    this.masters = masters;
-    this.contact = new Contact(story);
+    this.abilities = abilities;
+    this.delivery = delivery;
+    this.masters = new Masters(world);
     for (int i = 0; i <= Network.SERVERS; i++) {
       unheard.add(new HashSet<>());
     }
@@ -115,9 +116,6 @@ final class Placement implements Watcher {
             .filter(other ->
                 other != machine
                     && serves(other, address)
-                    && !hasLostSuccessor(other, machine, address)
-                    && !hasMissedOffer(other, address)
-                    && !hasJoinedOffer(machine, other, address)
                     && !story.any(
                         now - windows.failover,
                         now,
@@ -131,54 +129,13 @@ final class Placement implements Watcher {
                     : layout.usesVrrp() && displaced.contains(order.machine))
             ? order.at
             : now;
-    arrivals.put(
-        new Seat(machine.index(), address),
-        new Arrival(now, decided, orders.isForcing(), displaced));
-  }
-
-  /** To a backup an offer looks like a stop, so it takes over if the chosen one has just failed. */
-  private boolean hasLostSuccessor(Machine master, Machine backup, InetAddress address) {
-    long since = world.now() - Timing.SILENCE - layout.advertNanos() - windows.margin;
-    return isOffering(master, address)
-        && story.any(
-            since,
-            world.now(),
-            fault ->
-                fault.from() > since
-                    && silences(fault)
-                    && fault.director() != master.index()
-                    && fault.director() != backup.index());
-  }
-
-  /** A third director that recovers just as the master makes its offer may win it untested. */
-  private boolean hasJoinedOffer(Machine backup, Machine master, InetAddress address) {
-    long now = world.now();
-    long since = now - layout.advertNanos() - windows.notice;
-    return layout.directors() > 2
-        && isOffering(master, address)
-        && story.any(
-            since,
-            now,
-            fault -> fault.director() == backup.index() && fault.until() <= now && bars(fault));
-  }
-
-  private static boolean bars(Fault fault) {
-    return switch (fault.kind()) {
-      case HOOKS_REFUSED, TABLES_REFUSED, FORWARDING_OFF, TRACKED_LINK, CABLE, ISOLATION -> true;
-      default -> false;
-    };
-  }
-
-  /** A second master answers an offer at once, and so stops the backups, unless it is lost. */
-  private boolean hasMissedOffer(Machine master, InetAddress address) {
-    long now = world.now();
-    return world.machines().stream()
-        .filter(other -> other != master && isOffering(other, address))
-        .anyMatch(other ->
-            story.any(
-                now - layout.advertNanos() - windows.margin,
-                now,
-                fault -> fault.dropsAdverts(other.index(), master.index())));
+    boolean forced =
+        orders.isForcing()
+            || world.machines().stream()
+                .anyMatch(other ->
+                    isOffering(other, address)
+                        && delivery.compels(other, abilities.hasQuorum(machine, now)));
+    arrivals.put(new Seat(machine.index(), address), new Arrival(now, decided, forced, displaced));
   }
 
   private static boolean isOffering(Machine machine, InetAddress address) {
@@ -190,9 +147,8 @@ final class Placement implements Watcher {
     return world.isMaster(machine, address) || machine.announced().get(address) == RouteClass.UP;
   }
 
-  /** When a director last got the clients of an address. */
-  long arrivedAt(Machine machine, InetAddress address) {
-    return arrival(machine, address).at;
+  boolean wasForcedOn(Machine machine, InetAddress address) {
+    return arrival(machine, address).forced;
   }
 
   /** Whether a director has had an address all the time since then. */
@@ -220,14 +176,16 @@ final class Placement implements Watcher {
   }
 
   /**
-   * Whether a director took an address from a fit one of its own accord, when it could know better.
+   * Whether a director took a client of its own accord from one that could have served it, when it
+   * could know better. No excuse applies then.
    *
    * @param known from when on it could know of its handicap
    * @param alone whether it needs no peer for that
-   * @param better whether another director was free of that handicap
+   * @param among the directors with which it has to compare itself
    */
   boolean tookKnowingly(
-      Machine machine, InetAddress address, long known, boolean alone, IntPredicate better) {
+      Connection client, Machine machine, long known, boolean alone, IntPredicate among) {
+    InetAddress address = client.address();
     Arrival arrival = arrival(machine, address);
     int director = machine.index();
     return arrival.decided > known
@@ -245,8 +203,8 @@ final class Placement implements Watcher {
         && arrival.displaced.stream()
             .mapToInt(Machine::index)
             .anyMatch(other ->
-                better.test(other)
-                    && handicaps.isFit(other, arrival.at, world.now())
+                among.test(other)
+                    && abilities.couldServe(world.machines().get(other), client, arrival.at)
                     && (alone
                         || (handicaps.couldAsk(director, other, arrival.at)
                             && wasKnownToServe(other, address, arrival.at))));
@@ -261,11 +219,15 @@ final class Placement implements Watcher {
   @Nullable Excuse ofUnfit(Connection client, Machine at, long since, long window) {
     long now = world.now();
     InetAddress address = client.service().address();
-    if (layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC)) {
-      return Excuse.NO_FAILOVER_CONFIGURED;
-    }
-    long due = Math.max(since, layout.usesVrrp() ? arrival(at, address).at : 0) + window;
+    long arrived = layout.usesVrrp() ? arrival(at, address).at : 0;
+    long due = Math.max(since, arrived) + window;
+    // Without sync a master offers at once, and then after pauses that double.
+    long chance =
+        layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC)
+            ? Math.max(since, (since + now - window - NEXT_OFFER) / 2)
+            : now - window;
     if (now < due
+        || arrived > chance
         || (layout.usesVrrp() && (awaitsSilentBackup(at, due) || awaitsStalledBackup(at, due)))) {
       return Excuse.GIVING_WAY;
     }
@@ -277,7 +239,7 @@ final class Placement implements Watcher {
     }
     boolean successor =
         world.machines().stream()
-            .anyMatch(other -> other != at && couldTakeOver(other, at, address, now - window));
+            .anyMatch(other -> other != at && couldTakeOver(other, at, client, chance));
     return successor ? null : Excuse.NO_FIT_DIRECTOR;
   }
 
@@ -329,15 +291,17 @@ final class Placement implements Watcher {
                 fault -> !fault.kind().cutsOff() && fault.dropsAdverts(other.index(), at.index())));
   }
 
-  private boolean couldTakeOver(Machine other, Machine from, InetAddress address, long since) {
+  private boolean couldTakeOver(Machine other, Machine from, Connection client, long since) {
     long now = world.now();
-    if (!handicaps.isFit(other.index(), since, now)) {
+    if (!abilities.couldServe(other, client, since)) {
       return false;
     }
     if (layout.usesVrrp()) {
-      return contact.isUp(from.index(), other.index(), since, now);
+      return layout.has(Option.CONNECTION_SYNC)
+          ? contact.isUp(from.index(), other.index(), since, now)
+          : contact.unbroken(from.index(), other.index(), since, now);
     }
-    return hasServed(other, address, now - windows.margin)
+    return hasServed(other, client.address(), now - windows.margin)
         && handicaps
             .of(
                 from.index(),
@@ -378,9 +342,10 @@ final class Placement implements Watcher {
     boolean fit =
         world.machines().stream()
             .anyMatch(one ->
-                handicaps.isFit(one.index(), now, now)
+                abilities.forwards(one, layout.serviceAt(client.address()), now)
                     && world.network().gateway(client.gateway(), one));
-    return fit ? null : Excuse.NO_FIT_DIRECTOR;
+    boolean starting = now < Story.STARTED + windows.start + windows.join;
+    return fit ? null : starting ? Excuse.STARTING : Excuse.NO_FIT_DIRECTOR;
   }
 
   /** Whether BFD had the time to come up before the only fault so far. */
@@ -416,7 +381,7 @@ final class Placement implements Watcher {
   @Nullable Excuse ofReply(Connection client, Machine at, Records records) {
     Machine reached = client.back();
     boolean unrecorded = reached != null && reached != at && records.isMissing(client, reached);
-    if (mayBeSplit(at, world.now(), unrecorded)) {
+    if (mayBeSplit(client, at, world.now(), unrecorded)) {
       return Excuse.TWO_MASTERS;
     }
     // The servers may follow a failover later than the client's gateway.
@@ -430,23 +395,24 @@ final class Placement implements Watcher {
   }
 
   /**
-   * Whether a fault may have left an address on two directors since then.
+   * Whether a fault has left a client's address on two masters since then.
    *
    * @param unrecorded whether the connection's record is missing: a plane sends it without its
    *     daemon
    */
-  boolean mayBeSplit(Machine at, long since, boolean unrecorded) {
-    long now = world.now();
+  boolean mayBeSplit(Connection client, Machine at, long since, boolean unrecorded) {
+    long begin = since - windows.failover;
+    IntPredicate rivalled = director -> masters.hadRival(director, client.address(), begin);
     return story.any(
-        since - windows.failover,
-        now,
+        begin,
+        world.now(),
         fault ->
-            !handicaps.isHarmless(fault)
-                && ((unrecorded && (fault.kind() == Kind.FREEZE || fault.kind() == Kind.KILL))
-                    || world.machines().stream()
-                        .anyMatch(other ->
-                            other != at
-                                && (fault.dropsAdverts(at.index(), other.index())
-                                    || fault.dropsAdverts(other.index(), at.index())))));
+            (fault.kind() == Kind.FREEZE || fault.kind() == Kind.KILL)
+                ? unrecorded && !handicaps.isHarmless(fault) && rivalled.test(fault.director())
+                : IntStream.range(0, layout.directors())
+                    .filter(other -> other != at.index() && rivalled.test(other))
+                    .anyMatch(other ->
+                        fault.dropsAdverts(at.index(), other)
+                            || fault.dropsAdverts(other, at.index())));
   }
 }

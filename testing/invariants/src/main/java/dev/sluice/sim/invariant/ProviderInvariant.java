@@ -16,13 +16,12 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /** Judges each call to the provider of a floating address. */
-final class ProviderInvariant implements Watcher {
+final class ProviderInvariant extends Witness implements Watcher {
   /** More calls than this in ten seconds would soon use up a rate limit. */
   private static final int MOST_CALLS = 60;
 
   private static final long WINDOW_NANOS = 10 * Time.SECOND;
 
-  private final World world;
   private final Findings findings;
   private final Caller[] callers;
 
@@ -35,7 +34,7 @@ final class ProviderInvariant implements Watcher {
   }
 
   ProviderInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
     this.callers = world.machines().stream().map(_ -> new Caller()).toArray(Caller[]::new);
     world
@@ -48,7 +47,7 @@ final class ProviderInvariant implements Watcher {
   }
 
   private InetAddress followed() {
-    return world.layout().virtualAddresses().getFirst();
+    return layout.virtualAddresses().getFirst();
   }
 
   @Override

@@ -19,12 +19,10 @@ import java.util.function.Predicate;
  * Judges the moves of {@code track_quorum}. That a master without servers does give way is a part
  * of {@link Invariant#RECOVERY}.
  */
-final class QuorumInvariant implements Watcher {
+final class QuorumInvariant extends Witness implements Watcher {
   /** Longer than any check, round of checks and report take together. */
   private static final long MEMORY = 20 * Time.SECOND;
 
-  private final World world;
-  private final Story story;
   private final Findings findings;
   private final DeliveryInvariant delivery;
 
@@ -32,9 +30,8 @@ final class QuorumInvariant implements Watcher {
   private final Map<Integer, Long> gaveWay = new HashMap<>();
 
   QuorumInvariant(World world, Findings findings, DeliveryInvariant delivery) {
+    super(world);
     this.delivery = delivery;
-    this.world = world;
-    this.story = world.story();
     this.findings = findings;
   }
 
@@ -57,7 +54,7 @@ final class QuorumInvariant implements Watcher {
     findings.reach(Findings.Landmark.GAVE_WAY_FOR_QUORUM);
     findings.apply(Invariant.QUORUM);
     gaveWay.put(machine.index(), world.now());
-    if (!story.layout().has(Layout.Option.TRACK_QUORUM)
+    if (!layout.has(Layout.Option.TRACK_QUORUM)
         || !lately(fault -> stalls(fault) || seesLess(fault, machine))) {
       throw new Violation(Invariant.QUORUM, machine + " gives way, and sees what its peers see");
     }
@@ -65,7 +62,7 @@ final class QuorumInvariant implements Watcher {
 
   /** A director takes an address from a living master. */
   void preempts(Machine machine, Machine master) {
-    if (!story.layout().has(Layout.Option.TRACK_QUORUM) || lately(QuorumInvariant::stalls)) {
+    if (!layout.has(Layout.Option.TRACK_QUORUM) || lately(QuorumInvariant::stalls)) {
       return;
     }
     long now = world.now();

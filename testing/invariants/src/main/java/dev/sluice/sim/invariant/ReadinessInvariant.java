@@ -27,12 +27,10 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Judges each director that takes clients from others of its own accord. */
-final class ReadinessInvariant implements Watcher {
+final class ReadinessInvariant extends Witness implements Watcher {
   /** A director reads its plane's state once a second, and then tells VRRP. */
   private static final long NOTICE = 1_500 * Time.MILLI;
 
-  private final World world;
-  private final Story story;
   private final Orders orders;
   private final QuorumInvariant quorums;
   private final ChangeInvariant changes;
@@ -53,9 +51,8 @@ final class ReadinessInvariant implements Watcher {
       ChangeInvariant changes,
       KubernetesInvariant kubernetes,
       Findings findings) {
+    super(world);
     this.changes = changes;
-    this.world = world;
-    this.story = world.story();
     this.orders = orders;
     this.quorums = quorums;
     this.kubernetes = kubernetes;
@@ -76,7 +73,7 @@ final class ReadinessInvariant implements Watcher {
   }
 
   private boolean isRecent(Heard advert) {
-    return world.now() - advert.last < story.layout().advertNanos() * 3 / 2;
+    return world.now() - advert.last < layout.advertNanos() * 3 / 2;
   }
 
   @Override
@@ -111,7 +108,7 @@ final class ReadinessInvariant implements Watcher {
         && state.kind() == VrrpState.MASTER
         && !state.offering()
         && !story.any(
-            world.now() - 2 * story.layout().advertNanos(),
+            world.now() - 2 * layout.advertNanos(),
             world.now(),
             fault ->
                 fault.dropsAdverts(master, to.index())
@@ -124,7 +121,7 @@ final class ReadinessInvariant implements Watcher {
     String deed = machine + " takes " + Addresses.text(address) + " from " + last.master;
     requireForwarding(machine, address, deed);
     boolean waited = world.now() - last.first >= Configurations.SYNC_WAIT - Time.SECOND;
-    if (!story.layout().has(Layout.Option.CONNECTION_SYNC) || waited || isStalled(machine)) {
+    if (!layout.has(Layout.Option.CONNECTION_SYNC) || waited || isStalled(machine)) {
       return;
     }
     // An order is judged by the connections that it moves.
@@ -132,13 +129,12 @@ final class ReadinessInvariant implements Watcher {
       return;
     }
     changes.requireCaughtUp(machine, last.master, deed);
-    if (story.layout().has(Layout.Option.HA_SUSPEND)) {
+    if (layout.has(Layout.Option.HA_SUSPEND)) {
       return; // the checks begin with the takeover
     }
     MemoryPlane plane = machine.plane();
-    ServiceTable.Service service =
-        plane == null ? null : plane.service(world.layout().serviceAt(address));
-    List<InetAddress> servers = story.layout().servers();
+    ServiceTable.Service service = plane == null ? null : plane.service(layout.serviceAt(address));
+    List<InetAddress> servers = layout.servers();
     // Until its own check has ended, it goes by the master's verdict.
     List<InetAddress> due =
         IntStream.range(0, servers.size())
@@ -146,7 +142,7 @@ final class ReadinessInvariant implements Watcher {
                 i -> !mayBeDown(i, machine) && !mayBeDown(i, last.master) && !isDrained(i, machine))
             .mapToObj(servers::get)
             .toList();
-    if (service == null || (due.size() < 2 && story.layout().has(Layout.Option.QUORUM_OF_TWO))) {
+    if (service == null || (due.size() < 2 && layout.has(Layout.Option.QUORUM_OF_TWO))) {
       return;
     }
     for (InetAddress server : due) {
@@ -192,16 +188,14 @@ final class ReadinessInvariant implements Watcher {
             now,
             now,
             fault -> fault.is(Kind.HOOKS_REFUSED, director) && fault.from() > now - NOTICE);
-    if (!world.forwards(machine, world.layout().serviceAt(address))
-        && !justNow
-        && !isStalled(machine)) {
+    if (!world.forwards(machine, layout.serviceAt(address)) && !justNow && !isStalled(machine)) {
       throw new Violation(Invariant.READINESS, deed + ", although it cannot forward");
     }
   }
 
   @Override
   public void routesChanged(Machine machine) {
-    InetAddress address = story.layout().virtualAddresses().getFirst();
+    InetAddress address = layout.virtualAddresses().getFirst();
     RouteClass route = machine.announced().get(address);
     if (route == null) {
       announcing.remove(machine.index());

@@ -6,7 +6,6 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.Connection;
@@ -20,11 +19,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the records of new connections from one director's plane into another's. */
-final class Records implements Watcher {
-  private final World world;
-  private final Story story;
-  private final Windows windows;
-  private final Contact contact;
+final class Records extends Witness implements Watcher {
 
   /** By the connection's number. */
   private final Map<Integer, Handshake> handshakes = new HashMap<>();
@@ -62,11 +57,8 @@ final class Records implements Watcher {
     }
   }
 
-  Records(World world, Windows windows) {
-    this.world = world;
-    this.story = world.story();
-    this.windows = windows;
-    this.contact = new Contact(story);
+  Records(World world) {
+    super(world);
   }
 
   @Override
@@ -128,7 +120,6 @@ final class Records implements Watcher {
   private boolean isDue(Connection connection, Machine at) {
     Handshake handshake = handshakes.get(connection.number());
     Machine from = handshake == null ? null : handshake.passedBy;
-    Layout layout = story.layout();
     return handshake != null
         && from != null
         && from != at

@@ -25,13 +25,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Says whether a cluster has come to rest after its last fault, with all addresses served. */
-final class RecoveryInvariant implements Watcher {
-  private final World world;
+final class RecoveryInvariant extends Witness implements Watcher {
   private final Orders orders;
   private long lastMove;
 
   RecoveryInvariant(World world, Orders orders) {
-    this.world = world;
+    super(world);
     this.orders = orders;
   }
 
@@ -74,8 +73,8 @@ final class RecoveryInvariant implements Watcher {
     if (living.stream().noneMatch(this::canServe)) {
       return null;
     }
-    for (InetAddress address : world.layout().virtualAddresses()) {
-      String wrong = world.layout().usesVrrp() ? election(address, living) : announcers(address);
+    for (InetAddress address : layout.virtualAddresses()) {
+      String wrong = layout.usesVrrp() ? election(address, living) : announcers(address);
       if (wrong == null && !areServed(address, living)) {
         wrong = "does not serve all new clients";
       }
@@ -101,7 +100,7 @@ final class RecoveryInvariant implements Watcher {
         machine.peers().stream()
             .filter(peer -> peer.taking().stage() == SyncSnapshot.Stage.IN_STEP)
             .count();
-    return world.layout().has(Layout.Option.CONNECTION_SYNC) && inStep < living.size() - 1
+    return layout.has(Layout.Option.CONNECTION_SYNC) && inStep < living.size() - 1
         ? "is not in sync with all peers"
         : null;
   }
@@ -113,13 +112,11 @@ final class RecoveryInvariant implements Watcher {
    */
   private boolean areServed(InetAddress address, List<Machine> living) {
     boolean stranded =
-        world.layout().usesVrrp()
-            && world
-                .story()
-                .any(
-                    0,
-                    world.now(),
-                    fault -> fault.kind() == Kind.SPLIT || fault.kind() == Kind.ISOLATION)
+        layout.usesVrrp()
+            && story.any(
+                0,
+                world.now(),
+                fault -> fault.kind() == Kind.SPLIT || fault.kind() == Kind.ISOLATION)
             && world.machines().stream().anyMatch(one -> !one.runs() && one.holds(address));
     return stranded
         ? living.stream()
@@ -139,7 +136,7 @@ final class RecoveryInvariant implements Watcher {
 
   /** The drain of an upgrade ends by itself, unless a fault that stays has the return refused. */
   private boolean mayBeDrained() {
-    return world.story().faults().stream()
+    return story.faults().stream()
         .anyMatch(fault ->
             fault.kind().isOrder() || fault.until() == Time.NEVER || renamesDuringUpgrade(fault));
   }
@@ -147,17 +144,15 @@ final class RecoveryInvariant implements Watcher {
   /** The next daemon finds the instances that are to return by their names. */
   private boolean renamesDuringUpgrade(Fault upgrade) {
     return upgrade.isUpgrade()
-        && world
-                .story()
-                .lastChange(
-                    upgrade.until() + Fault.HANDOVER_NANOS,
-                    fault -> fault.is(Kind.RENAME, upgrade.director()))
+        && story.lastChange(
+                upgrade.until() + Fault.HANDOVER_NANOS,
+                fault -> fault.is(Kind.RENAME, upgrade.director()))
             > Math.max(Story.STARTED, upgrade.from() - Fault.HANDOVER_NANOS - Time.SECOND);
   }
 
   /** Whether a director rightly leaves the clients to another one. */
   private boolean mustLeaveTo(Machine machine, Machine other) {
-    return world.layout().has(Option.CONNECTION_SYNC)
+    return layout.has(Option.CONNECTION_SYNC)
         && (!served(machine).containsAll(served(other))
             || !written(other).containsAll(written(machine)));
   }
@@ -195,7 +190,7 @@ final class RecoveryInvariant implements Watcher {
       }
       if (state != null
           && state.effectivePriority() > priority
-          && !world.layout().has(Layout.Option.NOPREEMPT)
+          && !layout.has(Layout.Option.NOPREEMPT)
           && !(state.standsBack() && mayBeDrained())
           && canServe(other)
           && !mustLeaveTo(other, master)) {
@@ -203,8 +198,8 @@ final class RecoveryInvariant implements Watcher {
       }
     }
     boolean floats =
-        world.layout().has(Layout.Option.FLOATING_ADDRESS)
-            && address.equals(world.layout().virtualAddresses().getFirst());
+        layout.has(Layout.Option.FLOATING_ADDRESS)
+            && address.equals(layout.virtualAddresses().getFirst());
     return floats && !world.provider().restsAt(master)
         ? "is with " + master + ", and its floating address is not"
         : null;
@@ -215,9 +210,9 @@ final class RecoveryInvariant implements Watcher {
       // A director that is cut off misses an undrain, and keeps its last route for that server.
       boolean drains =
           world.has(Kind.CABLE, machine)
-              && world.story().any(0, world.now(), fault -> ServerOrders.isOne(fault));
+              && story.any(0, world.now(), fault -> ServerOrders.isOne(fault));
       RouteClass route = machine.announced().get(address);
-      boolean sorry = route == RouteClass.LAST && world.layout().has(Option.SORRY_SERVER);
+      boolean sorry = route == RouteClass.LAST && layout.has(Option.SORRY_SERVER);
       if ((!drains && !sorry && canServe(machine) != (route != null))
           || (route != RouteClass.UP && !mayBeDrained())) {
         return "is " + RouteClass.word(route) + " at " + machine;

@@ -9,7 +9,6 @@ import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.invariant.Findings.Landmark;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Loss;
 import dev.sluice.sim.world.Loss.Cause;
@@ -22,24 +21,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Judges the pauses in every table, and the new clients of a server that dies alone. */
-final class RedispatchInvariant implements Watcher {
+final class RedispatchInvariant extends Witness implements Watcher {
   /** So many SYNs in a row without an answer have triggered a check. */
   private static final int FEW = 3;
 
-  private final World world;
-  private final Story story;
-  private final Windows windows;
   private final Handicaps handicaps;
   private final Findings findings;
   private final Map<Outage, List<Long>> failedSyns = new HashMap<>();
 
   private record Outage(Fault death, Machine director, VirtualServer.Key service) {}
 
-  RedispatchInvariant(World world, Windows windows, Findings findings) {
-    this.world = world;
-    this.story = world.story();
-    this.windows = windows;
-    this.handicaps = new Handicaps(world, windows);
+  RedispatchInvariant(World world, Handicaps handicaps, Findings findings) {
+    super(world);
+    this.handicaps = handicaps;
     this.findings = findings;
   }
 
@@ -62,7 +56,7 @@ final class RedispatchInvariant implements Watcher {
     long serving = servers.stream().filter(real -> real.weight() > 0).count();
     for (ServiceTable.Real real : paused) {
       findings.reach(Landmark.SERVER_PAUSED);
-      int server = world.layout().servers().indexOf(real.key().address());
+      int server = layout.servers().indexOf(real.key().address());
       long since = handicaps.tableSince(machine.index(), windows.rise);
       require(paused.size() <= serving, machine + " pauses more than half of its servers");
       require(
@@ -82,7 +76,7 @@ final class RedispatchInvariant implements Watcher {
         || !(refused || loss.cause() == Cause.SERVER_UNREACHABLE)) {
       return;
     }
-    boolean repliesPass = world.layout().has(Option.NAT) || world.layout().has(Option.FULL_NAT);
+    boolean repliesPass = layout.has(Option.NAT) || layout.has(Option.FULL_NAT);
     require(!loss.fatal() || (refused && !repliesPass), loss.toString());
     List<Long> times =
         failedSyns.computeIfAbsent(

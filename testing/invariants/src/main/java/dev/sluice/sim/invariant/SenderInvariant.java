@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Judges each connection that is sent: old knowledge must not reach the one who serves it now. */
-final class SenderInvariant implements Watcher {
-  private final World world;
+final class SenderInvariant extends Witness implements Watcher {
   private final Findings findings;
 
   /** Whether each director has told its peers that it takes part in a handover. */
@@ -30,7 +29,7 @@ final class SenderInvariant implements Watcher {
   private final List<Map<InetAddress, Long>> lost = new ArrayList<>();
 
   SenderInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
     this.handsOver = new boolean[world.machines().size()];
     world.machines().forEach(_ -> lost.add(new HashMap<>()));
@@ -59,7 +58,7 @@ final class SenderInvariant implements Watcher {
   public void sent(Machine from, Machine to, SharedConnection connection) {
     InetAddress address = connection.server().service().address();
     int director = from.index();
-    if (!world.layout().usesVrrp() || handsOver[director] || from.stopping()) {
+    if (!layout.usesVrrp() || handsOver[director] || from.stopping()) {
       return;
     }
     findings.apply(Invariant.SENDERS);
@@ -75,16 +74,14 @@ final class SenderInvariant implements Watcher {
       return;
     }
     // The news passes two queues on its way to the director.
-    long told = world.now() - 2 * world.story().physics().queueNanos() - Time.MILLI;
+    long told = world.now() - 2 * story.physics().queueNanos() - Time.MILLI;
     boolean stalled =
-        world
-            .story()
-            .any(
-                told,
-                world.now(),
-                fault ->
-                    fault.is(Fault.Kind.SLOW_DIRECTOR, director)
-                        || fault.is(Fault.Kind.FREEZE, director));
+        story.any(
+            told,
+            world.now(),
+            fault ->
+                fault.is(Fault.Kind.SLOW_DIRECTOR, director)
+                    || fault.is(Fault.Kind.FREEZE, director));
     if (lost.get(director).getOrDefault(address, Long.MIN_VALUE) < told && !stalled) {
       throw new Violation(
           Invariant.SENDERS,

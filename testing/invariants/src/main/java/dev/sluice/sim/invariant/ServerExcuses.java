@@ -5,7 +5,6 @@ import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
 import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.Connection;
@@ -19,21 +18,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Says why a director's table has a server that is dead, or lacks one that a client needs. */
-final class ServerExcuses {
-  private final World world;
-  private final Story story;
-  private final Layout layout;
-  private final Windows windows;
+final class ServerExcuses extends Witness {
   private final Handicaps handicaps;
   private final ServerOrders orders;
   private final Placement placement;
 
-  ServerExcuses(
-      World world, Windows windows, Handicaps handicaps, ServerOrders orders, Placement placement) {
-    this.world = world;
-    this.story = world.story();
-    this.layout = world.layout();
-    this.windows = windows;
+  ServerExcuses(World world, Handicaps handicaps, ServerOrders orders, Placement placement) {
+    super(world);
     this.handicaps = handicaps;
     this.orders = orders;
     this.placement = placement;
@@ -49,7 +40,7 @@ final class ServerExcuses {
       return null;
     }
     if (server < 0 || isBoundTo(client, address)) {
-      return Excuse.SERVER_DOWN;
+      return !client.isUdp() && wasAvoidable(client, at, death) ? null : Excuse.SERVER_DOWN;
     }
     // An order that ends later needs a check that begins later.
     if (isDrained(client, at, address, death.from(), death.from())
@@ -67,8 +58,7 @@ final class ServerExcuses {
       return Excuse.FIRST_CHECK;
     }
     boolean told =
-        placement.tookKnowingly(
-            at, client.service().address(), death.from() + windows.fall, false, _ -> true);
+        placement.tookKnowingly(client, at, death.from() + windows.fall, false, _ -> true);
     // The master's verdict is wrong for a server that only this director does not reach.
     if (!told
         && death.kind() == Kind.BLIND
@@ -182,31 +172,26 @@ final class ServerExcuses {
               && !(fault.kind().cutsOff() && mustRecheck)
               && !(fault.kind() == Kind.SERVER_SHUTS_DOWN
                   && isDrained(client, at, address, fault.from(), now));
-      boolean own = removes || (fault.kind() == Kind.BLIND && checksAsBackup());
-      if ((removes || fails)
-          && fault.overlaps(since, now)
-          && !(own
-              && !wasDownAtTakeover(client, at, server)
-              && placement.tookKnowingly(
-                  at,
-                  client.service().address(),
-                  fault.from() + (removes ? windows.notice : windows.fall),
-                  false,
-                  // Another site may have other servers.
-                  other ->
-                      !(removes || hasWaitedForOtherSite(client, at))
-                          || layout.siteOf(other).equals(layout.siteOf(director))))) {
+      if ((removes || fails) && fault.overlaps(since, now) && !wasAvoidable(client, at, fault)) {
         return removes ? Excuse.GIVEN_UP : Excuse.SERVER_DOWN;
       }
     }
     return null;
   }
 
-  /** A successor need not have a server that has failed on all directors. */
-  private boolean wasDownAtTakeover(Connection client, Machine at, int server) {
-    long arrived = placement.arrivedAt(at, client.service().address());
-    return !layout.has(Option.INHIBIT_ON_FAILURE)
-        && story.any(arrived - windows.rise, arrived, fault -> fault.failsChecks(server, -1));
+  /** Whether a director took a connection although it alone lacks or misses its server. */
+  private boolean wasAvoidable(Connection client, Machine at, Fault fault) {
+    boolean removes = fault.kind() == Kind.SERVER_REMOVED;
+    return (removes || (fault.kind() == Kind.BLIND && checksAsBackup()))
+        && placement.tookKnowingly(
+            client,
+            at,
+            fault.from() + (removes ? windows.notice : windows.fall),
+            false,
+            // Another site may have other servers.
+            other ->
+                !(removes || hasWaitedForOtherSite(client, at))
+                    || layout.siteOf(other).equals(layout.siteOf(at.index())));
   }
 
   /**
@@ -290,13 +275,12 @@ final class ServerExcuses {
     }
     if (hasAlpha()
         && hasStarted(director, since)
-        && !placement.tookKnowingly(at, address, since, false, _ -> true)) {
+        && !placement.tookKnowingly(client, at, since, false, _ -> true)) {
       return Excuse.FIRST_CHECK;
     }
     if (usable >= quorum()
         || (checksAsBackup()
-            && placement.tookKnowingly(
-                at, address, hiddenSince + windows.fall, false, _ -> true))) {
+            && placement.tookKnowingly(client, at, hiddenSince + windows.fall, false, _ -> true))) {
       return null;
     }
     if (layout.usesVrrp() && !layout.has(Option.TRACK_QUORUM)) {

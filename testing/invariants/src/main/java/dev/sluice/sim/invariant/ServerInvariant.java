@@ -22,18 +22,22 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /** Compares the servers that get new clients with the operators' commands. */
-final class ServerInvariant implements Watcher {
-  private final World world;
-  private final Windows windows;
+final class ServerInvariant extends Witness implements Watcher {
   private final Handicaps handicaps;
+  private final Abilities abilities;
   private final ServerOrders orders;
   private final Findings findings;
   private final Map<Machine, Long> leftMasterAt = new HashMap<>();
 
-  ServerInvariant(World world, Windows windows, ServerOrders orders, Findings findings) {
-    this.world = world;
-    this.windows = windows;
-    this.handicaps = new Handicaps(world, windows);
+  ServerInvariant(
+      World world,
+      Handicaps handicaps,
+      Abilities abilities,
+      ServerOrders orders,
+      Findings findings) {
+    super(world);
+    this.abilities = abilities;
+    this.handicaps = handicaps;
     this.orders = orders;
     this.findings = findings;
   }
@@ -61,7 +65,6 @@ final class ServerInvariant implements Watcher {
 
   /** Judges the tables of all directors: a backup's is one fault away from clients. */
   void audit() {
-    Layout layout = world.layout();
     for (Machine machine : world.machines()) {
       MemoryPlane plane = machine.plane();
       if (plane != null && !machine.stopping()) {
@@ -73,7 +76,6 @@ final class ServerInvariant implements Watcher {
   }
 
   private void audit(Machine machine, ServiceTable.Service service) {
-    Layout layout = world.layout();
     int director = machine.index();
     long now = world.now();
     findings.apply(Invariant.SERVERS);
@@ -98,21 +100,15 @@ final class ServerInvariant implements Watcher {
         .isEmpty()) {
       auditFile(machine, service, used);
     }
-    if (!handicaps.isFit(director, now - windows.rise, now)
-        || layout.has(Option.HA_SUSPEND)
-        || world.story().lastChange(now, fault -> fault.is(Kind.SERVICE_ADDED, director))
-            > now - windows.rise) {
+    if (!abilities.forwards(machine, service.key(), now - windows.rise)
+        || layout.has(Option.HA_SUSPEND)) {
       return;
     }
     List<InetAddress> due =
         IntStream.range(0, layout.servers().size())
             .filter(i ->
                 layout.kind() != Layout.Kind.SITES || Layout.site(i).equals(Layout.site(director)))
-            .filter(i ->
-                !world
-                    .story()
-                    .any(now - windows.rise, now, fault -> fault.failsChecks(i, director)))
-            .filter(i -> !handicaps.mayBeMisled(i))
+            .filter(i -> abilities.reaches(machine, i, now, false) && !handicaps.mayBeMisled(i))
             .mapToObj(layout.servers()::get)
             .filter(server -> !awaitsCheckOnPeer(machine, service.key(), server))
             .filter(
@@ -131,24 +127,22 @@ final class ServerInvariant implements Watcher {
   private boolean awaitsCheckOnPeer(
       Machine machine, VirtualServer.Key service, InetAddress server) {
     boolean displaced =
-        world.layout().has(Option.CONNECTION_SYNC)
+        layout.has(Option.CONNECTION_SYNC)
             && leftMasterAt.getOrDefault(machine, Long.MIN_VALUE) > world.now() - windows.rise;
     return world.machines().stream()
         .filter(peer -> peer != machine)
         .filter(peer -> displaced || handicaps.followsVerdicts(machine.index(), peer.index()))
         .anyMatch(peer -> {
           ServerOrders.Standing there = standing(peer, service, server, 2 * windows.rise);
-          int index = world.layout().servers().indexOf(server);
+          int index = layout.servers().indexOf(server);
           return (there.mayBeIn() && !there.out().isEmpty())
-              || world
-                  .story()
-                  .any(
-                      handicaps.tableSince(peer.index(), 2 * windows.rise),
-                      world.now(),
-                      fault ->
-                          fault.failsChecks(index, -1)
-                              || (fault.is(Kind.SERVER_REMOVED, peer.index())
-                                  && fault.detail() == index));
+              || story.any(
+                  handicaps.tableSince(peer.index(), 2 * windows.rise),
+                  world.now(),
+                  fault ->
+                      fault.failsChecks(index, -1)
+                          || (fault.is(Kind.SERVER_REMOVED, peer.index())
+                              && fault.detail() == index));
         });
   }
 
@@ -156,13 +150,13 @@ final class ServerInvariant implements Watcher {
     long now = world.now();
     VirtualServer written = machine.setup().plan().pools().get(service.key());
     if (written == null
-        || world.story().lastChange(now, _ -> true) > now - windows.margin
-        || world.story().any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) {
+        || story.lastChange(now, _ -> true) > now - windows.margin
+        || story.any(0, now, fault -> fault.kind() == Kind.REMOVE_REAL)) {
       return;
     }
     for (InetAddress server : used) {
       require(
-          !world.layout().servers().contains(server)
+          !layout.servers().contains(server)
               || written.realServers().stream().anyMatch(real -> real.address().equals(server)),
           machine,
           server,

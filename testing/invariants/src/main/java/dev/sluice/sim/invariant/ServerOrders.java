@@ -7,9 +7,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.Watcher;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
@@ -23,11 +21,7 @@ import java.util.function.LongPredicate;
  * get new clients from a director. It knows one state for each server, so a story must not mix
  * drains, weights and removals of the same one.
  */
-final class ServerOrders implements Watcher {
-  private final World world;
-  private final Story story;
-  private final Windows windows;
-  private final Contact contact;
+final class ServerOrders extends Witness implements Watcher {
   private final List<Command> commands = new ArrayList<>();
 
   private record Command(int director, ServiceChange change, boolean local, long at) {
@@ -58,11 +52,8 @@ final class ServerOrders implements Watcher {
     }
   }
 
-  ServerOrders(World world, Windows windows) {
-    this.world = world;
-    this.story = world.story();
-    this.windows = windows;
-    this.contact = new Contact(story);
+  ServerOrders(World world) {
+    super(world);
   }
 
   /** Whether a fault is such a command. */
@@ -76,7 +67,7 @@ final class ServerOrders implements Watcher {
   @Override
   public void changed(Machine machine, ServiceChange change, boolean local) {
     boolean shared =
-        !local && story.layout().has(Option.SHARE_CHANGES) && !world.has(Kind.SHARING_OFF, machine);
+        !local && layout.has(Option.SHARE_CHANGES) && !world.has(Kind.SHARING_OFF, machine);
     commands.add(new Command(machine.index(), change, !shared, world.now()));
   }
 
@@ -122,7 +113,6 @@ final class ServerOrders implements Watcher {
     if (command.director == director) {
       return command.at <= by;
     }
-    Layout layout = story.layout();
     boolean everySite =
         switch (command.change.operation()) {
           case DRAIN, MAINTENANCE, UNDRAIN -> true;
@@ -145,6 +135,6 @@ final class ServerOrders implements Watcher {
                 || fault.kind() == Kind.DISK_FULL
                 || fault.kind() == Kind.SHARING_OFF
                 || (fault.kind() == Kind.SERVER_REMOVED
-                    && story.layout().servers().get(fault.detail()).equals(server)));
+                    && layout.servers().get(fault.detail()).equals(server)));
   }
 }

@@ -3,7 +3,6 @@ package dev.sluice.sim.invariant;
 import dev.sluice.sim.cluster.Machine;
 import dev.sluice.sim.story.Fault;
 import dev.sluice.sim.story.Fault.Kind;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.story.Time;
 import dev.sluice.sim.world.Connection;
 import dev.sluice.sim.world.Watcher;
@@ -14,15 +13,14 @@ import org.jspecify.annotations.Nullable;
  * No connection leaves a healthy director, unless by force, for one that lags or has no room for
  * copies.
  */
-final class ShortfallInvariant implements Watcher {
+final class ShortfallInvariant extends Witness implements Watcher {
   /** A connection has to come, and a slow round to end. */
   private static final long NOTICE = 8 * Time.SECOND;
 
-  private final World world;
   private final Orders orders;
 
   ShortfallInvariant(World world, Orders orders) {
-    this.world = world;
+    super(world);
     this.orders = orders;
   }
 
@@ -32,7 +30,6 @@ final class ShortfallInvariant implements Watcher {
     if (from == null || to == null) {
       return;
     }
-    Story story = world.story();
     long now = world.now();
     if (story.throughout(
             now - NOTICE,

@@ -29,15 +29,11 @@ import java.util.TreeSet;
  * Judges what follows from the orders about sites that a director knows. That all know the same
  * ones is a part of {@link Invariant#CHANGES}.
  */
-final class SiteInvariant implements Watcher {
+final class SiteInvariant extends Witness implements Watcher {
   /** For so long before its last count, an empty site has had no packet. */
   private static final long QUIET = 2_900 * Time.MILLI;
 
-  private final World world;
   private final Findings findings;
-  private final Story story;
-  private final Layout layout;
-  private final Contact contact;
   private final CountableConnections connections;
   private final InetAddress address;
 
@@ -45,11 +41,8 @@ final class SiteInvariant implements Watcher {
   private final Map<Integer, NavigableSet<Long>> packets = new HashMap<>();
 
   SiteInvariant(World world, Findings findings) {
-    this.world = world;
+    super(world);
     this.findings = findings;
-    this.story = world.story();
-    this.layout = world.layout();
-    this.contact = new Contact(story);
     this.connections = new CountableConnections(world);
     this.address = layout.virtualAddresses().getFirst();
   }
@@ -100,8 +93,7 @@ final class SiteInvariant implements Watcher {
 
   private void judgeBorrowing(Machine machine, DirectorView view, boolean lenderIsDrained) {
     MemoryPlane plane = machine.plane();
-    ServiceTable.Service service =
-        plane == null ? null : plane.service(world.layout().serviceAt(address));
+    ServiceTable.Service service = plane == null ? null : plane.service(layout.serviceAt(address));
     if (plane == null || service == null || !view.inForce().equals(plane.table())) {
       return;
     }

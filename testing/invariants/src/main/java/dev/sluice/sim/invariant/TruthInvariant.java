@@ -15,24 +15,18 @@ import dev.sluice.sim.plane.MemoryPlane;
 import dev.sluice.sim.story.Fault.Kind;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.sim.story.Layout.Option;
-import dev.sluice.sim.story.Story;
 import dev.sluice.sim.world.World;
 import java.net.InetAddress;
 import java.util.Objects;
 
 /** Compares what each director reports with its plane, once it has had the time to notice. */
-final class TruthInvariant {
-  private final World world;
-  private final Story story;
-  private final Windows windows;
+final class TruthInvariant extends Witness {
   private final Handicaps handicaps;
   private final Findings findings;
 
-  TruthInvariant(World world, Windows windows, Findings findings) {
-    this.windows = windows;
-    this.handicaps = new Handicaps(world, windows);
-    this.world = world;
-    this.story = world.story();
+  TruthInvariant(World world, Handicaps handicaps, Findings findings) {
+    super(world);
+    this.handicaps = handicaps;
     this.findings = findings;
   }
 
@@ -42,7 +36,7 @@ final class TruthInvariant {
       DirectorView view = machine.view();
       if (view != null && hadTime(machine)) {
         findings.apply(Invariant.TRUTH);
-        story.layout().virtualAddresses().forEach(address -> audit(machine, view, address));
+        layout.virtualAddresses().forEach(address -> audit(machine, view, address));
       }
     }
   }
@@ -64,21 +58,21 @@ final class TruthInvariant {
   }
 
   private void audit(Machine machine, DirectorView view, InetAddress address) {
-    VirtualServer.Key service = world.layout().serviceAt(address);
+    VirtualServer.Key service = layout.serviceAt(address);
     boolean forwards = world.forwards(machine, service) && machine.routes();
     String unforwarded = view.unforwarded(service);
     // An old table, or the plane of a killed daemon, forwards although the director cannot change
     // it.
     boolean outdated =
         world.has(Kind.TABLES_REFUSED, machine)
-            || new Contact(story).awaitsPlane(machine.index(), world.now(), world.now());
+            || contact.awaitsPlane(machine.index(), world.now(), world.now());
     require(machine, forwards || unforwarded != null, "that it forwards, and it does not");
     require(machine, !forwards || outdated || unforwarded == null, "that it cannot forward");
     require(
         machine,
         forwards
             || outdated
-            || !story.layout().usesVrrp()
+            || !layout.usesVrrp()
             || !machine.routes()
             || view.problems().stream().anyMatch(p -> p.is(ProblemCode.CANNOT_FORWARD)),
         "no trouble, and cannot forward");
@@ -108,8 +102,8 @@ final class TruthInvariant {
       require(machine, !view.drainedSites().containsKey(site.name()), "a drained site as healthy");
       require(
           machine,
-          story.layout().has(Option.HA_SUSPEND)
-              || story.layout().servers().stream()
+          layout.has(Option.HA_SUSPEND)
+              || layout.servers().stream()
                   .anyMatch(server -> world.network().server(machine, server)),
           "a healthy site, and reaches no server");
     }
@@ -118,14 +112,13 @@ final class TruthInvariant {
   private void auditServers(Machine machine, DirectorView view, InetAddress address) {
     MemoryPlane plane = Objects.requireNonNull(machine.plane());
     require(machine, view.inForce().equals(plane.table()), "another table than its plane has");
-    ServiceTable.Service service =
-        Objects.requireNonNull(plane.service(world.layout().serviceAt(address)));
+    ServiceTable.Service service = Objects.requireNonNull(plane.service(layout.serviceAt(address)));
     ServicePool pool = Objects.requireNonNull(view.pool(service.key()));
     if (pool.config().pool().haSuspend() && !machine.holds(address)) {
       return;
     }
     for (RealServer server : pool.config().realServers()) {
-      int index = story.layout().servers().indexOf(server.address());
+      int index = layout.servers().indexOf(server.address());
       if (handicaps.mayBeMisled(index)
           || story.lastChange(world.now(), _ -> true) > world.now() - windows.fall) {
         continue;
@@ -138,9 +131,7 @@ final class TruthInvariant {
               .anyMatch(real -> real.weight() > 0 && real.key().address().equals(server.address()));
       // The servers of another site are only borrowed, and none is used without a quorum.
       boolean spare =
-          answers
-              && (story.layout().kind() == Layout.Kind.SITES
-                  || story.layout().has(Option.QUORUM_OF_TWO));
+          answers && (layout.kind() == Layout.Kind.SITES || layout.has(Option.QUORUM_OF_TWO));
       require(
           machine,
           used == (answers && server.admin() == null && server.weight() > 0) || spare,

@@ -117,6 +117,11 @@ public final class Main {
     print(out, "states reached", Landmark.values(), findings::count);
     print(out, "invariants applied", Invariant.values(), findings::count);
     print(out, "failed clients excused", Excuse.values(), findings::count);
+    print(out, "stalls of more than 2 s excused", Excuse.values(), findings::stalls);
+    out.printf(
+        "in all: %d failed clients, and %d stalls%n",
+        Stream.of(Excuse.values()).mapToLong(findings::count).sum(),
+        Stream.of(Excuse.values()).mapToLong(findings::stalls).sum());
     SortedMap<Long, Violation> failures = outcome.failures();
     if (!failures.isEmpty()) {
       out.println();

@@ -1,0 +1,22 @@
+package dev.sluice.sim.invariant;
+
+import dev.sluice.sim.story.Layout;
+import dev.sluice.sim.story.Story;
+import dev.sluice.sim.world.World;
+
+/** A part of the judge, with what all of them read. */
+abstract class Witness {
+  final World world;
+  final Story story;
+  final Layout layout;
+  final Windows windows;
+  final Contact contact;
+
+  Witness(World world) {
+    this.world = world;
+    this.story = world.story();
+    this.layout = world.layout();
+    this.windows = new Windows(world);
+    this.contact = new Contact(story);
+  }
+}
