@@ -116,9 +116,10 @@ public record RuntimeDir(Path directory, Path state) {
     return directory.resolve(candidate.content());
   }
 
-  /** Stands for {@code /} to the includes of {@link Candidate#ofRollout}. */
-  public Path offeredIncludes() {
-    return directory.resolve("candidate-includes");
+  /** Stands for {@code /} to the includes of a candidate that brings its own. */
+  public Path offeredIncludes(Candidate candidate) {
+    return directory.resolve(
+        candidate.rollsOut() ? "candidate-includes" : candidate.content() + "-includes");
   }
 
   /** Says why the directors' files may differ, while they may. */

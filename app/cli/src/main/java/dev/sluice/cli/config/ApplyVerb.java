@@ -45,7 +45,8 @@ public final class ApplyVerb implements Verb {
             .required(true)
             .paramLabel("FILE")
             .type(String.class)
-            .description("a keepalived.conf; its includes are relative to the current file")
+            .description(
+                "a keepalived.conf; without --all, its includes are relative to the current file")
             .build());
     spec.addOption(
         OptionSpec.builder("--confirm")

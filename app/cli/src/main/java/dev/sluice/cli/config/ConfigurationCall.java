@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.rollout.Readers;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Verb;
@@ -34,6 +35,19 @@ record ConfigurationCall(Verb.Context context, boolean force) {
 
   /** Has a file run, and puts it in the place of the daemon's. */
   ReloadAnswer keep(Path file) {
+    try {
+      return keep(file, Readers.of(file));
+    } catch (IOException e) {
+      throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
+    }
+  }
+
+  /** The same for a stored copy, whose own mode says nothing about its readers. */
+  ReloadAnswer restore(Path copy) {
+    return keep(copy, Readers.EVERYBODY);
+  }
+
+  private ReloadAnswer keep(Path file, Readers readers) {
     try (var offered = OfferedFile.of(file, context.runtime())) {
       ReloadAnswer tried = run(offered, WRITING);
       if (!tried.inForce()) {
@@ -41,7 +55,9 @@ record ConfigurationCall(Verb.Context context, boolean force) {
       }
       String configFile = configFile();
       try {
-        ConfigurationPlace.of(configFile).put(offered.text());
+        var place = ConfigurationPlace.of(configFile);
+        place.restrict(readers, context.runtime());
+        place.put(offered.text());
       } catch (IOException e) {
         ReloadAnswer _ = ask(new Request.Rollback());
         throw CommandException.failed(

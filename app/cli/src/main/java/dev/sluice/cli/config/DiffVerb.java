@@ -10,7 +10,9 @@ import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.rollout.OfferedIncludes;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -24,7 +26,9 @@ public final class DiffVerb implements Verb {
         .description(
             "Shows what a configuration file would change compared with the running"
                 + " configuration.",
-            "Without FILE, it compares the daemon's own file as it is on disk now.")
+            "Without FILE, it compares the daemon's own file as it is on disk now.",
+            "If FILE has a cluster block and its includes are beside it, they are read there, as"
+                + " by 'apply --all'. Otherwise they are read beside the daemon's file.")
         .footer(
             "",
             "Exit status 0: nothing would change; 3: something would; 1: the daemon would refuse"
@@ -61,7 +65,13 @@ public final class DiffVerb implements Verb {
     if (file == null) {
       answer = DaemonQuestion.ask(context.runtime(), new Request.Diff(null), DiffAnswer.class);
     } else {
-      try (var offered = OfferedFile.of(RunSettings.path("diff", file), context.runtime())) {
+      Path path = RunSettings.path("diff", file);
+      try (var offered = OfferedFile.of(path, context.runtime());
+          var includes = new OfferedIncludes(context.runtime(), offered.candidate())) {
+        includes.offerBeside(
+            path,
+            () -> Path.of(new ConfigurationCall(context, false).configFile()),
+            note -> context.terminal().err().println("note: " + note));
         answer =
             DaemonQuestion.ask(
                 context.runtime(), new Request.Diff(offered.candidate()), DiffAnswer.class);

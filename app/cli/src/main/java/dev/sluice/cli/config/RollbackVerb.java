@@ -89,6 +89,6 @@ public final class RollbackVerb implements Verb {
       throw CommandException.failed(
           damage + "; restore the configuration with 'sluice apply FILE'");
     }
-    return ReloadVerb.tell(call.keep(before), output, context);
+    return ReloadVerb.tell(call.restore(before), output, context);
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.OwnCommandLine;
 import dev.sluice.cli.command.RunSettings;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -190,6 +191,13 @@ public final class RealServerVerb implements Verb {
         vip = InetAddress.ofLiteral(literal);
       } catch (IllegalArgumentException e) {
         throw CommandException.usage("realserver: '" + word + "' is not an IPv4 or IPv6 address");
+      }
+      // Java reads 192.0.210 as 192.0.0.210.
+      if (!literal.contains(":") && !Addresses.text(vip).equals(literal)) {
+        throw CommandException.usage(
+            "realserver: '"
+                + word
+                + "' is not an IPv4 address; write all four numbers, without leading zeros");
       }
       int full = vip.getAddress().length * 8;
       if (slash >= 0 && !word.substring(slash + 1).equals(String.valueOf(full))) {

@@ -2,10 +2,12 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.Departure;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.SideEffects;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import java.time.Instant;
@@ -52,7 +54,7 @@ final class Agent {
               .orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
       case Step.WriteKey(FileText key) -> done(() -> writeKey(key));
       case Step.ReplaceKey(FileText key) ->
-          done(() -> machine.write(new FileText(keyFile(), key.base64(), true)));
+          done(() -> machine.write(FileText.of(keyFile(), key.bytes(), true)));
       case Step.AwaitPeers(List<String> addresses) -> PeerWait.await(machine, addresses);
       case Step.Begin begin -> done(() -> begin(begin));
       case Step.Inspect(String salt) -> inspect(salt);
@@ -99,13 +101,32 @@ final class Agent {
     var files = new FileComparison(machine, before, offer.files(), preview.strays());
     change = new Change(offer, preview, files);
     files.outdated().forEach(file -> machine.demandWritable(file.name()));
-    preview.strays().forEach(machine::demandWritable);
+    List<String> foreign = files.foreign();
+    preview.strays().stream()
+        .filter(name -> !foreign.contains(name))
+        .forEach(machine::demandWritable);
+    machine.demandRoom(files.bytesToWrite());
     String key =
         Optional.ofNullable(preview.keyFile())
             .flatMap(machine::read)
             .map(FileText::checksum)
             .orElse(null);
-    return new Step.Offered(preview, files.replaced(), files.edited(), files.unrecorded(), key);
+    var effects =
+        new SideEffects(
+            foreign,
+            files.tooReadable().stream().map(FileText::name).toList(),
+            broken(preview.departures()));
+    return new Step.Offered(
+        preview, files.replaced(), files.edited(), files.unrecorded(), key, effects);
+  }
+
+  private @Nullable List<SideEffects.Broken> broken(@Nullable List<Departure> departures) {
+    if (departures == null) {
+      return null;
+    }
+    return departures.isEmpty()
+        ? List.of()
+        : BrokenConnections.of(departures, machine.health().services());
   }
 
   private Step.Inspected inspect(String salt) {
@@ -120,7 +141,7 @@ final class Agent {
 
   private void writeKey(FileText key) {
     if (machine.read(keyFile()).isEmpty()) {
-      machine.write(new FileText(keyFile(), key.base64(), true));
+      machine.write(FileText.of(keyFile(), key.bytes(), true));
     }
   }
 
@@ -150,6 +171,11 @@ final class Agent {
     RunningFiles running = machine.running();
     if (!running.checksums().equals(inOrder(state).running().checksums())) {
       throw CommandException.failed("somebody has loaded another file there meanwhile");
+    }
+    // An older command does not know of this refusal.
+    List<String> foreign = offered.files.foreign();
+    if (!foreign.isEmpty()) {
+      throw CommandException.failed(ForeignFiles.refusal(running, foreign));
     }
     var before = new Baseline(machine.health(), brokenElsewhere);
     machine.beginTrial(offered.offer, seconds);
@@ -185,6 +211,7 @@ final class Agent {
       }
       throw e;
     }
+    tried.files.tooReadable().forEach(machine::restrict);
     tried.preview.strays().forEach(machine::setAside);
     machine.reload();
   }

@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RunningFiles;
+import dev.sluice.api.rollout.SideEffects;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,13 +12,18 @@ import java.util.function.Consumer;
 
 /** Words what a change does to each director. */
 final class Differences {
+  private static final int SERVERS_SHOWN = 10;
+
   private Differences() {}
 
   static RolloutAnswer.Director of(Participant director) {
     List<String> changes = new ArrayList<>(director.preview().changes());
+    SideEffects effects = director.offered().effects();
     for (String file : director.offered().replaced()) {
       if (director.preview().strays().contains(file)) {
         changes.add(director.path(file) + " removed");
+      } else if (effects != null && effects.restricted().contains(file)) {
+        changes.add(director.path(file) + " becomes as private as its source");
       } else if (!file.equals(FileText.MAIN) || changes.isEmpty()) {
         changes.add(director.path(file) + " differs");
       }
@@ -31,15 +37,52 @@ final class Differences {
     if (director.state().running().trial() == RunningFiles.Trial.ROLLOUT) {
       remarks.add("this compares with the trial of an interrupted command, which still runs there");
     }
-    return new RolloutAnswer.Director(director.name(), changes, remarks, null);
+    if (effects == null && director.changes()) {
+      remarks.add("not verified: its older sluice keeps a file's mode, even if yours is private");
+    }
+    List<SideEffects.Broken> broken = effects == null ? null : effects.broken();
+    if (broken == null) {
+      return new RolloutAnswer.Director(director.name(), changes, remarks, null);
+    }
+    broken.stream().limit(SERVERS_SHOWN).forEach(server -> remarks.add(words(server)));
+    long total = broken.stream().mapToLong(SideEffects.Broken::connections).sum();
+    if (total > 0) {
+      remarks.add(
+          connections(total)
+              + " would break; to let them end first, use 'sluice drain real ADDRESS'");
+    }
+    return new RolloutAnswer.Director(director.name(), changes, remarks, total);
   }
 
-  /** Directors with the same lines share a heading. */
-  static void print(List<RolloutAnswer.Director> directors, Consumer<String> out) {
+  private static String words(SideEffects.Broken broken) {
+    return broken.server()
+        + " in "
+        + broken.service()
+        + " has "
+        + connections(broken.connections());
+  }
+
+  private static String connections(long number) {
+    return number + (number == 1 ? " connection" : " connections");
+  }
+
+  /**
+   * Directors with the same lines share a heading.
+   *
+   * @param dryRun whether to speak of connections even if none would break
+   */
+  static void print(List<RolloutAnswer.Director> directors, boolean dryRun, Consumer<String> out) {
     Map<List<String>, List<String>> alike = new LinkedHashMap<>();
     for (RolloutAnswer.Director director : directors) {
       List<String> lines = new ArrayList<>(director.changes());
       lines.addAll(director.remarks());
+      Long breaking = director.breakingConnections();
+      if (dryRun && !director.changes().isEmpty() && (breaking == null || breaking == 0)) {
+        lines.add(
+            breaking == null
+                ? "not verified: its older sluice does not count the connections that would break"
+                : "no connection would break");
+      }
       alike.computeIfAbsent(lines, _ -> new ArrayList<>()).add(director.name());
     }
     alike.forEach((lines, names) -> {

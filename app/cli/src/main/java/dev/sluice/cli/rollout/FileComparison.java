@@ -41,7 +41,11 @@ final class FileComparison {
         new FileSet(
             sent.files().stream()
                 .map(f ->
-                    new FileText(FileText.nameOf(Path.of(f.name()), main), f.base64(), f.secret()))
+                    new FileText(
+                        FileText.nameOf(Path.of(f.name()), main),
+                        f.base64(),
+                        f.secret(),
+                        f.group()))
                 .toList());
     offered = files.checksums();
     running = state.running().checksums();
@@ -65,9 +69,37 @@ final class FileComparison {
         .toList();
   }
 
+  /** The offered files whose copies on the disk have more readers than their sources. */
+  List<FileText> tooReadable() {
+    return files.files().stream()
+        .filter(file ->
+            machine
+                .read(file.name())
+                .filter(is -> !file.readers().include(is.readers()))
+                .isPresent())
+        .toList();
+  }
+
+  /** The strays that must stay: they are not sluice's to remove, or are its key. */
+  List<String> foreign() {
+    return strays.stream().filter(name -> !mayRemove(name)).toList();
+  }
+
+  private boolean mayRemove(String name) {
+    return machine.mayRemove(name) && !state.running().path(name).equals(state.running().keyFile());
+  }
+
+  /** The new files, their drafts, and the record with the old and the new ones, roughly. */
+  long bytesToWrite() {
+    return 4 * files.files().stream().mapToLong(file -> file.bytes().length).sum();
+  }
+
   List<String> replaced() {
     return Stream.of(
-            lacking(offered, disk.entrySet()), lacking(running, offered.entrySet()), strays)
+            lacking(offered, disk.entrySet()),
+            lacking(running, offered.entrySet()),
+            strays,
+            tooReadable().stream().map(FileText::name).toList())
         .flatMap(List::stream)
         .distinct()
         .sorted()
@@ -98,9 +130,13 @@ final class FileComparison {
         notes.add(
             state.running().path(name)
                 + " has no stored copy: undo your edit, or a restart will load it");
+      } else if (text.isEmpty() && !mayRemove(name)) {
+        notes.add(
+            state.running().path(name)
+                + " was not installed by sluice, and stays: remove it, or a restart will load it");
       } else {
         String copy = now == null ? "" : "; your edit is in " + machine.keepRejected(name);
-        text.ifPresentOrElse(machine::write, () -> machine.setAside(name));
+        text.ifPresentOrElse(machine::restore, () -> machine.discard(name));
         notes.add(
             state.running().path(name)
                 + (text.isPresent() ? " was restored" : " was removed")
@@ -141,9 +177,8 @@ final class FileComparison {
     return machine
         .read(name)
         .filter(fits)
-        .or(() -> machine.loadedCopy().filter(fits))
-        .or(() ->
-            remembered.stream().flatMap(set -> set.files().stream()).filter(fits).findFirst());
+        .or(() -> remembered.stream().flatMap(set -> set.files().stream()).filter(fits).findFirst())
+        .or(() -> machine.loadedCopy().filter(fits));
   }
 
   private static List<String> lacking(Map<String, String> of, Set<Map.Entry<String, String>> in) {

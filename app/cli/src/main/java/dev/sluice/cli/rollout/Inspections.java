@@ -43,8 +43,7 @@ final class Inspections {
   void check(Directors directors, Objections objections, Consumer<String> notes) {
     if (goal instanceof Goal.Apply) {
       objections.refuseUnlessForced(
-          newFaults(fault -> !fault.missing()),
-          "fix that, or install the file in spite of it with " + Preflight.FORCE);
+          newFaults(fault -> !fault.missing()), "fix or remove that line");
     }
     if (!(goal instanceof Goal.Rollback)) {
       objections.refuseUnlessForced(

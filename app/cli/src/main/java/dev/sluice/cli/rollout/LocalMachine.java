@@ -10,13 +10,13 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.Readers;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
-import dev.sluice.daemon.reload.ConfigurationPlace;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.Checksum;
@@ -27,9 +27,6 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFileAttributes;
-import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,7 +34,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The daemon and the disk of this director. */
@@ -57,6 +53,10 @@ final class LocalMachine implements Machine {
 
   private interface DiskChange {
     void run() throws IOException;
+  }
+
+  private interface DiskQuestion<T> {
+    T ask() throws IOException;
   }
 
   @Override
@@ -108,42 +108,15 @@ final class LocalMachine implements Machine {
     Candidate candidate = Candidate.ofRollout(offer.name());
     staged = true;
     removeOffered();
-    change(
-        runtime.offeredIncludes(),
-        () -> {
-          Path _ = Files.createDirectories(offered(main()).getParent());
-          for (FileText file : offer.files().files()) {
-            Path copy =
-                file.name().equals(FileText.MAIN)
-                    ? runtime.candidate(candidate)
-                    : offered(path(file.name()));
-            Path _ = Files.createDirectories(copy.getParent());
-            AtomicFile.write(copy, file.bytes(), PRIVATE);
-            giveToDaemon(copy);
-          }
-        });
+    new OfferedIncludes(runtime, candidate).write(main(), offer.files().files());
     return DaemonQuestion.ask(
         runtime, new Request.Preview(candidate, offer.force()), ChangePreview.class);
   }
 
-  private Path offered(Path file) {
-    return Path.of(runtime.offeredIncludes().toString(), file.normalize().toString());
-  }
-
   /** Removes the copies that the daemon was shown. */
   void removeOffered() {
-    Path root = runtime.offeredIncludes();
-    if (staged && Files.exists(root)) {
-      change(
-          root,
-          () -> {
-            boolean _ = Files.deleteIfExists(runtime.candidate(Candidate.ofRollout("")));
-            try (Stream<Path> tree = Files.walk(root)) {
-              for (Path path : tree.toList().reversed()) {
-                Files.delete(path);
-              }
-            }
-          });
+    if (staged) {
+      new OfferedIncludes(runtime, Candidate.ofRollout("")).close();
     }
   }
 
@@ -177,12 +150,18 @@ final class LocalMachine implements Machine {
 
   @Override
   public Optional<FileText> read(String name) {
-    return readIfPresent(name, path(name));
+    Path file = path(name);
+    return Files.exists(file)
+        ? Optional.of(readFile(name, file, main().resolveSibling("")))
+        : Optional.empty();
   }
 
+  /** The copy is private, so the mode of the file that it came from stands for its readers. */
   @Override
   public Optional<FileText> loadedCopy() {
-    return readIfPresent(FileText.MAIN, runtime.runningFile());
+    Readers readers = read(FileText.MAIN).map(FileText::readers).orElse(Readers.OWNER);
+    return readIfPresent(FileText.MAIN, runtime.runningFile())
+        .map(copy -> FileText.of(FileText.MAIN, copy.bytes(), readers));
   }
 
   private static Optional<FileText> readIfPresent(String name, Path file) {
@@ -190,75 +169,68 @@ final class LocalMachine implements Machine {
   }
 
   static FileText readFile(String name, Path file) {
-    try {
-      FileError.demandRegular(file);
-      return FileText.of(
-          name,
-          Files.readAllBytes(file),
-          !Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ));
-    } catch (IOException e) {
-      throw failure("read", file, e);
-    }
+    return readFile(name, file, file);
   }
 
-  @Override
-  public void demandWritable(String name) {
-    Path file = ConfigurationPlace.of(path(name).toString()).file();
-    Path folder = file.resolveSibling("");
-    while (!Files.exists(folder)) {
-      folder = folder.resolveSibling("");
-    }
-    if (!Files.isWritable(folder) || (Files.exists(file) && !Files.isWritable(file))) {
-      throw CommandException.failed("cannot replace " + file + ": it or its folder is read-only");
-    }
-  }
-
-  @Override
-  public void write(FileText file) {
-    var place = ConfigurationPlace.of(path(file.name()).toString());
-    Path target = place.file();
-    change(
-        target,
+  /** A private folder below {@code top} makes its files private: folders do not travel. */
+  static FileText readFile(String name, Path file, Path top) {
+    return onDisk(
+        "read",
+        file,
         () -> {
-          if (file.name().equals(FileText.MAIN)) {
-            place.put(file.bytes());
-          } else if (Files.exists(target)) {
-            var old = Files.readAttributes(target, PosixFileAttributes.class);
-            AtomicFile.writeSynced(hidden(target), Files.readAllBytes(target), PRIVATE);
-            AtomicFile.writeSynced(
-                target,
-                file.bytes(),
-                PRIVATE,
-                draft -> {
-                  var view = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
-                  view.setOwner(old.owner());
-                  view.setGroup(old.group());
-                  view.setPermissions(old.permissions());
-                });
-          } else {
-            create(target, file.bytes(), file.secret() ? PRIVATE : "rw-r--r--");
-          }
+          FileError.demandRegular(file);
+          return FileText.of(name, Files.readAllBytes(file), Readers.of(file, top));
         });
   }
 
   @Override
+  public void demandWritable(String name) {
+    change(path(name), () -> files().demandWritable(name));
+  }
+
+  @Override
+  public void demandRoom(long bytes) {
+    change(lastFile, () -> files().demandRoom(bytes));
+  }
+
+  @Override
+  public void write(FileText file) {
+    change(path(file.name()), () -> files().write(file, true));
+  }
+
+  @Override
+  public void restore(FileText file) {
+    change(path(file.name()), () -> files().write(file, false));
+  }
+
+  @Override
+  public void restrict(FileText like) {
+    change(path(like.name()), () -> files().restrict(like));
+  }
+
+  @Override
+  public boolean mayRemove(String name) {
+    return onDisk("read", path(name), () -> files().mayRemove(name));
+  }
+
+  @Override
   public void setAside(String name) {
-    Path file = path(name);
-    change(file, () -> AtomicFile.renameSynced(file, hidden(file)));
+    change(path(name), () -> files().setAside(name));
+  }
+
+  @Override
+  public void discard(String name) {
+    boolean _ = onDisk("remove", path(name), () -> AtomicFile.deleteSynced(path(name)));
   }
 
   @Override
   public String keepRejected(String name) {
-    Path file = path(name);
-    Path copy =
-        file.resolveSibling(
-            (name.equals(FileText.MAIN) ? "" : ".") + file.getFileName() + ".rejected");
-    change(copy, () -> AtomicFile.writeSynced(copy, Files.readAllBytes(file), PRIVATE));
-    return copy.toString();
+    return onDisk("copy", path(name), () -> files().keepRejected(name)).toString();
   }
 
-  private static Path hidden(Path file) {
-    return file.resolveSibling("." + file.getFileName() + ".previous");
+  private InstalledFiles files() {
+    return new InstalledFiles(
+        main(), runtime, () -> last().map(last -> last.after().files()).orElse(List.of()));
   }
 
   @Override
@@ -274,6 +246,7 @@ final class LocalMachine implements Machine {
 
   @Override
   public void store(@Nullable LastRollout last) {
+    change(lastFile, files()::startList);
     keep(lastFile, last == null ? "" : Checksum.JSON.add(Api.toJson(last)));
   }
 
@@ -296,18 +269,9 @@ final class LocalMachine implements Machine {
           if (text.isEmpty()) {
             boolean _ = AtomicFile.deleteSynced(file);
           } else {
-            create(file, text.getBytes(StandardCharsets.UTF_8), PRIVATE);
+            InstalledFiles.create(runtime, file, text.getBytes(StandardCharsets.UTF_8), PRIVATE);
           }
         });
-  }
-
-  private void create(Path file, byte[] bytes, String permissions) throws IOException {
-    AtomicFile.createFolderOf(file);
-    AtomicFile.writeSynced(file, bytes, permissions, this::giveToDaemon);
-  }
-
-  private void giveToDaemon(Path file) throws IOException {
-    Path _ = Files.setOwner(file, Files.getOwner(runtime.directory()));
   }
 
   @Override
@@ -328,7 +292,7 @@ final class LocalMachine implements Machine {
   }
 
   private Path path(String name) {
-    return name.equals(FileText.MAIN) ? main() : main().resolveSibling(name);
+    return files().path(name);
   }
 
   private static void change(Path file, DiskChange change) {
@@ -336,6 +300,14 @@ final class LocalMachine implements Machine {
       change.run();
     } catch (IOException e) {
       throw failure("write", file, e);
+    }
+  }
+
+  private static <T> T onDisk(String verb, Path file, DiskQuestion<T> question) {
+    try {
+      return question.ask();
+    } catch (IOException e) {
+      throw failure(verb, file, e);
     }
   }
 

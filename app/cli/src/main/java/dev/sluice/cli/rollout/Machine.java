@@ -42,10 +42,26 @@ interface Machine {
 
   void demandWritable(String name);
 
+  /** Fails if the disk cannot take this much. */
+  void demandRoom(long bytes);
+
+  /** Installs a file, and keeps a copy of the one that it replaces. */
   void write(FileText file);
+
+  /** Puts a text back after a failed attempt; the copy of an earlier change stays. */
+  void restore(FileText file);
+
+  /** Lets no more users read the file of this name than may read its source. */
+  void restrict(FileText like);
+
+  /** Whether a file is in the daemon's own folder, or was installed by {@link #write}. */
+  boolean mayRemove(String name);
 
   /** Renames an included file, so that no pattern matches it. */
   void setAside(String name);
+
+  /** Deletes a file of which {@link #keepRejected} has made a copy. */
+  void discard(String name);
 
   /** Copies a file to a name that no pattern matches, and returns its path. */
   String keepRejected(String name);

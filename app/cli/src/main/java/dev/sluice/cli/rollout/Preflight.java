@@ -173,7 +173,11 @@ final class Preflight {
     String prefix = director.name() + ": ";
     String refused = director.preview().refused();
     String self = director.preview().self();
-    if (refused != null && !refused.contains(DAEMONS_OFFER)) {
+    List<String> foreign = ForeignFiles.of(director);
+    if (!foreign.isEmpty()) {
+      objections.refuseIfAny(
+          List.of(prefix + ForeignFiles.refusal(director.state().running(), foreign)));
+    } else if (refused != null && !refused.contains(DAEMONS_OFFER)) {
       objections.refuseIfAny(List.of(prefix + refused));
     } else if (goal instanceof Goal.Apply && refused == null && !director.name().equals(self)) {
       objections.refuseIfAny(

@@ -84,7 +84,7 @@ final class Rollout {
       left.addAll(checked.left());
       untouched.addAll(checked.untouched());
       all.forEach(director -> differences.add(Differences.of(director)));
-      Differences.print(differences, difference);
+      Differences.print(differences, options.dryRun(), difference);
       var rules = new RolloutRules(all);
       check(rules);
       List<Participant> order =

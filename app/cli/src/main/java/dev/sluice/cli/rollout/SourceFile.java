@@ -11,6 +11,8 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.reload.RolloutPreview;
 import dev.sluice.linux.Diagnosis;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,12 +47,42 @@ record SourceFile(Goal.Apply goal, List<Member> members) {
                   file
                       + " has no cluster block, which names the directors for --all; 'sluice init' writes an example"));
     }
-    reading.includes().forEach((name, path) -> texts.add(LocalMachine.readFile(name, path)));
+    texts.addAll(reading.includedTexts());
     FileText key =
         Files.isReadable(cluster.key()) ? LocalMachine.readFile("key", cluster.key()) : null;
     return new SourceFile(
         new Goal.Apply(file.toString(), new FileSet(texts), reading.fileCounts(), key),
         RolloutPreview.members(cluster));
+  }
+
+  /** All its includes, if it has a cluster block and looks for some beside itself; else empty. */
+  static Optional<List<FileText>> relativeIncludes(Path file) {
+    try {
+      // A pipe can be read only once, and a large file is slow to parse.
+      if (!Files.isRegularFile(file)
+          || !Files.readString(file, StandardCharsets.ISO_8859_1).contains("include")) {
+        return Optional.empty();
+      }
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+    Reading reading = Reading.of(file);
+    if (reading.cluster == null) {
+      return Optional.empty();
+    }
+    reading
+        .complaint("include-unreadable")
+        .ifPresent(complaint -> {
+          throw refusal(complaint);
+        });
+    List<FileText> texts = reading.includedTexts();
+    return texts.stream().anyMatch(text -> !Path.of(text.name()).isAbsolute())
+            || reading
+                .complaint("include-no-match")
+                .filter(missing -> !missing.message().contains("'/"))
+                .isPresent()
+        ? Optional.of(texts)
+        : Optional.empty();
   }
 
   private static CommandException refusal(Diagnostic d) {
@@ -101,6 +133,13 @@ record SourceFile(Goal.Apply goal, List<Member> members) {
                       .distinct()
                       .count()));
       return counts;
+    }
+
+    List<FileText> includedTexts() {
+      List<FileText> texts = new ArrayList<>();
+      Path folder = file.toAbsolutePath().resolveSibling("");
+      includes().forEach((name, path) -> texts.add(LocalMachine.readFile(name, path, folder)));
+      return texts;
     }
 
     /**

@@ -35,6 +35,7 @@ class ConfigurationVerbsTest {
   private Path other;
   private boolean refuses;
   private boolean onTrial;
+  private boolean offersInclude;
 
   @BeforeEach
   void write() throws IOException {
@@ -48,6 +49,10 @@ class ConfigurationVerbsTest {
     return switch (request) {
       case Request.Diff(@Nullable Candidate candidate) -> {
         asked.add("diff " + text(candidate));
+        if (candidate != null) {
+          Path root = RuntimeDir.of(folder.toString(), Map.of()).offeredIncludes(candidate);
+          offersInclude = Files.exists(Path.of(root.toString(), folder + "/etc/d/web.conf"));
+        }
         yield Answer.of(
             new DiffAnswer(
                 "file",
@@ -139,6 +144,39 @@ class ConfigurationVerbsTest {
         .isEqualTo("rw-r-----");
     assertThat(inForce.resolveSibling("sluice.conf.previous")).hasContent("old");
     assertThat(leftOvers()).isEmpty();
+  }
+
+  @Test
+  void diffReadsTheIncludesThatApplyAllWouldInstall() throws IOException {
+    String block = "cluster {\ndirector lb1 192.0.2.11\ndirector lb2 192.0.2.12\n}\n";
+    Path _ = Files.writeString(other, block + "include d/*.conf\n");
+    assertThat(run("diff " + other).err()).contains("no included file is beside");
+    assertThat(offersInclude).isFalse();
+    Path _ = Files.writeString(Files.createDirectory(folder.resolve("d")).resolve("web.conf"), "#");
+    assertThat(run("diff " + other).err()).contains("as by 'apply --all'");
+    assertThat(offersInclude).isTrue();
+    assertThat(leftOvers()).isEmpty();
+    Path _ = Files.writeString(other, "include d/*.conf\n");
+    assertThat(run("diff " + other).err()).isEmpty();
+    assertThat(offersInclude).as("without the block, only a plain apply is possible").isFalse();
+  }
+
+  @Test
+  void aPrivateFileStaysPrivateAlsoWhenItComesBack() throws IOException {
+    Path _ = Files.setPosixFilePermissions(other, PosixFilePermissions.fromString("rw-------"));
+    run("apply " + other);
+    assertThat(List.of(mode(inForce), mode(inForce.resolveSibling("sluice.conf.previous"))))
+        .containsOnly("rw-------");
+    run("apply " + Files.writeString(folder.resolve("public.conf"), "public"));
+    Path _ = Files.setPosixFilePermissions(inForce, PosixFilePermissions.fromString("rw-r--r--"));
+    kept("public", "new");
+    run("rollback");
+    assertThat(inForce).hasContent("new");
+    assertThat(mode(inForce)).isEqualTo("rw-------");
+  }
+
+  private static String mode(Path file) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
   }
 
   /** What the daemon has kept: the texts that came into force last. */

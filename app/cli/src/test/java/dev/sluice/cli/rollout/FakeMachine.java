@@ -16,9 +16,11 @@ import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -45,6 +47,12 @@ final class FakeMachine implements Machine {
   boolean reachable = true;
   boolean locked;
   boolean stopped;
+  boolean diskFull;
+
+  /** The files that only their owner may read. */
+  final Set<String> secret = new HashSet<>();
+
+  private final Set<String> written = new HashSet<>();
 
   private final Consumer<String> beforeChange;
   private Map<String, String> beforeTrial;
@@ -123,7 +131,7 @@ final class FakeMachine implements Machine {
   public ChangePreview offer(Step.Offer offer) {
     Map<String, String> next = map(offer.files().files());
     return new ChangePreview(
-        has(next, "broken") ? "a brace is missing" : null,
+        refusal(next, offer.force()),
         member.name(),
         next.equals(active) ? List.of() : List.of("web changed", "mail removed"),
         List.of(),
@@ -134,6 +142,7 @@ final class FakeMachine implements Machine {
         List.copyOf(next.keySet()),
         files().keySet().stream().filter(name -> !next.containsKey(name)).toList(),
         List.of(),
+        List.of(),
         0,
         links,
         inspection);
@@ -142,6 +151,13 @@ final class FakeMachine implements Machine {
   @Override
   public List<VipProbe.Result> probe(List<VipProbe> probes) {
     return probes.stream().map(_ -> probed).toList();
+  }
+
+  private String refusal(Map<String, String> next, boolean force) {
+    if (!force && next.get("").isEmpty() && !active.get("").isEmpty()) {
+      return "everything would be removed; if that is intended, 'sluice apply --force'";
+    }
+    return has(next, "broken") ? "a brace is missing" : null;
   }
 
   @Override
@@ -167,7 +183,9 @@ final class FakeMachine implements Machine {
 
   @Override
   public Optional<FileText> read(String name) {
-    return Optional.ofNullable(disk.get(name)).map(text -> text(name, text));
+    return Optional.ofNullable(disk.get(name))
+        .map(text ->
+            FileText.of(name, text.getBytes(StandardCharsets.ISO_8859_1), secret.contains(name)));
   }
 
   @Override
@@ -187,6 +205,36 @@ final class FakeMachine implements Machine {
   public void write(FileText file) {
     beforeChange.accept("write");
     disk.putAll(map(List.of(file)));
+    written.add(file.name());
+  }
+
+  @Override
+  public void demandRoom(long bytes) {
+    if (diskFull) {
+      throw CommandException.failed("the disk is full");
+    }
+  }
+
+  @Override
+  public void restore(FileText file) {
+    beforeChange.accept("restore");
+    disk.putAll(map(List.of(file)));
+  }
+
+  @Override
+  public void restrict(FileText like) {
+    beforeChange.accept("restrict");
+    secret.add(like.name());
+  }
+
+  @Override
+  public boolean mayRemove(String name) {
+    return !name.startsWith("/") || written.contains(name);
+  }
+
+  @Override
+  public void discard(String name) {
+    setAside(name);
   }
 
   @Override

@@ -41,6 +41,7 @@ class HealthGateTest {
             null,
             List.of(),
             List.of(),
+            List.of(),
             List.of(server),
             5,
             null,

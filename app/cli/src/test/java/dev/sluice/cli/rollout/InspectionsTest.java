@@ -26,7 +26,7 @@ class InspectionsTest extends RolloutRig {
   @Test
   void aNewErrorNeedsForceButNeverStopsARollback() {
     machines.forEach(machine -> machine.inspection = fault(false, false));
-    assertRefused(B, "lb1, lb2, lb3: a fault", "--force");
+    assertRefused(B, "lb1, lb2, lb3: a fault", "fix or remove that line");
     force = true;
     assertThat(apply(B).reasons()).containsExactly("lb1, lb2, lb3: a fault");
     force = false;

@@ -3,9 +3,12 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.sluice.api.rollout.FileText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +35,22 @@ class SourceFileTest {
             BLOCK + "include d/*.conf\n@lb2 include ${_PWD}/second\ninclude " + absolute);
     assertThat(SourceFile.read(file).goal().files().checksums())
         .containsOnlyKeys("", "d/a b.conf", "../above", "second", absolute.toString());
+  }
+
+  @Test
+  void aPrivateFolderMakesItsIncludesPrivate() throws IOException {
+    for (Path file : List.of(write("open/a", "#\n"), write("closed/b", "#\n"), write("m", ""))) {
+      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+    }
+    Files.setPosixFilePermissions(
+        folder.resolve("open"), PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.setPosixFilePermissions(
+        folder.resolve("closed"), PosixFilePermissions.fromString("rwx------"));
+    Path file = write("m", BLOCK + "include open/a\ninclude closed/b\n");
+    assertThat(SourceFile.read(file).goal().files().files())
+        .filteredOn(FileText::secret)
+        .extracting(FileText::name)
+        .containsExactly("closed/b");
   }
 
   @Test

@@ -81,11 +81,13 @@ final class ChangedServers {
     }
   }
 
-  /** As the status names it. */
   static String name(VirtualServer service) {
-    String vip =
-        service.mark() == 0 ? Addresses.text(service.address()) : "fwmark " + service.mark();
-    VirtualServer.Key key = service.key();
+    return name(service.key());
+  }
+
+  /** As the status names a service. */
+  static String name(VirtualServer.Key key) {
+    String vip = key.mark() == 0 ? Addresses.text(key.address()) : "fwmark " + key.mark();
     return Addresses.endpoint(vip, key.port())
         + "/"
         + key.protocol().name().toLowerCase(Locale.ROOT);

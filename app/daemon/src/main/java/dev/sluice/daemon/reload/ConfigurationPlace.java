@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.rollout.Readers;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,7 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,38 +62,68 @@ public record ConfigurationPlace(Path file) {
     }
   }
 
+  /** Lets no more users read the file and its copy than these. The daemon still can. */
+  public void restrict(Readers readers, RuntimeDir runtime) throws IOException {
+    for (Path path : List.of(file, previous())) {
+      if (readers.restrict(path)
+          && !Files.getAttribute(runtime.directory(), "unix:uid").equals(0)) {
+        UserPrincipal daemon = Files.getOwner(runtime.directory());
+        Path _ = Files.setOwner(path, daemon);
+      }
+    }
+  }
+
   /**
-   * Replaces the file, and keeps the one before. Owner, mode and security label stay.
+   * Replaces the file, and keeps the one before. Owner, mode and security label stay, unless the
+   * text comes back from a {@link #previous} with fewer readers.
    *
    * @throws IOException the file is as it was, and so is the one before it
    */
   public void put(byte[] text) throws IOException {
+    put(text, true);
+  }
+
+  /** The same; without {@code keepOld}, {@link #previous} stays as it is. */
+  public void put(byte[] text, boolean keepOld) throws IOException {
     byte[] before = Files.exists(file) ? Files.readAllBytes(file) : null;
     if (Arrays.equals(before, text)) {
       return;
     }
     // All that needs room on the disk is written before anything is replaced.
-    Path fresh = written(text);
+    Path fresh = written(text, wasMorePrivate(text) ? previous() : file);
     try {
       if (before == null) {
         AtomicFile.renameSynced(fresh, file);
-      } else {
+      } else if (keepOld) {
         replace(fresh, text, before);
+      } else {
+        replace(fresh, text);
       }
     } finally {
       boolean _ = Files.deleteIfExists(fresh);
     }
   }
 
-  private void replace(Path fresh, byte[] text, byte[] before) throws IOException {
-    Path old = written(before);
+  private boolean wasMorePrivate(byte[] text) throws IOException {
+    return Files.isReadable(previous())
+        && !Readers.of(previous()).include(Readers.of(file))
+        && Arrays.equals(Files.readAllBytes(previous()), text);
+  }
+
+  private void replace(Path fresh, byte[] text) throws IOException {
     try {
-      try {
-        AtomicFile.renameSynced(fresh, file);
-      } catch (FileSystemException e) {
-        // One that is mounted by itself, as into a container, can only be written to.
-        overwrite(text);
-      }
+      AtomicFile.renameSynced(fresh, file);
+    } catch (FileSystemException e) {
+      // One that is mounted by itself, as into a container, can only be written to.
+      boolean _ = Readers.of(fresh).restrict(file);
+      overwrite(text);
+    }
+  }
+
+  private void replace(Path fresh, byte[] text, byte[] before) throws IOException {
+    Path old = written(before, file);
+    try {
+      replace(fresh, text);
       AtomicFile.renameSynced(old, previous());
     } catch (IOException e) {
       try {
@@ -104,15 +137,17 @@ public record ConfigurationPlace(Path file) {
     }
   }
 
-  /** A new file beside ours and like it, with this text; two commands at once have one each. */
-  private Path written(byte[] text) throws IOException {
+  /**
+   * A new file beside ours and like another, with this text; two commands at once have one each.
+   */
+  private Path written(byte[] text, Path like) throws IOException {
     Path fresh =
         Files.createTempFile(file.toAbsolutePath().getParent(), file.getFileName() + ".", ".new");
     try {
-      if (Files.exists(file)) {
+      if (Files.exists(like)) {
         Path _ =
             Files.copy(
-                file,
+                like,
                 fresh,
                 StandardCopyOption.REPLACE_EXISTING,
                 StandardCopyOption.COPY_ATTRIBUTES);

@@ -13,6 +13,7 @@ import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.Reloader.Running;
 import dev.sluice.daemon.reload.Reloader.Target;
 import dev.sluice.linux.Diagnosis;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -96,8 +97,9 @@ final class ReloadPreview {
   ConfigFile successor(ConfigFile source, Candidate candidate, Path file) {
     // Only a name: who may ask may not have any file of this machine read.
     Path content = options.runtimeDir().candidate(candidate);
-    return candidate.rollsOut()
-        ? source.successor(content, candidate.name(), file, options.runtimeDir().offeredIncludes())
+    Path includes = options.runtimeDir().offeredIncludes(candidate);
+    return candidate.rollsOut() || Files.isDirectory(includes)
+        ? source.successor(content, candidate.name(), file, includes)
         : source.successor(content, candidate.name(), file);
   }
 

@@ -118,6 +118,7 @@ public final class RolloutPreview {
                 .distinct()
                 .toList(),
             unread(loaded, file),
+            Departures.between(planBefore, planAfter),
             servers.all(),
             servers.checkSeconds(),
             links(before, next),

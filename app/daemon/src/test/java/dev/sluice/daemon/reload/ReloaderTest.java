@@ -306,6 +306,17 @@ class ReloaderTest {
   }
 
   @Test
+  void aCandidateMayBringItsOwnIncludes() throws IOException {
+    Path _ = Files.writeString(folder.resolve("web.conf"), service(1));
+    Candidate candidate = candidate("include web.conf\n");
+    assertThat(reloader.difference(candidate).changes()).isEmpty();
+    Path root = RuntimeDir.of(folder.toString(), Map.of()).offeredIncludes(candidate);
+    Path beside = Files.createDirectories(Path.of(root.toString(), folder.toString()));
+    Path _ = Files.writeString(beside.resolve("web.conf"), service(5));
+    assertThat(reloader.difference(candidate).changes().getFirst()).contains("weight 5 instead");
+  }
+
+  @Test
   void includesAreLookedUpBesideTheFileInForce() throws IOException {
     Path _ = Files.writeString(folder.resolve("more.inc"), service(4));
     assertThat(reloader.apply(candidate("include more.inc\n"), MINUTE, false, null))

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param droppedPeers who would no longer get its adverts
  * @param files the names of those that it reads
  * @param strays files on its disk that their includes match, and that are not among them
+ * @param departures the servers that go; null: the daemon is older
  * @param servers new or changed
  * @param checkSeconds the longest time until each of these has a verdict
  * @param links null: its daemon or agent is too old to tell
@@ -31,6 +32,7 @@ public record ChangePreview(
     @Nullable String keyFile,
     List<String> files,
     List<String> strays,
+    @Nullable List<Departure> departures,
     List<Server> servers,
     int checkSeconds,
     @Nullable Links links,

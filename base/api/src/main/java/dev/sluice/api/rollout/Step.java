@@ -81,6 +81,7 @@ public sealed interface Step {
    * @param edited of those that would lose edits which were never loaded
    * @param unrecorded of those that are active, would be lost, and came by another way
    * @param key the checksum of the key file that they name; null: there is none
+   * @param effects null: the agent is older
    */
   @Json
   record Offered(
@@ -88,7 +89,8 @@ public sealed interface Step {
       List<String> replaced,
       List<String> edited,
       List<String> unrecorded,
-      @Nullable String key) {}
+      @Nullable String key,
+      @Nullable SideEffects effects) {}
 
   /**
    * What the directors compare before a change.

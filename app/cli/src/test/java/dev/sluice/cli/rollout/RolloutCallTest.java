@@ -1,0 +1,22 @@
+package dev.sluice.cli.rollout;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RolloutCallTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ssh -l admin -p 2222 | ssh -l admin -p 2222 LIMITS",
+        "/usr/bin/ssh -o ConnectTimeout=30 -- | /usr/bin/ssh -o ConnectTimeout=30 LIMITS",
+        "sshpass -f password ssh | sshpass -f password ssh LIMITS",
+        "./via-ssh -i ~/.ssh/id | ./via-ssh -i ~/.ssh/id",
+      })
+  void sshKeepsItsTimeLimitsAndAScriptItsArguments(String given, String run) {
+    assertThat(RolloutCall.withTimeLimits(given))
+        .isEqualTo(run.replace("LIMITS", "-o ConnectTimeout=10 -o ServerAliveInterval=5"));
+  }
+}
