@@ -336,7 +336,7 @@ public final class Director {
       if (parts.stop().endsPreparation(now)) {
         parts.handover().abort();
       }
-      parts.handover().reconcile(now);
+      parts.handover().reconcile(view.isHandingOver(), now);
       parts.stop().reconcile(!parts.handover().isBusy() && parts.floatingRules().haveLeft(), now);
       // The peers must not hear that addresses change hands before we act accordingly.
       parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());

@@ -34,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The block {@code announce}: gives each address the class that its holds allow. */
 public final class Announcements {
-  /** The peers prepare this long before an address gets its class. */
-  private static final long JOINING_NANOS = 2 * Moment.SECOND;
-
   /**
    * Routers use a route the moment that their session is back, before we hear of it. Our checks and
    * connections are out of date then.
@@ -142,20 +139,13 @@ public final class Announcements {
       joiningUntil = Moment.NEVER;
     }
     classify(now);
-    for (InetAddress address : pending()) {
-      AnnouncedAddress one = addresses.get(address);
-      long left = one == null ? 0 : one.holdsFor(now.nanos());
-      if (left > 0 && left <= JOINING_NANOS) {
-        join(address, now.nanos() + left);
-      }
-    }
   }
 
-  /** An address gets its class at that time. */
-  private void join(InetAddress address, long at) {
+  /** An address has got its class. Planes wait for the handshakes that the peers share from now. */
+  private void join(InetAddress address, Moment now) {
     // While all routes are of last resort, the peers have clients, too.
     if (isAnnouncedByPeer(address) || (hasRoute(address) && peers.runs() && !peers.areAllApart())) {
-      joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + Contest.FOLLOWING_NANOS);
+      joiningUntil = now.nanos() + Contest.FOLLOWING_NANOS;
     }
   }
 
@@ -274,7 +264,7 @@ public final class Announcements {
         long left = one.holdsFor(now.nanos());
         RouteClass route = next.getLast().announced();
         if (route != null && route.wantsClients() && pending.contains(address)) {
-          join(address, now.nanos());
+          join(address, now);
         }
         if (left > 0) {
           // Each second, as the time that is left is shown.
@@ -292,7 +282,7 @@ public final class Announcements {
     on(configured.isEmpty() ? RouterView.NOT_ASKED : router);
   }
 
-  /** Whether the routers are about to spread the peers' connections anew, or just have. */
+  /** Whether the routers may still be spreading the peers' connections anew. */
   public boolean isJoining() {
     return joiningUntil != Moment.NEVER;
   }

@@ -45,8 +45,12 @@ public final class RefusedDatagrams {
   /** Linux sends an address one error a second. */
   private static final long SILENCE = 3 * Moment.SECOND / 2;
 
+  /** The ICMP error for a check's datagram is back by then. */
   private static final long ERROR_WITHIN = Moment.SECOND;
+
+  /** Errors can be forged, so those that no check confirms are ignored for ever longer. */
   private static final long SHORTEST_REST = 10 * Moment.SECOND;
+
   private static final long LONGEST_REST = 320 * Moment.SECOND;
 
   private enum Stage {

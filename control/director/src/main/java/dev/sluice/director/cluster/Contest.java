@@ -9,7 +9,6 @@ import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -26,22 +25,10 @@ public final class Contest {
    */
   public static final long FOLLOWING_NANOS = 7 * Moment.SECOND;
 
-  /** A loser hands over for longer than this, also one of an older release. */
-  private static final long SHORTEST_HANDOVER_NANOS = Moment.SECOND / 2;
-
-  /** Directors that are elected together have heard each other within this time. */
-  private static final long CROSSING_NANOS = Moment.SECOND / 10;
-
   private final Peers peers;
   private VrrpStatus status = VrrpStatus.NONE;
 
   private long wonAt = Moment.NEVER;
-
-  /** The peers that have said since then that they hand addresses over. */
-  private final Set<InetAddress> handingOver = new HashSet<>();
-
-  private boolean electing;
-  private long electedUntil = Moment.NEVER;
 
   private long lostAt = Moment.NEVER;
   private Set<InetAddress> lost = Set.of();
@@ -55,17 +42,11 @@ public final class Contest {
   public void on(VrrpStatus next, Moment now) {
     VrrpStatus before = status;
     status = next;
-    boolean open = next.instances().stream().anyMatch(Contest::awaitsElection);
-    if (electing != open) {
-      electedUntil = open ? end(now.nanos()) : now.nanos() + CROSSING_NANOS;
-    }
-    electing = open;
     if (!peers.runs()) {
       return;
     }
     if (next.contests() > before.contests()) {
       wonAt = now.nanos();
-      handingOver.clear();
     }
     Map<String, VrrpStatus.Instance> earlier = new HashMap<>();
     before.instances().forEach(instance -> earlier.put(instance.name(), instance));
@@ -84,10 +65,6 @@ public final class Contest {
     }
   }
 
-  private static boolean awaitsElection(VrrpStatus.Instance instance) {
-    return instance.state() == VrrpState.BACKUP && instance.master() == null;
-  }
-
   /** A director that hears late may not have seen its instance as MASTER at all. */
   private static boolean hasLost(VrrpStatus.Instance was, VrrpStatus.Instance is) {
     return is.state() == VrrpState.BACKUP
@@ -97,12 +74,10 @@ public final class Contest {
   /**
    * Ends what is over.
    *
-   * @param rechecks whether servers that count as down are being tried again
+   * @param rechecks whether servers that count as down are being tried again. That may outlast the
+   *     loser's handover: an older release ends it after a second, and checks may be slow.
    */
   public void reconcile(boolean rechecks, Moment now) {
-    if (now.nanos() >= electedUntil) {
-      electedUntil = Moment.NEVER;
-    }
     if (wonAt != Moment.NEVER) {
       boolean known = true;
       for (Peer peer : peers.all()) {
@@ -122,29 +97,13 @@ public final class Contest {
   }
 
   /**
-   * Whether a peer has nothing more to tell. What it said may be from before the split, unless it
-   * has handed over since, or its link has outlived the time in which a stalled one breaks.
+   * Whether a peer has nothing more to tell. What it said may be from before the split, until its
+   * link has outlived the time in which a stalled one breaks.
    */
   private boolean hasSent(Peer peer) {
     DirectorSummary summary = peer.summary();
-    if (summary != null && summary.handsOver()) {
-      handingOver.add(peer.address());
-      return false;
-    }
-    // An earlier end belongs to an earlier handover, whose news a frozen daemon reads only now.
-    long after =
-        wonAt + (handingOver.contains(peer.address()) ? SHORTEST_HANDOVER_NANOS : Timing.SILENCE);
-    return peers.isKnownAfter(peer.taking(), after) && (summary == null || !isRival(summary));
-  }
-
-  private boolean isRival(DirectorSummary peer) {
-    List<DirectorSummary.Router> masters =
-        peer.routers().stream().filter(r -> r.state() == DirectorSummary.State.MASTER).toList();
-    return !masters.isEmpty()
-        && status.instances().stream()
-            .filter(instance -> instance.state() == VrrpState.MASTER)
-            .map(Routers::of)
-            .anyMatch(ours -> masters.stream().anyMatch(ours::isSame));
+    return (summary == null || !summary.handsOver())
+        && peers.isKnownAfter(peer.taking(), wonAt + Timing.SILENCE);
   }
 
   private long end(long since) {
@@ -153,7 +112,7 @@ public final class Contest {
 
   /** When {@code sync_wait} ends a part. */
   public long nextDeadline() {
-    return Math.min(electedUntil, Math.min(end(wonAt), end(lostAt)));
+    return Math.min(end(wonAt), end(lostAt));
   }
 
   /** The contests that the director has heard of. */
@@ -164,13 +123,6 @@ public final class Contest {
   /** Whether a loser's connections may still be on their way here. */
   public boolean awaitsLoser() {
     return wonAt != Moment.NEVER;
-  }
-
-  /**
-   * Whether a peer may be elected at the same moment: no master's advert has aligned the timers.
-   */
-  boolean mayTie() {
-    return electedUntil != Moment.NEVER;
   }
 
   /** The addresses that this director has lost, and whose connections it still sends. */

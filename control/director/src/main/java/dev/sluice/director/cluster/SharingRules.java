@@ -72,10 +72,7 @@ public final class SharingRules {
         new Effect.Share(
             new Sharing(elsewhere, takeovers, changing, tables.sufficient(), !loader.isWanted())));
     boolean armed = !peers.syncWait().isZero();
-    boolean held =
-        triesServers
-            || (peers.runs() && (changing || contest.awaitsLoser()))
-            || (armed && contest.mayTie());
+    boolean held = triesServers || (peers.runs() && (changing || contest.awaitsLoser()));
     out.set(new Effect.HoldResets(new ResetHold(held, armed, contest.count())));
   }
 

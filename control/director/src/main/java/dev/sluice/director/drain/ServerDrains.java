@@ -44,9 +44,10 @@ import org.jspecify.annotations.Nullable;
  * is no work while there are none.
  */
 public final class ServerDrains {
-  /** A wait keeps its servers watched for so long after it has asked. */
+  /** A waiting command asks again and again, and may be killed without notice. */
   private static final long LEASE_NANOS = 10 * Moment.SECOND;
 
+  /** The plane reports no closed connection, so its counters are polled. */
   private static final long PERIOD_NANOS = Moment.SECOND / 4;
 
   /** The period where many services are read, for each of them. */

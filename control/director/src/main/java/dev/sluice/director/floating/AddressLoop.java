@@ -34,6 +34,7 @@ final class AddressLoop {
   /** The last calls of a rate limit are kept for a failover. */
   private static final int SCARCE_SLOWDOWN = 4;
 
+  /** The longest pause between reads while that reserve is all that is left. */
   private static final long SCARCE_NANOS = 120 * Moment.SECOND;
 
   /** This director's part, as VRRP has it. */
@@ -252,7 +253,7 @@ final class AddressLoop {
     offers.end();
     taken = true;
     inDoubt &= takes == 0; // VRRP may have decided anew during the call
-    // Reads may lag behind, so the next one is no reason to take it again at once.
+    // Reads may lag behind, and each needless move counts against the provider's rate limit.
     delayTake(now + Math.min(Moment.SECOND << Math.min(takes, 12), interval()));
     return now;
   }

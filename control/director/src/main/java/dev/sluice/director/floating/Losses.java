@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * slowly.
  */
 final class Losses {
+  /** Losses this far apart are an operator's moves, and no split brain. */
   private static final long MEMORY_NANOS = 600 * Moment.SECOND;
 
   private int count;

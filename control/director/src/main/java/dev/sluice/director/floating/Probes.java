@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** When the permission to move one address is probed, and what that has shown. */
 final class Probes {
+  /** A token may expire or be revoked at any time, and each probe costs a call. */
   private static final long PERIOD_NANOS = 600 * Moment.SECOND;
 
   private long dueAt = Long.MIN_VALUE;

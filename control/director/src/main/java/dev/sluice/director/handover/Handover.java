@@ -43,9 +43,6 @@ public final class Handover {
   /** Beyond the time that VRRP itself gives a successor. */
   private static final long VRRP_NANOS = 10 * Moment.SECOND;
 
-  /** A summary and the answer to it each wait for a scan. */
-  private static final long ROUND_TRIP_NANOS = Moment.SECOND;
-
   private static final int EMPTYING_SECONDS = 15;
 
   private final Situation now;
@@ -108,8 +105,12 @@ public final class Handover {
     stage = null;
   }
 
-  /** Takes the next step, if its time has come. */
-  public void reconcile(Moment time) {
+  /**
+   * Takes the next step, if its time has come.
+   *
+   * @param told whether the peers hear that this director hands over, for whatever reason
+   */
+  public void reconcile(boolean told, Moment time) {
     giveWay.observe(time);
     Stage before = stage;
     stage =
@@ -126,10 +127,12 @@ public final class Handover {
     reasons.reconcile(
         () -> stage != null || !now.instances().isCurrent() || now.isOffering(), time);
     now.instances().explainMoves(reasons.forVrrp(now.peers().all()));
+    // With --no-wait and a long advert_int, the offer outlasts the command.
     if (lingers && now.isOffering()) {
       lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
     }
-    lingers = time.nanos() < lingersUntil;
+    // If the last handover ended during a question, the answers would still say "follows".
+    lingers = time.nanos() < lingersUntil || (told && stage instanceof Judging);
   }
 
   private @Nullable Stage begin(Moment time) {
@@ -214,8 +217,7 @@ public final class Handover {
     if (plan.preparation() instanceof Plan.Followers(List<InetAddress> peers, boolean required)) {
       List<InetAddress> late = new ArrayList<>(peers);
       late.removeAll(now.peersThat(DirectorSummary::follows));
-      if ((!late.isEmpty() || mayFollowTheLast(preparing, time))
-          && time.nanos() < preparing.deadline()) {
+      if (!late.isEmpty() && time.nanos() < preparing.deadline()) {
         return preparing;
       }
       if (!late.isEmpty() && required && ordered != null) {
@@ -223,15 +225,6 @@ public final class Handover {
       }
     }
     return new Flushing(plan, time.nanos(), time.nanos() + PEER_NANOS);
-  }
-
-  /** Whether the last handover has only just ended, so that the peers' word may be about that. */
-  private boolean mayFollowTheLast(Preparing preparing, Moment time) {
-    long begun = preparing.deadline() - PEER_NANOS;
-    return lingersUntil != 0
-        && begun >= lingersUntil
-        && begun < lingersUntil + ROUND_TRIP_NANOS
-        && time.nanos() < begun + ROUND_TRIP_NANOS;
   }
 
   private Stage flush(Flushing flushing, Moment time) {
@@ -369,8 +362,7 @@ public final class Handover {
     if (advanced) {
       return 0;
     }
-    return Math.min(
-        stage == null ? Moment.NEVER : stage.deadline(), lingers ? lingersUntil : Moment.NEVER);
+    return stage != null ? stage.deadline() : lingers ? lingersUntil : Moment.NEVER;
   }
 
   /** Why this director moves VRRP instances; null: it moves none. */

@@ -11,10 +11,13 @@ sealed interface Stage {
   /** The peers are asked how their services are, and the order is judged. */
   record Judging(long question, long deadline) implements Stage {}
 
-  /** The peers stop resetting connections that they do not know. */
+  /**
+   * The peers stop resetting connections that they do not know, and share their handshakes. The
+   * planes of releases without records reset at once, and so does one that is flooded.
+   */
   record Preparing(Plan plan, long deadline) implements Stage {}
 
-  /** The connections that {@code maglev} made needless to share are sent. */
+  /** The connections that {@code maglev} made needless to share are sent; millions take seconds. */
   record Flushing(Plan plan, long since, long deadline) implements Stage {}
 
   /**

@@ -107,11 +107,12 @@ public final class Waits {
         now.add(peer.address());
       }
     }
+    // The way to another site may be back with its director, long before delay_loop ends.
     retry |= !inStep.containsAll(now);
     inStep = now;
   }
 
-  /** The same when a routing session comes up. */
+  /** The same when a routing session comes up: without sync, nothing else shows a return. */
   public void on(RouterView router) {
     if (router.answers()) {
       doubt |=

@@ -111,7 +111,7 @@ class SharingRulesTest {
     director.win();
     director.pass(100);
     director.hear(inSync(true, false));
-    director.pass(1_000);
+    director.pass(7_000);
     director.hear(inSync(false, false));
     assertThat(holdsResets()).as("servers are being tried").isTrue();
 

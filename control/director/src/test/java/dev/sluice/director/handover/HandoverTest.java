@@ -56,6 +56,19 @@ class HandoverTest {
     assertThat(pair.a.told().handsOver()).isFalse();
   }
 
+  /** Else the peer's answer says "follows", and it stops following just as the addresses move. */
+  @Test
+  void theLastHandoverDoesNotEndWhileTheNextIsJudged() {
+    assertThat(switchOver(false, false).result()).isEqualTo("done");
+    pair.pass(6_000);
+    var _ = pair.a.order(switchover(true, false));
+    pair.a.forget();
+    pair.a.pass(2_000);
+    pair.pass(500);
+    assertThat(pair.isAtA()).isTrue();
+    assertThat(pair.a.all(Effect.Tell.class)).allMatch(tell -> tell.summary().handsOver());
+  }
+
   @Test
   void thereAndBackIsStoredForTheNextDaemon() {
     assertThat(switchOver(false, false).result()).isEqualTo("done");

@@ -48,6 +48,12 @@ class SiteDrainTest {
   }
 
   @RepeatedTest(5)
+  void theAnswerWaitsUntilTheOtherSiteKnowsTheOrder(RepetitionInfo seed) {
+    ScriptedPair pair = anycast(seed);
+    assertThat(pair.order(pair.a, drain(true)).reason()).isNull();
+  }
+
+  @RepeatedTest(5)
   void theOtherSiteWaitsForTheClientsOfAnAddressOfVrrp(RepetitionInfo seed) {
     var pair =
         new ScriptedPair(

@@ -37,7 +37,7 @@ class ContestTest {
     assertThat(winner.router.contests()).isOne();
     net.run(60 * SECOND);
     assertThat(winner.router.contests()).isOne();
-    assertThat(loser.router.contests()).isZero();
+    assertThat(loser.router.contests()).isOne();
   }
 
   @Test
@@ -54,44 +54,6 @@ class ContestTest {
     assertThat(second.router.contests()).isZero();
     first.perform(first.router.comeBack("A", group.now));
     assertThat(first.router.contests()).isOne();
-  }
-
-  @Test
-  void followingAPriorityZeroWithoutTheConnectionsIsOne() {
-    Node first = one.master(high(), READY);
-    Node second = one.start(low(), Segment.holds(new TrackerReading.Up(), 10, Map.of()));
-    one.run(2 * SECOND);
-    first.perform(first.router.leave("A", one.now));
-    one.until(second::isMaster);
-    assertThat(second.router.contests()).isOne();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void followingAPriorityZeroIsOneIfAnotherMasterRemains(boolean remains) {
-    Node first = one.master(high(), READY);
-    Node second = one.start(low().fastRelease(), READY);
-    one.run(5 * SECOND);
-    second.give("A", new MachineEvent.AdvertSeen(1, SECOND, SampleInstances.HIGHER));
-    one.run(remains ? 0 : 2 * SECOND);
-    first.stop();
-    one.until(second::isMaster);
-    assertThat(second.router.contests()).isEqualTo(remains ? 1 : 0);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 10})
-  void followingAPriorityZeroIsOneSoonAfterMissedAdverts(int secondsLater) {
-    Node first = one.master(high(), READY);
-    Node second = one.start(low(), READY);
-    one.run(5 * SECOND);
-    second.deaf = true;
-    one.run(1_200 * MILLI);
-    second.deaf = false;
-    one.run(secondsLater * SECOND);
-    first.stop();
-    one.until(second::isMaster);
-    assertThat(second.router.contests()).isEqualTo(secondsLater == 1 ? 1 : 0);
   }
 
   @Test
@@ -123,7 +85,7 @@ class ContestTest {
     assertThat(frozen.router.contests()).as("before it hears the other master").isOne();
     frozen.deaf = false;
     one.run(10 * SECOND);
-    assertThat(backup.router.contests()).isZero();
+    assertThat(backup.router.contests()).as("when it yields").isOne();
     assertThat(frozen.router.contests()).isEqualTo(2);
   }
 

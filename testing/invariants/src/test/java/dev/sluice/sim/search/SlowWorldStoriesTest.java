@@ -37,18 +37,20 @@ class SlowWorldStoriesTest {
   }
 
   private static void assertFindsNothing(
-      Layout layout, Fault fault, BiFunction<World, List<String>, Watcher> watcher) {
+      Layout layout, BiFunction<World, List<String>, Watcher> watcher, Fault... faults) {
     List<String> found = new ArrayList<>();
     var simulator = new Simulator(world -> world.watch(watcher.apply(world, found)));
-    var _ =
-        Stories.assertHolds(simulator, Story.of(1, layout, fault).inSlowWorld(4_500 * Time.MILLI));
+    List<Fault> all = new ArrayList<>(List.of(faults));
+    // The story goes on until the clients have moved, even if the directors are done earlier.
+    all.add(Fault.of(Kind.DISK_FULL, 1, FROM + 6, FROM + 7));
+    Story story = Story.of(1, layout).with(all);
+    var _ = Stories.assertHolds(simulator, story.inSlowWorld(4_500 * Time.MILLI));
     assertThat(found).isEmpty();
   }
 
-  private static void assertNoClientFails(Layout layout, Fault fault) {
+  private static void assertNoClientFails(Layout layout, Fault... faults) {
     assertFindsNothing(
         layout,
-        fault,
         (world, found) ->
             new Watcher() {
               @Override
@@ -57,7 +59,8 @@ class SlowWorldStoriesTest {
                   found.add("seed " + world.story().seed() + ": " + loss);
                 }
               }
-            });
+            },
+        faults);
   }
 
   @ParameterizedTest
@@ -87,7 +90,6 @@ class SlowWorldStoriesTest {
   void aDrainEndsOnlyAfterASecondWithoutPackets() {
     assertFindsNothing(
         ANNOUNCERS,
-        Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY),
         (world, found) ->
             new Watcher() {
               private long lastPacket;
@@ -103,6 +105,15 @@ class SlowWorldStoriesTest {
                   found.add("seed " + world.story().seed() + ": " + outcome);
                 }
               }
-            });
+            },
+        Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY));
+  }
+
+  @Test
+  void aDrainThatHasSeenNoPacketIsOverBeforeTheRoutersFollow() {
+    assertNoClientFails(
+        ANNOUNCERS,
+        Fault.of(Kind.CLIENTS_LEAVE, 0, 0, FROM + 2),
+        Fault.of(Kind.DRAIN, 0, FROM, Double.POSITIVE_INFINITY));
   }
 }
