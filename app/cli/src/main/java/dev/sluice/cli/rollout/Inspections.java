@@ -126,9 +126,12 @@ final class Inspections {
     return found.entrySet().stream()
         .flatMap(e ->
             e.getValue().faults().stream()
-                .filter(f ->
-                    f.known() && f.missing() && !e.getKey().preview().remarks().contains(f.text()))
+                .filter(f -> f.known() && f.missing() && !isRemarked(f, e.getKey()))
                 .map(fault -> e.getKey().name() + ": as before, " + fault.text()));
+  }
+
+  private static boolean isRemarked(Fault fault, Participant director) {
+    return director.preview().remarks().stream().anyMatch(line -> line.startsWith(fault.text()));
   }
 
   private static Stream<String> differences(Map<Participant, Step.Inspected> answers) {
