@@ -131,6 +131,8 @@ final class DaemonAnswers implements DaemonApi {
           asked(network, e -> Answer.of(e.services(only, templates)));
       case Request.ProbeVips(var probes) ->
           asked(network, _ -> Answer.of(VipProbes.send(probes, inspect(r -> r.rollout().vips()))));
+      case Request.Revise(var rollout) ->
+          asked(network, e -> Answer.of(e.parts.revisions.revise(rollout)));
       case Request.DiffPeers _ -> asked(network, e -> Answer.of(e.drift()));
       case Request.Connections _ -> asked(network, e -> Answer.of(e.connections()));
       case Request.Change(var changes) -> asked(network, e -> Answer.of(e.ipvsChange(changes)));

@@ -26,6 +26,7 @@ record DaemonProblems(Subsystems parts, RuntimeDir runtime, EditedFiles edited) 
             parts.healthFile.problems(),
             parts.discovery.problems(),
             parts.overrides.problems(),
+            parts.revisions.problems(),
             edited.problems(),
             failingThreads(System.nanoTime()),
             edited.differing(),

@@ -45,6 +45,7 @@ final class Effects {
       case Effect.Share e -> to.sync.share(e.sharing());
       case Effect.Tell e -> to.sync.tell(e.summary());
       case Effect.CallProvider e -> to.floating.start(e, to.director::post);
+      case Effect.StoreRevisions e -> to.revisions.store(e.known());
       case Effect.StoreDrain e -> to.orders.storeDrain(e.since());
       case Effect.StoreSiteOrders e -> to.orders.storeSites(e.orders());
       case Effect.StoreSwitchovers e -> to.orders.storeSwitchovers(e.since());

@@ -142,6 +142,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
             parts.rivals::tick,
             parts.ipvs::tick,
             parts.overrides::tick,
+            parts.revisions::tick,
             parts.discovery::tick,
             parts.kubernetes::tick,
             parts.orders::tick,
@@ -201,6 +202,7 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     parts.scripts.defaults(ScriptUsers.standard(global), global.scripts().supplementaryGroups());
     daemonScripts.startup(global.scripts(), endWaits);
     KeyFiles files = KeyFiles.of(loaded.configuration());
+    parts.revisions.start(loaded);
     begin(loaded.configuration(), () -> configuration.apply(file.toString(), loaded, files, ""));
     if (!options.vrrp() || loaded.configuration().vrrpInstances().isEmpty()) {
       needPlane();
@@ -288,6 +290,11 @@ final class Engine implements Supervision.Subject, AutoCloseable {
     @Override
     public VrrpSnapshot vrrp() {
       return parts.vrrp.snapshot();
+    }
+
+    @Override
+    public void installed() {
+      parts.revisions.installed(running().loaded());
     }
 
     @Override

@@ -77,9 +77,9 @@ import org.jspecify.annotations.Nullable;
 final class EngineAnswers implements CommandTexts.Subject {
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
 
+  final Subsystems parts;
   private final RunOptions options;
   private final CoreThread core;
-  private final Subsystems parts;
   private final DirectorView view;
   private final RunningConfiguration running;
   private final Supplier<List<Problem>> refusal;

@@ -31,6 +31,7 @@ import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
+import dev.sluice.daemon.reload.RevisionKeeper;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;
@@ -95,6 +96,7 @@ final class Subsystems {
   final SyncDaemons daemons;
   final Ipvs ipvs;
   final OverrideKeeper overrides;
+  final RevisionKeeper revisions;
   final ChangeOrders changes;
   final RunningConfiguration configuration;
   final DiscoveryService discovery;
@@ -153,6 +155,7 @@ final class Subsystems {
             daemons,
             choice::isIpvs);
     overrides = new OverrideKeeper(runtime.state());
+    revisions = new RevisionKeeper(runtime.state(), director, core);
     changes = new ChangeOrders(director, core, overrides, choice::isIpvs);
     configuration = new RunningConfiguration(options, this);
     discovery =

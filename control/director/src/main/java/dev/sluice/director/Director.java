@@ -62,6 +62,7 @@ public final class Director {
             _ -> parts.instances().configureBfd(),
             this::callProviders,
             _ -> parts.peers().reconcile(),
+            parts.revisions()::reconcile,
             parts.changes()::apply,
             this::resolveServices,
             _ -> parts.kubernetes().compare(),
@@ -114,6 +115,7 @@ public final class Director {
         }
       }
       case Input.OfChanges fact -> parts.changes().on(fact);
+      case Input.OfRevision fact -> parts.revisions().on(fact);
       case Input.ManualServices made -> parts.sources().manual(made.services());
       case Input.PlaneOpened opened -> {
         parts.loader().on(opened);

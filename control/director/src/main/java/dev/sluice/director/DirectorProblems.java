@@ -39,6 +39,7 @@ record DirectorProblems(Parts parts) {
             parts.standing().problems(),
             parts.drift().problems(),
             parts.drift().files().problems(),
+            parts.revisions().problems(),
             parts.tables().problems())
         .flatMap(List::stream)
         .toList();

@@ -5,6 +5,7 @@ import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.problem.Problem;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.Configuration;
@@ -84,6 +85,11 @@ public final class DirectorView {
   /** Counts accepted configurations and changes of services. */
   public long generation() {
     return parts.changes().generation();
+  }
+
+  /** The revision of the configuration files, and those that this director has missed. */
+  public KnownRevisions revisions() {
+    return parts.revisions().known();
   }
 
   /** The pools, in the order of the configuration. */

@@ -42,7 +42,8 @@ final class OwnSummary {
             parts.drift().told(),
             parts.quorums().told(),
             stopping ? null : parts.kubernetes().told(),
-            parts.drift().files().digests()),
+            parts.drift().files().digests(),
+            parts.revisions().told()),
         parts.shared().told());
   }
 

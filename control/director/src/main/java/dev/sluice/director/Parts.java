@@ -14,6 +14,7 @@ import dev.sluice.director.cluster.Contest;
 import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.MaglevTables;
 import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.cluster.Revisions;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.cluster.SharedOverrides;
 import dev.sluice.director.cluster.SharingRules;
@@ -54,6 +55,7 @@ record Parts(
     RefusedDatagrams datagrams,
     Redispatches redispatches,
     Peers peers,
+    Revisions revisions,
     SharedOverrides shared,
     RuntimeChanges changes,
     Contest contest,
@@ -88,6 +90,7 @@ record Parts(
     var catalog = new ServiceCatalog(sources, addresses, loader, out);
     var services = new ServiceFlow(sources, catalog, addresses, loader, plane, out);
     var peers = new Peers(out);
+    var revisions = new Revisions(peers, out);
     long origin = seed == ChangeVersion.UNKNOWN ? 1 : seed;
     var shared = new SharedOverrides(sources, catalog, plane, peers, origin, out);
     var contest = new Contest(peers);
@@ -133,6 +136,7 @@ record Parts(
         new RefusedDatagrams(catalog, out),
         new Redispatches(catalog, out),
         peers,
+        revisions,
         shared,
         new RuntimeChanges(options, sources, catalog, services, shared, out),
         contest,

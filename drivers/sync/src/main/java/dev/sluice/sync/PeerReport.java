@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param kubernetes null: it serves no cluster
  * @param files keyed digests of the scripts, certificates and lists that its configuration names:
  *     those of the contents by those of the names
+ * @param revision null: it has no {@code cluster} block, or its version has no revisions
  */
 public record PeerReport(
     String version,
@@ -27,7 +28,8 @@ public record PeerReport(
     @Nullable ServiceDigests services,
     @Nullable Quorums quorums,
     @Nullable Kubernetes kubernetes,
-    Map<Long, Long> files) {
+    Map<Long, Long> files,
+    @Nullable FileRevision revision) {
   /** The most files that are compared. */
   public static final int MOST_FILES = 1_000;
 
@@ -53,8 +55,16 @@ public record PeerReport(
       int troubleCount,
       @Nullable ServiceDigests services,
       @Nullable Quorums quorums) {
-    this(version, trouble, troubleCount, List.of(), services, quorums, null, Map.of());
+    this(version, trouble, troubleCount, List.of(), services, quorums, null, Map.of(), null);
   }
+
+  /**
+   * The revision of its configuration.
+   *
+   * @param director its address in the {@code cluster} block
+   * @param line in the API's words
+   */
+  public record FileRevision(String director, String line) {}
 
   /**
    * A problem that stands for {@code count} of its code and severity. Code, severity and kind are

@@ -41,8 +41,7 @@ public final class ApplyVerb implements Verb {
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
-            .arity("1")
-            .required(true)
+            .arity("0..1")
             .paramLabel("FILE")
             .type(String.class)
             .description(
@@ -62,6 +61,14 @@ public final class ApplyVerb implements Verb {
                     + " with --all also past edits by hand and failed trials, and without"
                     + " unreachable directors, for which --skip is safer")
             .build());
+    spec.addOption(
+        OptionSpec.builder("--from")
+            .paramLabel("NAME")
+            .type(String.class)
+            .description(
+                "instead of FILE: fetch the active files of this director through ssh, and apply"
+                    + " them as --all does; for a director that has missed a change")
+            .build());
     RolloutCall.declare(spec);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());
     Output.declare(spec);
@@ -74,16 +81,22 @@ public final class ApplyVerb implements Verb {
     }
     Output output = Output.of(line);
     boolean force = line.hasMatchedOption("--force");
-    Path file = RunSettings.path("apply", line.matchedPositionalValue(0, ""));
+    String peer = line.matchedOptionValue("--from", (String) null);
+    if (line.hasMatchedPositional(0) == (peer != null)) {
+      throw CommandException.usage("apply: expected either FILE or --from NAME");
+    }
     String confirm = line.matchedOptionValue("--confirm", (String) null);
     var all = new RolloutCall(line, context);
     if (all.isWanted()) {
       if (confirm != null) {
         throw CommandException.usage(
-            "apply: --all runs and confirms its own trial; leave --confirm out");
+            "apply: "
+                + (peer == null ? "--all" : "--from")
+                + " runs and confirms its own trial; leave --confirm out");
       }
-      return all.apply(file);
+      return peer == null ? all.apply(file(line)) : all.catchUp(peer);
     }
+    Path file = file(line);
     var call = new ConfigurationCall(context, force);
     if (confirm == null) {
       return ReloadVerb.tell(call.keep(file), output, context);
@@ -107,5 +120,9 @@ public final class ApplyVerb implements Verb {
                 + ", then the previous configuration returns; to keep it: sluice apply "
                 + file);
     return ExitCode.OK;
+  }
+
+  private static Path file(ParseResult line) {
+    return RunSettings.path("apply", line.matchedPositionalValue(0, ""));
   }
 }

@@ -52,6 +52,8 @@ final class Agent {
           machine
               .read(keyFile())
               .orElseThrow(() -> CommandException.failed(keyFile() + " is gone"));
+      case Step.Plain.READ_FILES -> CatchUp.read(machine, inOrder(state));
+      case Step.Revise(var rollout) -> done(() -> machine.revise(rollout));
       case Step.WriteKey(FileText key) -> done(() -> writeKey(key));
       case Step.ReplaceKey(FileText key) ->
           done(() -> machine.write(FileText.of(keyFile(), key.bytes(), true)));
@@ -91,7 +93,11 @@ final class Agent {
     Health health = machine.health();
     state =
         new Step.State(
-            machine.running(), health.serves(), health.livePeers(), machine.last().orElse(null));
+            machine.running(),
+            health.serves(),
+            health.livePeers(),
+            machine.last().orElse(null),
+            machine.revisions());
     return state;
   }
 

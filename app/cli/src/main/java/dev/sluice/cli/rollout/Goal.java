@@ -29,11 +29,26 @@ sealed interface Goal {
    * @param fileCounts how many of them each director should read, by its name
    * @param key the operator's sync key, for a cluster in which no director has one
    */
-  record Apply(String name, FileSet files, Map<String, Integer> fileCounts, @Nullable FileText key)
+  record Apply(
+      String name,
+      FileSet files,
+      Map<String, Integer> fileCounts,
+      @Nullable FileText key,
+      Origin origin)
       implements Goal {
+    Apply(String name, FileSet files, Map<String, Integer> fileCounts, @Nullable FileText key) {
+      this(name, files, fileCounts, key, Origin.UNKNOWN);
+    }
+
+    Apply from(Origin known) {
+      return new Apply(name, files, fileCounts, key, known);
+    }
+
     @Override
     public String command() {
-      return "sluice apply " + name + " --all";
+      return origin.peer() == null
+          ? "sluice apply " + name + " --all"
+          : "sluice apply --from " + origin.peer();
     }
 
     @Override

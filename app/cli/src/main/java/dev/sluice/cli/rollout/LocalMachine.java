@@ -9,8 +9,10 @@ import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Readers;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
@@ -248,6 +250,28 @@ final class LocalMachine implements Machine {
   public void store(@Nullable LastRollout last) {
     change(lastFile, files()::startList);
     keep(lastFile, last == null ? "" : Checksum.JSON.add(Api.toJson(last)));
+  }
+
+  @Override
+  public @Nullable KnownRevisions revisions() {
+    return DaemonQuestion.<Optional<KnownRevisions>>ask(
+            runtime,
+            daemon -> {
+              try {
+                return Optional.of(daemon.ask(new Request.Revise(null), KnownRevisions.class));
+              } catch (ControlClient.RefusedException e) {
+                if (!e.unknown()) {
+                  throw e;
+                }
+                return Optional.empty();
+              }
+            })
+        .orElse(null);
+  }
+
+  @Override
+  public void revise(Revision rollout) {
+    var _ = DaemonQuestion.ask(runtime, new Request.Revise(rollout), KnownRevisions.class);
   }
 
   @Override

@@ -2,7 +2,9 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
@@ -69,6 +71,11 @@ interface Machine {
   Optional<LastRollout> last();
 
   void store(@Nullable LastRollout last);
+
+  /** Null: the daemon is of a version without them. */
+  @Nullable KnownRevisions revisions();
+
+  void revise(Revision rollout);
 
   String warning();
 

@@ -115,8 +115,9 @@ final class Rollout {
     if (goal instanceof Goal.Apply) {
       new SyncRules(all, members).check(objections);
     }
+    new RevisionRules(goal, all).check(objections);
     objections.refuseUnlessForced(
-        rules.handEdits(goal instanceof Goal.Rollback),
+        rules.handEdits(goal),
         "to keep the edits, first run 'sluice apply --all' with that director's own file, there;\n"
             + "to drop them, undo them there and reload ('sluice rollback' does that for the main"
             + " file)");
@@ -235,6 +236,7 @@ final class Rollout {
   /** The decision is made: a failure of one director does not hold up the others. */
   private Outcome confirm(List<Participant> order, Step.Begin begin) {
     List<String> failures = new ArrayList<>();
+    var revise = new Step.Revise(new RevisionRules(goal, all).next(System.currentTimeMillis()));
     for (Participant director : order) {
       try {
         if (goal instanceof Goal.Apply) {
@@ -242,6 +244,7 @@ final class Rollout {
         }
         tell(director, Step.Plain.CONFIRM);
         active.add(director.name());
+        revise(director, revise, failures);
         tell(director, new Step.Warn(warning(director, true)));
       } catch (CommandException e) {
         failures.add(reason(e));
@@ -250,11 +253,14 @@ final class Rollout {
         }
       }
     }
-    boolean counts = goal instanceof Goal.Apply && (order.isEmpty() || !active.isEmpty());
+    boolean counts = order.isEmpty() || !active.isEmpty();
     for (Participant director : all.stream().filter(p -> !p.changes()).toList()) {
       active.add(director.name());
-      if (counts) {
+      if (counts && goal instanceof Goal.Apply) {
         attempt(director.member(), begin, failures);
+      }
+      if (counts) {
+        revise(director, revise, failures);
       }
     }
     String warning =
@@ -274,6 +280,12 @@ final class Rollout {
     return failures.isEmpty()
         ? outcome(success(order, Result.DONE), objections.overridden())
         : outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+  }
+
+  private void revise(Participant director, Step.Revise step, List<String> failures) {
+    if (director.state().revisions() != null) {
+      attempt(director.member(), step, failures);
+    }
   }
 
   private void attempt(Member member, Step step, List<String> failures) {

@@ -71,9 +71,9 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             .build());
   }
 
-  /** Whether the line has {@code --all}. */
+  /** Whether the line has {@code --all}, or {@code --from}, which implies it. */
   public boolean isWanted() {
-    boolean all = line.hasMatchedOption("--all");
+    boolean all = line.hasMatchedOption("--all") || line.hasMatchedOption("--from");
     if (!all && (line.hasMatchedOption("--ssh") || line.hasMatchedOption("--sudo"))) {
       throw CommandException.usage("--ssh and --sudo need --all");
     }
@@ -93,7 +93,27 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
   /** Gives a file to every director that it names; returns the exit status. */
   public int apply(Path file) {
     var source = SourceFile.read(file);
-    return run(source.goal(), source.members());
+    String local =
+        source.members().stream().filter(this::isLocal).map(Member::name).findFirst().orElse(null);
+    Goal goal = source.goal().from(Origin.ofFiles(local, file, source.goal().files()));
+    return run(goal, source.members(), options());
+  }
+
+  /** Gives this director the files that a peer runs; returns the exit status. */
+  public int catchUp(String peer) {
+    List<Member> block = ownState("").running().members();
+    Member self =
+        block.stream()
+            .filter(this::isLocal)
+            .findFirst()
+            .orElseThrow(() ->
+                CommandException.failed(
+                    "the active file has no cluster block that names this director; run 'sluice"
+                        + " apply FILE --all' on "
+                        + peer
+                        + ", with its own file"));
+    var plan = CatchUp.from(peer, self, block, this::connect, options());
+    return run(plan.goal(), plan.members(), plan.options());
   }
 
   /**
@@ -102,7 +122,10 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
    * @param file names the directors; null: this director knows them
    */
   public int rollback(@Nullable Path file) {
-    return run(new Goal.Rollback(), file == null ? ownMembers() : SourceFile.read(file).members());
+    return run(
+        new Goal.Rollback(),
+        file == null ? ownMembers() : SourceFile.read(file).members(),
+        options());
   }
 
   private RolloutOptions options() {
@@ -114,14 +137,17 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
         line.hasMatchedOption("--dry-run"));
   }
 
-  private List<Member> ownMembers() {
-    String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
-    Step.State state;
+  private Step.State ownState(String hint) {
     try (var session = new ProcessSession(localAgent())) {
-      state = session.ask(options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
+      return session.ask(options().dryRun() ? Step.Plain.LOOK : Step.Plain.OPEN, Step.State.class);
     } catch (CommandException e) {
       throw CommandException.failed(e.getMessage() + (e.exitCode() == Agent.BUSY ? "" : hint));
     }
+  }
+
+  private List<Member> ownMembers() {
+    String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
+    Step.State state = ownState(hint);
     List<Member> members =
         state.last() == null ? state.running().members() : state.last().members();
     if (members.isEmpty()) {
@@ -130,18 +156,12 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     return members;
   }
 
-  private int run(Goal goal, List<Member> members) {
+  private int run(Goal goal, List<Member> members, RolloutOptions options) {
     Terminal terminal = context.terminal();
     boolean json = Output.of(line) == Output.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
     Rollout.Outcome outcome =
-        new Rollout(
-                goal,
-                members,
-                member -> new ProcessSession(agent(member)),
-                options(),
-                out::println,
-                terminal.err()::println)
+        new Rollout(goal, members, this::connect, options, out::println, terminal.err()::println)
             .run();
     String summary = summary(goal, outcome);
     if (json) {
@@ -201,8 +221,16 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     };
   }
 
+  private boolean isLocal(Member member) {
+    return ConfigEnvironment.ofThisMachine().isOwn(InetAddress.ofLiteral(member.address()));
+  }
+
+  private Session connect(Member member) {
+    return new ProcessSession(agent(member));
+  }
+
   private List<String> agent(Member member) {
-    if (ConfigEnvironment.ofThisMachine().isOwn(InetAddress.ofLiteral(member.address()))) {
+    if (isLocal(member)) {
       return localAgent();
     }
     // The local shell splits the operator's command, as for GIT_SSH_COMMAND.

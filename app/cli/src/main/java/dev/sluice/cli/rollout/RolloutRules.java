@@ -54,15 +54,18 @@ record RolloutRules(List<Participant> all) {
   }
 
   /**
-   * The edits that would be lost.
-   *
-   * @param common whether an edit counts that every director runs, as Ansible makes them
+   * The edits that would be lost. One that every director runs, as Ansible makes them, counts only
+   * against a rollback.
    */
-  List<String> handEdits(boolean common) {
+  List<String> handEdits(Goal goal) {
+    boolean common = goal instanceof Goal.Rollback;
     List<Participant> managed =
         all.stream().filter(p -> !p.state().running().members().isEmpty()).toList();
     List<String> found = new ArrayList<>();
     for (Participant director : all) {
+      if (goal instanceof Goal.Apply apply && apply.origin().replaces(director)) {
+        continue;
+      }
       String prefix = director.name() + ": ";
       director
           .offered()

@@ -133,7 +133,8 @@ public final class StatusText {
             + "  up "
             + HumanUnits.since(report.startedAt(), now)
             + "  generation "
-            + report.generation();
+            + report.generation()
+            + (report.revision() == 0 ? "" : "  revision " + report.revision());
     return daemon + (daemon.length() + 2 + file.length() > COLUMNS ? "\n" : "  ") + file + "\n";
   }
 

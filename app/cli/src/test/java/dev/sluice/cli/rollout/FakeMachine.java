@@ -7,9 +7,11 @@ import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Inspection;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Links;
 import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -32,6 +35,9 @@ import java.util.stream.Collectors;
 final class FakeMachine implements Machine {
   static final String KEY = "/key";
   static final String SCRIPT = "/script";
+
+  /** Orders the writes of all machines. */
+  private static final AtomicLong WRITES = new AtomicLong();
 
   final Member member;
   final Map<String, String> disk = new TreeMap<>();
@@ -47,6 +53,8 @@ final class FakeMachine implements Machine {
   boolean reachable = true;
   boolean locked;
   boolean stopped;
+  boolean hasRevisions = true;
+  List<KnownRevisions.Missed> missed = List.of();
   boolean diskFull;
 
   /** The files that only their owner may read. */
@@ -57,6 +65,7 @@ final class FakeMachine implements Machine {
   private final Consumer<String> beforeChange;
   private Map<String, String> beforeTrial;
   private LastRollout last;
+  private Revision revision = Revision.NONE;
   private String warning = "";
   private Instant now = Instant.EPOCH;
 
@@ -64,7 +73,13 @@ final class FakeMachine implements Machine {
     this.member = member;
     this.beforeChange = what -> beforeChange.accept(member.name() + " " + what);
     disk.putAll(files);
+    load();
+  }
+
+  private void load() {
     active = files();
+    long text = active.toString().hashCode();
+    revision = revision.with(new Revision.Text(text, text, WRITES.incrementAndGet()));
   }
 
   static FileSet set(Map<String, String> files) {
@@ -177,7 +192,7 @@ final class FakeMachine implements Machine {
   @Override
   public void reload() {
     beforeChange.accept("reload");
-    active = files();
+    load();
     beforeTrial = null;
   }
 
@@ -252,6 +267,20 @@ final class FakeMachine implements Machine {
   public void store(LastRollout next) {
     beforeChange.accept("store");
     last = next;
+  }
+
+  @Override
+  public KnownRevisions revisions() {
+    return hasRevisions ? new KnownRevisions(revision, missed) : null;
+  }
+
+  @Override
+  public void revise(Revision rollout) {
+    if (!hasRevisions) {
+      throw CommandException.failed("the daemon is older than this command");
+    }
+    beforeChange.accept("revise");
+    revision = revision.rolledOutAs(rollout);
   }
 
   @Override

@@ -243,6 +243,7 @@ final class Answers {
         List.of(),
         null,
         List.of(),
-        problems);
+        problems,
+        0);
   }
 }

@@ -88,6 +88,9 @@ public final class Reloader {
     /** The state of VRRP. */
     VrrpSnapshot vrrp();
 
+    /** What runs is the daemon's own file, and no trial. */
+    default void installed() {}
+
     /** A file with the complaints that depend on the plane. */
     default LoadResult judged(LoadResult file) {
       return file;
@@ -164,6 +167,7 @@ public final class Reloader {
         refusal = null;
         trial = null;
         past.inForce(file);
+        target.installed();
       }
       case ReloadResult.Refused r ->
           refusal =

@@ -8,6 +8,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.request.RequestLine;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
@@ -79,6 +80,8 @@ public final class RequestReader {
       case "apply" -> in -> guarded(in, apply(in));
       case "rollback" -> in -> guarded(in, new Request.Rollback());
       case "restore" -> in -> guarded(in, new Request.Restore());
+      case "revision" ->
+          in -> new Request.Revise(in.has("name") ? Revision.parse(in.text("name")) : null);
       case "stop" -> _ -> new Request.Stop();
       default -> null;
     };

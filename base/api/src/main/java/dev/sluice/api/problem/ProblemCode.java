@@ -279,6 +279,10 @@ public enum ProblemCode {
       WARNING,
       "A change of all directors was interrupted or left one out, so their files may differ.",
       "repeat 'sluice apply FILE --all', or run 'sluice rollback --all'"),
+  CONFIG_OUTDATED(
+      WARNING,
+      "This director has missed an `apply --all`, so it does not take clients from a director that has the change.",
+      "run 'sluice apply --from NAME' here, with the name of a director that has the change"),
   CONFIG_IGNORED(
       WARNING,
       "A line of the active configuration has an error, and is ignored.",

@@ -22,6 +22,7 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
@@ -201,6 +202,13 @@ public sealed interface Request {
   /** Asks which files are active; the answer is a {@code RunningFiles}. */
   record ListFiles() implements Order {}
 
+  /**
+   * Gives the installed files the revision of a rollout; the answer is a {@code KnownRevisions}.
+   *
+   * @param rollout null: only asks
+   */
+  record Revise(@Nullable Revision rollout) implements Request {}
+
   /** Asks what {@code apply --all} has to know of a file; the answer is a {@code ChangePreview}. */
   record Preview(Candidate candidate, boolean force) implements Order {}
 
@@ -254,6 +262,7 @@ public sealed interface Request {
       case Reload _ -> "reload";
       case Diff _ -> "diff";
       case ListFiles _ -> "files";
+      case Revise _ -> "revision";
       case Preview _ -> "preview";
       case ProbeVips _ -> "probe-vips";
       case DiffPeers _ -> "diff-peers";

@@ -8,6 +8,7 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
@@ -123,6 +124,7 @@ public record RequestLine(
         line.name = name;
         line.director = order;
       }
+      case Request.Revise(Revision rollout) -> line.name = rollout == null ? null : rollout.line();
       case Request.Reload(boolean force) -> line.force = force;
       case Request.Diff(Candidate candidate) -> line.candidate = candidate;
       case Request.Preview(Candidate candidate, boolean force) -> {

@@ -15,6 +15,8 @@ public sealed interface Step {
     LOOK,
     /** Answered by the {@link FileText} of the sync key. */
     READ_KEY,
+    /** Answered by the {@link FileSet} that is active. */
+    READ_FILES,
     /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
     VERIFY,
     /** Installs the offered files, which ends the trial. */
@@ -55,6 +57,10 @@ public sealed interface Step {
   @Json
   record Try(int seconds) implements Step {}
 
+  /** Gives the installed files their revision; only for a {@link State} that has one. */
+  @Json
+  record Revise(Revision rollout) implements Step {}
+
   /** Sets what {@code status} says about differing files; empty: nothing. */
   @Json
   record Warn(String text) implements Step {}
@@ -69,10 +75,15 @@ public sealed interface Step {
    *
    * @param serves whether it is a master, or gets clients otherwise
    * @param livePeers the addresses of the directors that it is connected to
+   * @param revisions null: its agent or daemon is of a version without them
    */
   @Json
   record State(
-      RunningFiles running, boolean serves, List<String> livePeers, @Nullable LastRollout last) {}
+      RunningFiles running,
+      boolean serves,
+      List<String> livePeers,
+      @Nullable LastRollout last,
+      @Nullable KnownRevisions revisions) {}
 
   /**
    * How offered files relate to those of a director.

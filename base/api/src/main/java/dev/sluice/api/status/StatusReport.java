@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param flapping a sentence for each instance that has failed over repeatedly of late; unlike
  *     {@code warnings}, which end with their cause, these stay for up to 15 minutes
  * @param problems all that needs an operator, worst first
+ * @param revision counts the runs of {@code apply --all} and {@code rollback --all} that the file
+ *     has; 0: none
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -69,7 +71,8 @@ public record StatusReport(
     List<FloatingReport> floatingAddresses,
     @Nullable KubernetesReport kubernetes,
     List<String> flapping,
-    List<Problem> problems) {
+    List<Problem> problems,
+    long revision) {
   public StatusReport {
     // A daemon may be older than the command.
     signs = signs == null ? List.of() : signs;
@@ -122,7 +125,8 @@ public record StatusReport(
         floatingAddresses,
         kubernetes,
         sentences(all, true),
-        all);
+        all,
+        revision);
   }
 
   private static List<String> sentences(List<Problem> all, boolean flapping) {
@@ -181,7 +185,8 @@ public record StatusReport(
         List.of(),
         null,
         List.of(),
-        ofOlderVersion(warnings, List.of()));
+        ofOlderVersion(warnings, List.of()),
+        0);
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceChanges;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
@@ -80,6 +81,8 @@ class RequestLineTest {
         new Request.History("192.0.2.10:80/tcp"),
         new Request.ShowConfiguration("web"),
         new Request.ListFiles(),
+        new Request.Revise(null),
+        new Request.Revise(Revision.after(List.of(), 7)),
         new Request.Preview(Candidate.ofRollout("new.conf"), true),
         new Request.Diff(null),
         new Request.DiffPeers(),

@@ -5,6 +5,7 @@ import dev.sluice.announce.provider.ProviderCall;
 import dev.sluice.api.override.AddressOrder;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.bfd.BfdDesired;
 import dev.sluice.check.CheckId;
@@ -179,6 +180,9 @@ public sealed interface Effect {
 
   /** Stores {@code drain director} for the next daemon; null: it has ended. */
   record StoreDrain(@Nullable Instant since) implements Effect {}
+
+  /** Stores the revision of the files, and those that were missed. */
+  record StoreRevisions(KnownRevisions known) implements Effect {}
 
   /** Stores the orders about sites. */
   record StoreSiteOrders(SiteOrders orders) implements Effect {}

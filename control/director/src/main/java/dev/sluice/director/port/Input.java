@@ -5,6 +5,9 @@ import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.problem.ProblemGroup;
+import dev.sluice.api.rollout.KnownRevisions;
+import dev.sluice.api.rollout.Member;
+import dev.sluice.api.rollout.Revision;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.ProbeReport;
 import dev.sluice.config.ServiceBlock;
@@ -145,6 +148,23 @@ public sealed interface Input {
 
   /** A reload has read the whole file and is no trial: what the file lacks is gone for good. */
   record FileComplete() implements OfChanges {}
+
+  /** About the revision of the configuration files. */
+  sealed interface OfRevision extends Input {}
+
+  /** What the daemon before has stored; comes before {@link FilesInstalled}. */
+  record RevisionsRestored(KnownRevisions stored) implements OfRevision {}
+
+  /**
+   * The daemon's own files are loaded, by a start or a reload. A trial does not count.
+   *
+   * @param self null: they have no {@code cluster} block
+   */
+  record FilesInstalled(Revision.Text text, @Nullable Member self, List<Member> members)
+      implements OfRevision {}
+
+  /** The installed files are those of this rollout. */
+  record RolledOut(Revision rollout) implements OfRevision {}
 
   /** All services that ipvsadm has made. */
   record ManualServices(List<ServiceTable.Service> services) implements Input {}

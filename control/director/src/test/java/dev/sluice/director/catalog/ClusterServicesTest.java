@@ -120,7 +120,7 @@ class ClusterServicesTest {
 
   private static void hear(
       TestDirector director, String name, PeerReport.@Nullable Kubernetes its) {
-    var report = new PeerReport("1", List.of(), 0, List.of(), null, null, its, Map.of());
+    var report = new PeerReport("1", List.of(), 0, List.of(), null, null, its, Map.of(), null);
     director.hear(
         TestDirector.peer(
             SyncSnapshot.Stage.IN_STEP,

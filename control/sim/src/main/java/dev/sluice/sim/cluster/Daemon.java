@@ -41,6 +41,7 @@ final class Daemon {
     vrrp.standingBack(restored.switchovers());
     director.send(restored);
     director.send(new Input.ChangesRestored(machine.files.restoreOverrides()));
+    machine.text().restore(director);
     director.configure(machine.setup());
   }
 

@@ -42,6 +42,7 @@ public final class Machine {
   Input.Kubernetes kubernetes = Input.Kubernetes.NONE;
 
   private final RestartDrainFile restartDrain = new RestartDrainFile(this);
+  private final InstalledText text = new InstalledText(this);
 
   private final int index;
   private final MachineSpec spec;
@@ -246,6 +247,10 @@ public final class Machine {
 
   public RestartDrainFile restartDrain() {
     return restartDrain;
+  }
+
+  public InstalledText text() {
+    return text;
   }
 
   /** Whether state files cannot be written. */

@@ -1,5 +1,6 @@
 package dev.sluice.sim.cluster;
 
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sync.SiteOrders;
@@ -22,6 +23,8 @@ final class RuntimeFiles {
   private Input.Restored written = wanted;
   private Effect.StoreOverrides wantedOverrides = NO_OVERRIDES;
   private Effect.StoreOverrides writtenOverrides = NO_OVERRIDES;
+  private KnownRevisions wantedRevisions = KnownRevisions.NONE;
+  private KnownRevisions writtenRevisions = KnownRevisions.NONE;
   private boolean full;
 
   /** {@code validUntil}: then the backups take over; on the machine's clock. */
@@ -42,6 +45,18 @@ final class RuntimeFiles {
     wantedOverrides = next;
     if (!full) {
       writtenOverrides = next;
+    }
+  }
+
+  KnownRevisions restoreRevisions() {
+    wantedRevisions = writtenRevisions;
+    return writtenRevisions;
+  }
+
+  void storeRevisions(KnownRevisions next) {
+    wantedRevisions = next;
+    if (!full) {
+      writtenRevisions = next;
     }
   }
 
@@ -70,6 +85,7 @@ final class RuntimeFiles {
     if (retried) {
       store(wanted);
       storeOverrides(wantedOverrides);
+      storeRevisions(wantedRevisions);
     }
   }
 
@@ -85,5 +101,7 @@ final class RuntimeFiles {
     written = wanted;
     wantedOverrides = NO_OVERRIDES;
     writtenOverrides = NO_OVERRIDES;
+    wantedRevisions = KnownRevisions.NONE;
+    writtenRevisions = KnownRevisions.NONE;
   }
 }

@@ -23,6 +23,9 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
   /** The detail of a {@link Kind#KILL} before which the director hands its clients over. */
   public static final int UPGRADE = 1;
 
+  /** The detail of a {@link Kind#LEFT_OUT} that ends with a copy and a reload. */
+  public static final int BY_HAND = 1;
+
   /** How long before the kill of an {@link #UPGRADE} that handover is ordered. */
   public static final long HANDOVER_NANOS = 10 * Time.SECOND;
 
@@ -61,6 +64,8 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     SERVER_REMOVED("a reload takes X from D", "a reload gives X back to D"),
     SERVICE_ADDED("a reload gives D another service", "a reload takes that service from D"),
     PRIORITY_RAISED("a reload gives D the highest priority", "a reload lowers D's priority"),
+    /** The others get a change that only its revision shows. See {@link #BY_HAND}. */
+    LEFT_OUT("a rollout leaves out D", "D gets the newest fileX"),
     HOOKS_REFUSED("the plane of D attaches nowhere", "the plane of D can attach"),
     TABLES_REFUSED("the kernel of D refuses tables", "the kernel of D takes tables"),
     PLANE_REFUSED("the kernel of D loads no plane", "the kernel of D loads planes"),
@@ -243,6 +248,7 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     String x =
         switch (kind) {
           case ONE_WAY -> Layout.name(detail);
+          case LEFT_OUT -> detail == BY_HAND ? " by hand" : "";
           case KILL -> isUpgrade() ? " for an upgrade" : "";
           case POWER_CUT -> losesDisk() ? " and its disk" : "";
           case SHARED_DRAIN, WEIGHT_SET, SERVER_TAKEN_OUT ->

@@ -27,6 +27,7 @@ final class FaultInjector {
   private final Story story;
   private final Configurations files;
   private final Deployment deployment;
+  private final Rollouts rollouts;
   private final List<Operator> operators;
   private int orders;
   private int weight = 1;
@@ -36,6 +37,7 @@ final class FaultInjector {
     this.story = world.story();
     this.files = files;
     this.deployment = new Deployment(world);
+    this.rollouts = new Rollouts(world);
     this.operators =
         world.machines().stream()
             .map(one -> new Operator(one, world, (order, done) -> give(one, order, done)))
@@ -43,6 +45,7 @@ final class FaultInjector {
   }
 
   void plan(SplittableRandom random) {
+    rollouts.prepare();
     for (Fault fault : story.faults()) {
       world.cluster().at(fault.from(), () -> turn(fault, true));
       if (fault.isUpgrade()) {
@@ -103,6 +106,7 @@ final class FaultInjector {
           machine.reload(next);
         }
       }
+      case LEFT_OUT -> rollouts.turn(fault, begins);
       case API_LOST -> {}
       case SYNC_SLOW -> machine.slowSync(on);
       case NO_ROOM -> machine.refuseCopies(on);

@@ -53,6 +53,11 @@ final class ReportFormat {
   /** See {@link ProblemFrame}. */
   static final int PROBLEM = 50;
 
+  /** Its address in the {@code cluster} block, as a text, and the revision of its files. */
+  static final int REVISION = 52;
+
+  static final int LONGEST_REVISION = 512;
+
   /** The digests of a file's name and of its contents (64 bits each). */
   static final int FILE = 60;
 
@@ -65,6 +70,7 @@ final class ReportFormat {
     return (type >= REPORT && type <= BARRED)
         || type == KUBERNETES
         || type == PROBLEM
+        || type == REVISION
         || type == FILE;
   }
 }

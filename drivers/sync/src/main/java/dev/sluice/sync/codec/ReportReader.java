@@ -37,6 +37,7 @@ final class ReportReader {
   private final Set<String> lacking = new HashSet<>();
   private final Set<InetAddress> barred = new HashSet<>();
   private PeerReport.@Nullable Kubernetes kubernetes;
+  private PeerReport.@Nullable FileRevision revision;
 
   /** Most words of a long answer repeat; each is cleaned and kept once. */
   private final Map<String, String> words = new HashMap<>();
@@ -70,6 +71,10 @@ final class ReportReader {
       case ReportFormat.SETTING -> settings.add(setting(type, body));
       case ReportFormat.DRAIN -> drains.add(setting(type, body));
       case ReportFormat.QUORUMS -> tracks = FrameReader.need(type, body, 1).get() != 0;
+      case ReportFormat.REVISION ->
+          revision =
+              new PeerReport.FileRevision(
+                  field(type, body), FrameReader.oneLine(body, ReportFormat.LONGEST_REVISION));
       case ReportFormat.LACKING -> lacking.add(word(body));
       case ReportFormat.KUBERNETES ->
           kubernetes =
@@ -143,6 +148,7 @@ final class ReportReader {
             : new ServiceDigests(buckets, listed, services, drains, question, answer),
         tracks == null ? null : new PeerReport.Quorums(tracks, lacking, barred),
         kubernetes,
-        files);
+        files,
+        revision);
   }
 }

@@ -45,6 +45,15 @@ final class ReportWriter {
         frame(ReportFormat.BARRED, address.getAddress(), out);
       }
     }
+    PeerReport.FileRevision revision = report.revision();
+    if (revision != null) {
+      byte[] director = word(revision.director());
+      byte[] line = bytes(revision.line(), ReportFormat.LONGEST_REVISION);
+      out.begin(ReportFormat.REVISION, 1 + director.length + line.length)
+          .put((byte) director.length)
+          .put(director)
+          .put(line);
+    }
     PeerReport.Kubernetes cluster = report.kubernetes();
     if (cluster != null) {
       byte[] carrier = cluster.carrier() == null ? new byte[0] : cluster.carrier().getAddress();

@@ -33,7 +33,15 @@ class ReportCodecTest {
   private static Message problems(int times, PeerReport.ProblemLine line) {
     return summary(
         new PeerReport(
-            "1", List.of("w"), 1, Collections.nCopies(times, line), null, null, null, Map.of()));
+            "1",
+            List.of("w"),
+            1,
+            Collections.nCopies(times, line),
+            null,
+            null,
+            null,
+            Map.of(),
+            null));
   }
 
   private static byte[] hex(String text) {
@@ -96,7 +104,8 @@ class ReportCodecTest {
         digests,
         quorums,
         cluster,
-        Map.of(random.nextLong(), random.nextLong()));
+        Map.of(random.nextLong(), random.nextLong()),
+        new PeerReport.FileRevision("192.0.2.1", "1 2"));
   }
 
   /** Its frames come first, and have types that earlier releases skip. */
@@ -113,11 +122,16 @@ class ReportCodecTest {
         summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
     CodecTest.same(
         REPORT + "00000011 3c 0000000000000002 0000000000000003" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L))));
+        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L), null)));
     var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
     CodecTest.same(
         REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster, Map.of())));
+        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster, Map.of(), null)));
+    var revision = new PeerReport.FileRevision("::1", "5 a");
+    CodecTest.same(
+        REPORT + "00000008 34 03 3a3a31 352061" + DIRECTOR,
+        summary(
+            new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(), revision)));
   }
 
   @Test

@@ -139,7 +139,8 @@ public final class StatusReports {
             services.view().floating(),
             kubernetes == null ? null : kubernetes.report(),
             List.of(),
-            List.of());
+            List.of(),
+            services.view().revisions().own().number());
     return report.with(
         problems(
             snapshot,

@@ -209,7 +209,8 @@ class PeerReportsTest {
   void aLaterVersionMayUseOtherWords() {
     var line =
         new PeerReport.ProblemLine("new_code", "dire", "rack", "7", "", 0, "hot", "cool it", 1);
-    hearReport(new PeerReport("9", List.of("hot"), 1, List.of(line), null, null, null, Map.of()));
+    hearReport(
+        new PeerReport("9", List.of("hot"), 1, List.of(line), null, null, null, Map.of(), null));
     assertThat(state().problemGroups().getFirst().problem())
         .isEqualTo(
             new Problem(
