@@ -81,7 +81,7 @@ final class Abilities extends Witness implements Watcher {
     return IntStream.range(0, layout.servers().size())
             .filter(server -> reaches(machine, server, since, false))
             .count()
-        >= (layout.has(Option.QUORUM_OF_TWO) ? 2 : 1);
+        >= quorum;
   }
 
   /** {@code connected}: {@code inhibit_on_failure} keeps a server that only fails its checks. */

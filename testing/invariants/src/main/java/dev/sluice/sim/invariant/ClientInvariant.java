@@ -127,14 +127,37 @@ final class ClientInvariant extends Witness implements Watcher {
         new Stall(before.since, loss, now, either(before.excuse, () -> excuse), unexcused));
   }
 
-  /** The winner of a split holds resets back for at most sync_wait. That excuses only a stall. */
+  /** The reset hold after a split, or for suspended checks. It excuses only a stall. */
   private @Nullable Excuse ofHold(Loss loss, long lostAt) {
     Machine at = loss.at();
-    return at != null
-            && loss.cause() == Cause.DROPPED
-            && placement.mayBeSplit(loss.connection(), at, lostAt - windows.syncWait, true)
-        ? Excuse.TWO_MASTERS
-        : null;
+    Connection client = loss.connection();
+    if (at == null || loss.cause() != Cause.DROPPED) {
+      return null;
+    }
+    if (placement.mayBeSplit(client, at, lostAt - windows.syncWait, true)) {
+      return Excuse.TWO_MASTERS;
+    }
+    boolean checked = placement.masters.served(at, client.address(), lostAt - windows.rise, lostAt);
+    return layout.has(Option.HA_SUSPEND) && !checked ? Excuse.FIRST_CHECK : null;
+  }
+
+  /** In a slow world, servers still reply to the last master, which may be unable to pass it on. */
+  private @Nullable Excuse ofLateReply(Loss loss) {
+    Connection client = loss.connection();
+    Machine back = client.back();
+    long since = world.now() - windows.follow;
+    if (windows.follow == 0
+        || back == null
+        || back == loss.at()
+        || !placement.masters.servedSince(back, client.address(), since)) {
+      return null;
+    }
+    if (!layout.has(Option.CONNECTION_SYNC)) {
+      return Excuse.NO_SYNC;
+    }
+    boolean forwards = world.forwards(back, client.service()) && back.routes();
+    boolean reaches = world.network().server(back, Objects.requireNonNull(loss.server()).address());
+    return forwards && reaches ? null : Excuse.GIVING_WAY;
   }
 
   private Excuse require(@Nullable Excuse excuse, Loss loss) {
@@ -180,7 +203,7 @@ final class ClientInvariant extends Witness implements Watcher {
               : either(rescheduled.get(client), () -> ofBroken(client, at));
       case SERVER_UNREACHABLE, SERVER_REFUSES, SERVER_STOPPED ->
           servers.ofDead(client, at, Objects.requireNonNull(loss.server()).address());
-      case REPLY_LOST -> placement.ofReply(client, at, records);
+      case REPLY_LOST -> either(placement.ofReply(client, at, records), () -> ofLateReply(loss));
     };
   }
 

@@ -266,15 +266,12 @@ final class Custodies extends Witness implements Watcher {
             !handicaps.isHarmless(fault)
                 && (Contact.stopsSync(fault, keeper, by.index())
                     || Contact.stopsSync(fault, origin, by.index()));
-    if (unrecorded
-        && story.any(
-            last.since,
-            now,
-            fault ->
-                // A master that goes into FAULT stops sending on purpose.
-                ((interrupts.test(fault) && fault.from() > last.since)
-                        || fault.is(Kind.TRACKED_LINK, keeper))
-                    && fault.from() - Contact.SCAN < last.established)) {
+    // A master that goes into FAULT stops sending on purpose.
+    Predicate<Fault> fails =
+        fault ->
+            fault.is(Kind.TRACKED_LINK, keeper)
+                || (unrecorded && interrupts.test(fault) && fault.from() > last.since);
+    if (story.any(last.since, now, fails.and(f -> f.from() - Contact.SCAN < last.established))) {
       return Excuse.TOO_YOUNG;
     }
     if (story.any(last.since - Contact.RECONNECT, now, interrupts)

@@ -96,11 +96,7 @@ final class ServerExcuses extends Witness {
     return IntStream.range(0, layout.servers().size())
             .filter(i -> !mayBeOut(client, director, i, since))
             .count()
-        < quorum();
-  }
-
-  private int quorum() {
-    return layout.has(Option.QUORUM_OF_TWO) ? 2 : 1;
+        < quorum;
   }
 
   private boolean isDrained(
@@ -267,7 +263,7 @@ final class ServerExcuses extends Witness {
     // Orders with --keep alone never take the last server.
     usable += promised == layout.servers().size() ? 1 : 0;
     InetAddress address = client.service().address();
-    if (usable + hidden < quorum()) {
+    if (usable + hidden < quorum) {
       return Objects.requireNonNullElse(shared, Excuse.GIVEN_UP);
     }
     if (layout.has(Option.HA_SUSPEND) && !placement.hasServed(at, address, since)) {
@@ -278,7 +274,7 @@ final class ServerExcuses extends Witness {
         && !placement.tookKnowingly(client, at, since, false, _ -> true)) {
       return Excuse.FIRST_CHECK;
     }
-    if (usable >= quorum()
+    if (usable >= quorum
         || (checksAsBackup()
             && placement.tookKnowingly(client, at, hiddenSince + windows.fall, false, _ -> true))) {
       return null;

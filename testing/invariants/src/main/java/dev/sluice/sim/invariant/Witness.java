@@ -11,6 +11,7 @@ abstract class Witness {
   final Layout layout;
   final Windows windows;
   final Contact contact;
+  final int quorum;
 
   Witness(World world) {
     this.world = world;
@@ -18,5 +19,6 @@ abstract class Witness {
     this.layout = world.layout();
     this.windows = new Windows(world);
     this.contact = new Contact(story);
+    this.quorum = layout.has(Layout.Option.QUORUM_OF_TWO) ? 2 : 1;
   }
 }
