@@ -63,6 +63,15 @@ final class SecondMaster {
       List<InetAddress> mute = peers(instance).stream().filter(p -> !told.containsKey(p)).toList();
       Optional<InetAddress> master =
           peers(instance).stream().filter(p -> is(told, p, instance, State.MASTER)).findFirst();
+      if (master.isEmpty()
+          && running.vrrpInstances().stream().anyMatch(was -> router(was).isSame(router(instance)))
+          && peers(instance).stream().anyMatch(p -> is(told, p, instance, State.BACKUP))) {
+        return new Diagnosis(
+            "vrrp_instance "
+                + instance.name()
+                + " would start anew at another address, and a backup would become a second master",
+            "run 'sluice drain director' here, and then use 'sluice apply --all'");
+      }
       if (master.isEmpty() && mayProbe && !mute.isEmpty()) {
         // Each probe takes its time, and one instance shows whether this director is known.
         mayProbe = false;

@@ -82,6 +82,14 @@ class SecondMasterTest {
   }
 
   @Test
+  void aMasterWithABackupKeepsItsAddress() {
+    String moved = TRIO.replace("0.0.1\n", "0.0.7\n");
+    assertThat(refusal(TRIO, moved)).isEmpty();
+    says(B, 1, State.BACKUP);
+    assertThat(refusal(TRIO, moved)).contains("'sluice drain director'");
+  }
+
+  @Test
   void arpNamesAMasterThatCannotBeAsked() {
     holder = Optional.of(B);
     assertThat(refusal("", TRIO)).contains("gets no adverts from b");
