@@ -124,12 +124,13 @@ final class LinkForecast {
    *
    * @param now null: it starts anew
    */
-  private static Links.Router router(
+  private Links.Router router(
       VrrpInstance config, VrrpSnapshot.@Nullable Instance now, int priority) {
     InetAddress source = config.transport().unicastSource();
     if (source == null && now != null) {
       source = now.source();
     }
+    VrrpSnapshot.Instance former = now != null ? now : live.get(config.name());
     Links.Role role = Links.Role.NEW;
     if (now != null) {
       role = now.state() == VrrpState.MASTER ? Links.Role.MASTER : Links.Role.BACKUP;
@@ -140,7 +141,7 @@ final class LinkForecast {
         config.held().addresses().stream().map(a -> Addresses.text(a.address())).toList(),
         role,
         priority,
-        InstanceSettings.of(config, false).preempt() && (now == null || !isHeldBack(now)),
+        InstanceSettings.of(config, false).preempt() && (former == null || !isHeldBack(former)),
         source == null ? null : Addresses.text(source),
         config.transport().unicastPeers().stream().map(p -> Addresses.text(p.address())).toList(),
         config.unicast() && config.transport().checkUnicastSource());

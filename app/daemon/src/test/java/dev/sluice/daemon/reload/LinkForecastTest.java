@@ -113,6 +113,7 @@ class LinkForecastTest {
     assertThat(after(FILE.replace("#instance", "nopreempt")).preempts()).isFalse();
     masterPriority = 100;
     assertThat(after(FILE).preempts()).isFalse();
+    assertThat(after(FILE.replace("10.0.0.2", "10.0.0.4")).preempts()).isFalse();
   }
 
   @Test

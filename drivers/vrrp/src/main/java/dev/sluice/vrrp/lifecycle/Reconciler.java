@@ -24,7 +24,7 @@ final class Reconciler<I extends ManagedInstance> {
   private final Adoptions<I> adoptions;
   private final Map<String, GroupSpec> groups = new LinkedHashMap<>();
 
-  /** Instances that stood back under a predecessor, and since when, until they are configured. */
+  /** Instances that stood back before a restart or this reload, and since when. */
   private Map<String, Instant> standingBack = Map.of();
 
   private boolean first = true;
@@ -43,6 +43,9 @@ final class Reconciler<I extends ManagedInstance> {
   }
 
   void apply(RouterPlan wanted, long earliestNanos) {
+    if (!first) {
+      standingBack = onStandby();
+    }
     Map<String, String> names = recognise(wanted.instances());
     renameGroups(wanted.groups(), names);
     retireGroups(wanted.groups());
@@ -69,9 +72,21 @@ final class Reconciler<I extends ManagedInstance> {
     first = false;
   }
 
+  /** A drain survives a reload that starts the instance anew, as with another source address. */
+  private Map<String, Instant> onStandby() {
+    Map<String, Instant> since = new LinkedHashMap<>();
+    for (I running : instances.values()) {
+      Instant told = running.toldToLeave;
+      if (told != null && machines.state(running).standsBack()) {
+        since.put(running.name(), told);
+      }
+    }
+    return since;
+  }
+
   private void prepare(I running) {
     Instant since = standingBack.get(running.name());
-    if (first && since != null) {
+    if (since != null) {
       machines.dispatch(running, new MachineEvent.ToldToLeave());
       running.toldToLeave = since;
     }

@@ -82,6 +82,24 @@ class StatusNetnsTest {
   }
 
   @Test
+  void standbySurvivesAReloadThatStartsTheInstanceAnew() {
+    try (TestNet net = new TestNet();
+        TestRouter master = new TestRouter(net.host(2))) {
+      Recorder heard = new Recorder(net.host(1));
+      try (VrrpDriver driver = heard.driver) {
+        master.apply(Conf.of(200).version(2)).await(VrrpState.MASTER);
+        driver.apply(desired("VI_1")).join();
+        driver.leave("VI_1").join();
+        var anew = Conf.of(150).name("VI_1").version(2).vrid(53).vips("10.77.0.102").build();
+        driver.apply(new VrrpDesired(List.of(anew), List.of(), List.of(), Duration.ZERO)).join();
+        driver.revision(1);
+        assertThat(first(heard.await("revision 1", s -> s.revision() == 1)).standsBackSince())
+            .isNotNull();
+      }
+    }
+  }
+
+  @Test
   void aBarredRouterFollowsThenPreemptsThenGivesWay() {
     try (TestNet net = new TestNet();
         TestRouter lower = new TestRouter(net.host(2))) {
