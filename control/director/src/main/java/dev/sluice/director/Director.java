@@ -154,6 +154,7 @@ public final class Director {
       case Input.Peers peers -> {
         parts.peers().on(peers, now);
         parts.drains().hear(parts.peers().all());
+        parts.instances().hear(parts.peers().all());
         parts.waits().peersChanged();
         parts.servers().peersChanged();
         parts.otherSites().hear(parts.peers().all());

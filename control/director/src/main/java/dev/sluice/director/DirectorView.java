@@ -20,6 +20,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plan.Serving;
 import dev.sluice.director.plan.TableResult;
 import dev.sluice.director.readiness.Held;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.director.readiness.Purpose;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
@@ -261,6 +262,15 @@ public final class DirectorView {
   public @Nullable String unforwarded(VirtualServer.Key service) {
     // With --plane none something else may forward.
     return parts.loader().isWanted() ? parts.plane().unforwarded(service) : null;
+  }
+
+  /** What keeps {@code /healthz} from counting a service; null: nothing does. */
+  public @Nullable Hold healthHold(VirtualServer.Key service) {
+    return parts.readiness().of(service).stream()
+        .filter(hold -> hold.counts(Purpose.HEALTH))
+        .filter(hold -> hold != Hold.PLANE || parts.loader().isWanted())
+        .findFirst()
+        .orElse(null);
   }
 
   // --- addresses

@@ -106,7 +106,7 @@ record Parts(
     var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
-    var site = new SiteHealth(addresses, catalog, loader, plane, readiness, drains, peers, out);
+    var site = new SiteHealth(addresses, catalog, loader, readiness, drains, peers, out);
     var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains, instances);
     var floating = new FloatingAddresses(peers, out);
     var situation =

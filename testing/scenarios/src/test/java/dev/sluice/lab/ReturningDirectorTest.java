@@ -149,10 +149,10 @@ class ReturningDirectorTest {
 
     awaitDryRun(a, "would go to " + SyncedPair.B);
     b.verb("drain", "director").orThrow();
-    awaitDryRun(a, "is drained, too");
+    awaitDryRun(a, "is drained");
     Command.Result last = a.verb("drain", "director");
     assertThat(last.status()).as("%s", last).isEqualTo(3);
-    assertThat(last.err()).contains("is drained, too", "--force");
+    assertThat(last.err()).contains("is drained", "--force");
     assertThat(a.isMaster("web", VIP)).isTrue();
     clients.assertNoneFailed();
   }

@@ -145,7 +145,8 @@ class ScreenTest {
                 false,
                 false,
                 null,
-                "shop"));
+                "shop",
+                null));
     var top = new Top(Answers.reading(1, services, Answers.SHOP));
     List<Order> _ = top.on(new Event.Resized(80, 24), 0);
     press(top, "/", "w", "e", "b", "1", "Enter", "Enter");

@@ -443,6 +443,8 @@ public record StatusReport(
    * @param failOpenActive whether {@code fail_open} sends clients to servers that are down now
    * @param notForwarded why this director cannot forward it; null: it can, or the daemon is older
    * @param name from the configuration; null: it has none
+   * @param healthHold what keeps {@code /healthz} from counting it: {@code plane}, {@code table},
+   *     {@code machine}, {@code quorum}; null: nothing does, or the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Service(
@@ -470,7 +472,8 @@ public record StatusReport(
       boolean synProxy,
       boolean failOpenActive,
       @Nullable String notForwarded,
-      @Nullable String name) {
+      @Nullable String name,
+      @Nullable String healthHold) {
 
     /** Without a name. */
     public Service(
@@ -523,6 +526,7 @@ public record StatusReport(
           synProxy,
           failOpenActive,
           notForwarded,
+          null,
           null);
     }
 
@@ -594,7 +598,6 @@ public record StatusReport(
           null,
           false,
           false,
-          null,
           null);
     }
   }

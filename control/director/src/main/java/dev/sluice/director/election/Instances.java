@@ -17,6 +17,7 @@ import dev.sluice.director.readiness.Readiness;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.PlaneNeed;
 import dev.sluice.vrrp.PlannedMove;
 import dev.sluice.vrrp.VrrpHolds;
@@ -63,7 +64,8 @@ public final class Instances {
   private Set<InetAddress> kept = Set.of();
   private boolean storesSwitchovers = true;
   private boolean stopping;
-  private final GatewayHolds gateways = new GatewayHolds();
+  private final Masters masters = new Masters();
+  private List<Peer> peers = List.of();
   private Map<InetAddress, Diagnosis> deadGateways = Map.of();
   private boolean reconfigured;
   private boolean servicesChanged;
@@ -117,12 +119,23 @@ public final class Instances {
   /** Takes the states of all instances. */
   public void on(VrrpStatus next) {
     status = next;
-    gateways.observe(next.instances());
     if (!reconfigured && next.revision() >= configuredIn) {
       next.instances().forEach(priorities::observe);
     }
     routers = List.copyOf(next.instances().stream().map(priorities::router).toList());
+    masters.update(all(), routers, peers);
     rolesChanged = true;
+  }
+
+  /** Takes the state of all peers. */
+  public void hear(List<Peer> next) {
+    peers = next;
+    masters.update(all(), routers, peers);
+  }
+
+  /** The masters that the backups follow. */
+  public Masters masters() {
+    return masters;
   }
 
   /** Applies the BFD sessions of a new configuration: no instance starts without their state. */
@@ -182,11 +195,22 @@ public final class Instances {
     reasons.putAll(immovable);
     if (!deadGateways.isEmpty()) {
       for (Instance one : all()) {
-        gateways.of(one, deadGateways).ifPresent(why -> reasons.put(one.name(), why.fact()));
+        gatewayHold(one).ifPresent(why -> reasons.put(one.name(), why.fact()));
       }
     }
     VrrpHolds all = withQuorums(holds).withUnfit(reasons).keeping(kept).during(planned);
     out.set(new Effect.HoldVrrp(stopping ? all.forStop() : all));
+  }
+
+  /** The gateway may be dead at a master that cannot be asked, too, so trackers still count. */
+  private Optional<Diagnosis> gatewayHold(Instance instance) {
+    return masters.isLowered(instance) || instance.priority() == 255
+        ? Optional.empty()
+        : addressesOf(instance).flatMap(a -> Stream.ofNullable(deadGateways.get(a))).findFirst();
+  }
+
+  private static Stream<InetAddress> addressesOf(Instance instance) {
+    return Stream.concat(instance.addresses().stream(), instance.excluded().stream());
   }
 
   private VrrpHolds withQuorums(VrrpHolds of) {
@@ -240,20 +264,20 @@ public final class Instances {
 
   private void followRoles() {
     Map<String, Instant> standingBack = new TreeMap<>();
-    Map<String, Boolean> masters = new TreeMap<>();
+    Map<String, Boolean> roles = new TreeMap<>();
     for (Instance instance : status.instances()) {
       boolean master = instance.state() == VrrpState.MASTER;
       if (instance.standsBackSince() != null && !master) {
         standingBack.put(instance.name(), instance.standsBackSince());
       }
       if (instance.state() != VrrpState.INIT) {
-        masters.put(instance.name(), master);
+        roles.put(instance.name(), master);
       }
     }
     if (storesSwitchovers) {
       out.set(new Effect.StoreSwitchovers(standingBack));
     }
-    out.set(new Effect.FollowRoles(masters));
+    out.set(new Effect.FollowRoles(roles));
     if (FailoverSessions.followMasters(configuration)) {
       out.set(bfd());
     }
@@ -299,10 +323,7 @@ public final class Instances {
 
   /** An address of an instance that this director cannot forward; null: it has none. */
   public @Nullable InetAddress unforwarded(Instance instance) {
-    return Stream.concat(instance.addresses().stream(), instance.excluded().stream())
-        .filter(holds.unforwarded()::containsKey)
-        .findFirst()
-        .orElse(null);
+    return addressesOf(instance).filter(holds.unforwarded()::containsKey).findFirst().orElse(null);
   }
 
   /** The instances that cannot forward. A missing plane is a problem of its own. */
@@ -337,8 +358,7 @@ public final class Instances {
   }
 
   private Optional<Problem> deadGateway(Instance instance) {
-    return gateways
-        .of(instance, deadGateways)
+    return gatewayHold(instance)
         .map(why ->
             ProblemCode.DIRECTOR_UNFIT.of(
                 subject(instance), why.prefixed(instance.name() + " does not preempt: ")));
@@ -353,7 +373,7 @@ public final class Instances {
         instance.state() == VrrpState.MASTER
             ? " is still MASTER, as no backup can serve all that it serves ("
             : " does not preempt (";
-    return Stream.concat(instance.addresses().stream(), instance.excluded().stream())
+    return addressesOf(instance)
         .flatMap(address -> Stream.ofNullable(quorums.shortfall(address)))
         .findFirst()
         .map(why ->

@@ -1,7 +1,6 @@
 package dev.sluice.director.election;
 
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.AddressTable;
@@ -24,7 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -35,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * it lacks here, and a peer may have it .. the instance does not preempt
- * the same, lost for a round of checks ... confirmed: a master gives way to that peer
+ * the same, lost for a round of checks ... confirmed: a master tries to give way
  * confirmed, and the peers lose it, too .. it still does not preempt, so nothing moves back
  * confirmed, and back here for the hold .. it preempts again
  * </pre>
@@ -55,7 +54,6 @@ public final class QuorumTracking {
   private final Peers peers;
 
   private Set<InetAddress> tracked = Set.of();
-  private Set<InetAddress> shared = Set.of();
   private long version = -1;
   private boolean due;
   private Map<VirtualServer.Key, QuorumGap> gaps = Map.of();
@@ -63,7 +61,10 @@ public final class QuorumTracking {
   private final Map<VirtualServer.Key, Concern> concerns = new LinkedHashMap<>();
 
   private Map<InetAddress, String> bars = Map.of();
-  private Map<InetAddress, Advantage> advantages = Map.of();
+
+  /** The addresses with a confirmed loss, by the peers that have the quorum. */
+  private Map<InetAddress, Set<InetAddress>> advantages = Map.of();
+
   private @Nullable Quorums told;
 
   /** A tracked service that lacks its quorum here, or has lately. */
@@ -77,9 +78,6 @@ public final class QuorumTracking {
     boolean confirmed;
     long backSince = Moment.NEVER;
   }
-
-  /** The addresses that a peer would serve better, and worse. */
-  private record Advantage(Set<InetAddress> better, Set<InetAddress> worse) {}
 
   /** Connects the parts. */
   public QuorumTracking(
@@ -98,16 +96,11 @@ public final class QuorumTracking {
   /** Takes the running configuration. The address owner has to be MASTER (RFC 9568 6.4.1). */
   public void configure(Configuration configuration) {
     tracked = new LinkedHashSet<>();
-    shared = new LinkedHashSet<>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
-      List<InetAddress> its =
-          Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
-              .flatMap(List::stream)
-              .map(VirtualAddress::address)
-              .toList();
-      shared.addAll(its);
       if (instance.election().trackQuorum() && instance.election().priority() != 255) {
-        tracked.addAll(its);
+        Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
+            .flatMap(List::stream)
+            .forEach(address -> tracked.add(address.address()));
       }
     }
     due = true;
@@ -147,12 +140,15 @@ public final class QuorumTracking {
   private Map<InetAddress, Quorums> reports() {
     Map<InetAddress, Quorums> all = new LinkedHashMap<>();
     for (Peer peer : peers.all()) {
-      PeerReport report = peer.summary() == null ? null : peer.summary().report();
-      if (report != null && report.quorums() != null) {
-        all.put(peer.address(), report.quorums());
-      }
+      Optional.ofNullable(reportOf(peer)).ifPresent(quorums -> all.put(peer.address(), quorums));
     }
     return all;
+  }
+
+  /** What a peer says of its quorums; null: nothing. */
+  public static @Nullable Quorums reportOf(Peer peer) {
+    PeerReport report = peer.summary() == null ? null : peer.summary().report();
+    return report == null ? null : report.quorums();
   }
 
   private void update(long now) {
@@ -164,7 +160,7 @@ public final class QuorumTracking {
       VirtualServer.Key service = entry.getKey();
       Concern concern = entry.getValue();
       QuorumGap gap = gaps.get(service);
-      List<InetAddress> its = isTrackable(service) ? addressesOf(service, tracked) : List.of();
+      List<InetAddress> its = isTrackable(service) ? addressesOf(service) : List.of();
       if (its.isEmpty() || (gap == null && !isHeld(concern, now))) {
         all.remove();
         continue;
@@ -179,8 +175,7 @@ public final class QuorumTracking {
       }
     }
     bars = Map.copyOf(nextBars);
-    advantages = new HashMap<>();
-    better.forEach((peer, its) -> advantages.put(peer, new Advantage(its, worseAt(peer))));
+    advantages = better;
     Set<String> lacking = gaps.keySet().stream().map(Object::toString).collect(Collectors.toSet());
     var next = new Quorums(!tracked.isEmpty(), lacking, bars.keySet());
     told = next.equals(told) ? told : next;
@@ -194,12 +189,12 @@ public final class QuorumTracking {
     return pool != null && !pool.config().pool().haSuspend();
   }
 
-  private List<InetAddress> addressesOf(VirtualServer.Key service, Set<InetAddress> among) {
+  private List<InetAddress> addressesOf(VirtualServer.Key service) {
     if (service.mark() == 0) {
-      return among.contains(service.address()) ? List.of(service.address()) : List.of();
+      return tracked.contains(service.address()) ? List.of(service.address()) : List.of();
     }
     AddressServices finder = readiness.finder();
-    return among.stream().filter(address -> finder.isFor(service, address)).toList();
+    return tracked.stream().filter(address -> finder.isFor(service, address)).toList();
   }
 
   private boolean isShared(Concern concern) {
@@ -241,18 +236,6 @@ public final class QuorumTracking {
     return ours ? having : List.of();
   }
 
-  /** The addresses with a service that has its quorum here, and not at a peer. */
-  private Set<InetAddress> worseAt(InetAddress peer) {
-    Set<String> lacking = Objects.requireNonNull(heard.get(peer)).lacking();
-    Set<InetAddress> worse = new HashSet<>();
-    if (!lacking.isEmpty()) {
-      catalog.poolsByService().keySet().stream()
-          .filter(service -> !gaps.containsKey(service) && lacking.contains(service.toString()))
-          .forEach(service -> worse.addAll(addressesOf(service, shared)));
-    }
-    return worse;
-  }
-
   private String reason(VirtualServer.Key service, @Nullable QuorumGap gap) {
     String state =
         gap == null
@@ -266,22 +249,19 @@ public final class QuorumTracking {
     return bars;
   }
 
-  /** Whether a peer would serve some address better. */
+  /** Whether a peer has a quorum whose loss is confirmed here. */
   public boolean isOutdone() {
     return !advantages.isEmpty();
   }
 
-  /** Whether a peer would serve one of these addresses better, and none worse. */
+  /** The same of one peer and some addresses. It may lack something else. */
   public boolean isOutdone(InetAddress peer, Set<InetAddress> some) {
-    Advantage its = advantages.get(peer);
-    return its != null
-        && !Collections.disjoint(its.better, some)
-        && Collections.disjoint(its.worse, some);
+    return !Collections.disjoint(advantages.getOrDefault(peer, Set.of()), some);
   }
 
-  /** Why a peer would serve an address better; null: none would. */
+  /** The quorum of an address that only a peer has, in words; null: there is none. */
   @Nullable String shortfall(InetAddress address) {
-    return advantages.values().stream().anyMatch(its -> its.better.contains(address))
+    return advantages.values().stream().anyMatch(its -> its.contains(address))
         ? bars.get(address)
         : null;
   }

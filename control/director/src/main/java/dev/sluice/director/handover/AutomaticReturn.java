@@ -5,7 +5,6 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
-import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Order;
@@ -103,11 +102,10 @@ public final class AutomaticReturn {
       for (Peer peer : now.peers().all()) {
         Set<InetAddress> shared = new HashSet<>(now.announced());
         shared.retainAll(peer.summary() == null ? Set.of() : peer.summary().announced());
-        if (!shared.isEmpty()
-            && inquiry.disputesServer(peer, shared)
-            && !inquiry.servesMore(peer, null, shared)) {
-          return new Verdict.Wait(
-              DirectorRules.refused("a server has another state here than on " + peer.label()));
+        List<Difference> delays =
+            MoveRule.ANNOUNCE.objections(inquiry.compare(peer, null, shared)).delays();
+        if (!shared.isEmpty() && !delays.isEmpty()) {
+          return new Verdict.Wait(DirectorRules.refused(delays.getFirst().text()));
         }
       }
     }
@@ -115,12 +113,7 @@ public final class AutomaticReturn {
   }
 
   private boolean hasLoweredMaster(Group group) {
-    return group.members().stream()
-        .anyMatch(member ->
-            now.peers().all().stream()
-                .flatMap(Group::mastersAt)
-                .filter(Routers.of(member)::isSame)
-                .anyMatch(master -> now.isLowered(member, master.fullPriority())));
+    return group.members().stream().anyMatch(now.instances().masters()::isLowered);
   }
 
   /** Only then is it known whose clients it would take. */

@@ -1,14 +1,12 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.director.cluster.Ability;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.port.Moment;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.PeerReport;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.net.InetAddress;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -41,14 +39,7 @@ final class CopyProgress {
     Progress progress = last.get(claim.peer());
     return progress != null
         && now.nanos() - progress.nanos < peers.syncWait().toNanos()
-        && serves(progress.sender, claim);
-  }
-
-  private static boolean serves(DirectorSummary peer, Claim claim) {
-    ServiceHealth health = peer.health();
-    PeerReport.Quorums quorums = peer.report() == null ? null : peer.report().quorums();
-    return !(claim instanceof Claim.Preemption p && p.lowered())
-        && (health == null || Collections.disjoint(health.unforwarded(), claim.addresses()))
-        && (quorums == null || Collections.disjoint(quorums.barred(), claim.addresses()));
+        && claim.rule() != MoveRule.RELIEVE
+        && !Ability.of(progress.sender, claim.addresses()).isBarred();
   }
 }

@@ -7,10 +7,10 @@ import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.net.InetAddress;
@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +38,7 @@ final class DirectorRules {
 
   // What the judging has found.
   private final Set<InetAddress> successors = new LinkedHashSet<>();
-  private final List<Inquiry.Findings> findings = new ArrayList<>();
+  private final List<Objections> objections = new ArrayList<>();
   private boolean passes;
   private boolean known = true;
 
@@ -73,10 +72,10 @@ final class DirectorRules {
     if (!refused.isEmpty() && !order.force()) {
       return end(new DirectorAnswer("refused", refused, null, null)).waitingIf(passes);
     }
-    String fate = ConnectionFate.join(fate(), StayingAddresses.of(serving, now, inquiry));
+    String fate = ConnectionFate.join(fate(), StayingAddresses.of(serving, now));
     Verdict verdict =
         order.dryRun()
-            ? end(new DirectorAnswer("possible", possible(moves), null, fate, addresses))
+            ? end(new DirectorAnswer("possible", moves, null, fate, addresses))
             : new Verdict.Go(
                 new Plan(
                     Direction.LEAVE,
@@ -86,7 +85,7 @@ final class DirectorRules {
                     announced == null ? new Plan.NoDrain() : new Plan.OfDirector(),
                     fate,
                     addresses));
-    return verdict.waitingIf(!findings.stream().allMatch(Inquiry.Findings::isComplete));
+    return verdict.waitingIf(Objections.of(objections.stream()).has(Kind.NO_REPORT));
   }
 
   /**
@@ -100,19 +99,7 @@ final class DirectorRules {
   }
 
   private boolean lacksMaster(Group group) {
-    DirectorSummary.Router ours = group.routers().getFirst();
-    return !group.hasMaster()
-        && now.peers().all().stream().flatMap(Group::mastersAt).noneMatch(ours::isSame);
-  }
-
-  /** With --force an obstacle is only named. */
-  private static List<SwitchoverAnswer> possible(List<SwitchoverAnswer> moves) {
-    return moves.stream()
-        .map(m ->
-            m.reason() == null
-                ? m
-                : new SwitchoverAnswer("possible", m.instances(), null, null, m.reason()))
-        .toList();
+    return !group.hasMaster() && now.peers().all().stream().noneMatch(group::isMasteredBy);
   }
 
   private SwitchoverAnswer leave(Group group) {
@@ -121,20 +108,17 @@ final class DirectorRules {
       case SuccessorChoice.Refusal refusal -> {
         known = false;
         passes |= refusal.passes();
-        yield group.answer("refused", refusal.reason());
+        // With --force an obstacle is only named.
+        yield order.force()
+            ? new SwitchoverAnswer("possible", group.names(), null, null, refusal.reason())
+            : group.answer("refused", refusal.reason());
       }
       case SuccessorChoice.Successor(Peer peer, List<Peer> possible) -> {
-        String refusal = compare(possible, taker -> inquiry.compare(group, taker));
-        for (Peer taker : possible) {
-          if (refusal == null && isDrained(taker)) {
-            // Its undrain may be on its way here.
-            passes = true;
-            refusal =
-                taker.label()
-                    + " is drained, too: run 'sluice undrain director' there first"
-                    + SiteMove.FORCE;
-          }
-        }
+        possible.forEach(one -> successors.add(one.address()));
+        String refusal =
+            refusal(
+                MoveRule.DRAIN.objections(
+                    possible.stream().map(to -> inquiry.compare(null, to, group))));
         yield refusal != null && !order.force()
             ? group.answer("refused", refusal)
             : new SwitchoverAnswer(
@@ -152,19 +136,18 @@ final class DirectorRules {
       known = false;
       // A peer learns a second or two late that its routing daemon has begun to export.
       passes |= now.peers().runs();
-      obstacle = others.isEmpty() ? faultsOfPeers(address.address()).explain(obstacle) : obstacle;
+      if (others.isEmpty()) {
+        obstacle = onLeaving(address, now.peers().all()).explain(obstacle);
+      }
     } else if (is != null) {
-      obstacle = compare(others, taker -> inquiry.compare(null, taker, Set.of(address.address())));
+      obstacle = refusal(onLeaving(address, others));
     }
     return all.move(address, is != null && is.wantsClients() ? RouteClass.DRAIN : is, obstacle);
   }
 
-  /** What may keep the peers from announcing an address. */
-  private Inquiry.Findings faultsOfPeers(InetAddress address) {
-    return Inquiry.Findings.of(
-        now.peers().all().stream()
-            .map(peer -> inquiry.compare(null, peer, Set.of(address)))
-            .toList());
+  private Objections onLeaving(Announcement address, List<Peer> takers) {
+    Set<InetAddress> moving = Set.of(address.address());
+    return MoveRule.DRAIN.objections(takers.stream().map(to -> inquiry.compare(null, to, moving)));
   }
 
   /** Why the clients of an address would suffer if they were sent away; null: they would not. */
@@ -185,47 +168,22 @@ final class DirectorRules {
         .orElse(null);
   }
 
-  /** Why these directors should not get the clients of some addresses; null: they may. */
-  private @Nullable String compare(List<Peer> takers, Function<Peer, Inquiry.Findings> comparison) {
-    List<Inquiry.Findings> each = new ArrayList<>();
-    for (Peer peer : takers) {
-      successors.add(peer.address());
-      each.add(comparison.apply(peer));
-      each.add(Inquiry.Findings.ofSync(peer));
-    }
-    Inquiry.Findings found = Inquiry.Findings.of(each);
-    findings.add(found);
+  /** Records the objections to a part of the order; null: there are none. */
+  private @Nullable String refusal(Objections found) {
+    objections.add(found);
     passes |= found.refusal() != null;
     return found.refusal();
   }
 
   private @Nullable String fate() {
     ConnectionFate connections = now.fate(_ -> true);
-    String fate =
-        ConnectionFate.join(
-            Inquiry.Findings.of(findings).after(connections.text(known)), drainedSuccessor());
+    String fate = Objections.of(objections.stream()).after(connections.text(known));
     if (announced == null) {
       return fate;
     }
-    boolean fullNat = connections.open() > 0 && now.usesFullNat(inquiry);
+    boolean fullNat = connections.open() > 0 && now.usesFullNat();
     return ConnectionFate.join(
         ConnectionFate.join(fate, fullNat ? FULL_NAT : null), announced.aggregated());
-  }
-
-  /** Warns of a successor that an operator has drained before; null: there is none. */
-  private @Nullable String drainedSuccessor() {
-    for (Peer peer : now.peers().all()) {
-      if (successors.contains(peer.address()) && isDrained(peer)) {
-        return "warning: %s is drained, too, and gets the clients anyway: do not stop it"
-            .formatted(peer.label());
-      }
-    }
-    return null;
-  }
-
-  static boolean isDrained(Peer peer) {
-    DirectorSummary its = peer.summary();
-    return its != null && its.standing() != null && its.standing().drained();
   }
 
   private Verdict comeBack() {
@@ -242,37 +200,34 @@ final class DirectorRules {
         drained != null
             && drained.addresses().stream().allMatch(a -> drained.others(a.address()).isEmpty())
             && standing.stream().allMatch(group -> group.first().master() == null);
-    findings.add(now.onReturn(standing, inquiry));
+    standing.forEach(group -> objections.add(inquiry.onReturn(group)));
     if (drained != null) {
       for (InetAddress address : now.announced()) {
-        drained.others(address).forEach(peer -> findings.add(inquiry.compareJoin(peer, address)));
+        for (Peer peer : drained.others(address)) {
+          objections.add(MoveRule.UNDRAIN.objections(inquiry.compare(peer, null, Set.of(address))));
+        }
       }
     }
-    Inquiry.Findings found = Inquiry.Findings.of(findings);
+    Objections found = Objections.of(objections.stream());
+    List<SwitchoverAnswer> moves =
+        standing.stream()
+            .map(g -> new SwitchoverAnswer("possible", g.names(), null, null, null))
+            .toList();
+    List<Announced> addresses = drained == null ? List.of() : drained.unmoved();
+    Verdict go =
+        order.dryRun()
+            ? end(new DirectorAnswer("possible", moves, null, found.after(null), addresses))
+            : new Verdict.Go(
+                new Plan(
+                    Direction.COME_BACK,
+                    now.forReturn(order.force() || alone),
+                    standing,
+                    standing,
+                    drained == null ? new Plan.NoDrain() : new Plan.OfDirector(),
+                    found.after(null),
+                    List.of()));
     String obstacle = alone ? null : now.obstacleToReturn();
-    String refusal = obstacle == null ? found.refusal() : obstacle;
-    if (refusal != null && !order.force()) {
-      return new Verdict.Wait(refused(refusal));
-    }
-    if (order.dryRun()) {
-      List<SwitchoverAnswer> moves =
-          standing.stream()
-              .map(g -> new SwitchoverAnswer("possible", g.names(), null, null, null))
-              .toList();
-      List<Announced> addresses = drained == null ? List.of() : drained.unmoved();
-      return end(new DirectorAnswer("possible", moves, null, found.after(null), addresses))
-          .waitingIf(!found.isComplete());
-    }
-    return new Verdict.Go(
-            new Plan(
-                Direction.COME_BACK,
-                now.forReturn(order.force() || alone),
-                standing,
-                standing,
-                drained == null ? new Plan.NoDrain() : new Plan.OfDirector(),
-                found.after(null),
-                List.of()))
-        .waitingIf(!found.isComplete());
+    return found.decide(obstacle, order.force(), DirectorRules::refused, go);
   }
 
   static Verdict refused(String reason) {

@@ -81,9 +81,7 @@ public final class FloatingRules {
     }
     // The address owner leaves only on an order.
     Plan.Direction direction =
-        leaving.stream().anyMatch(FloatingRules::hasOwner)
-            ? Plan.Direction.LEAVE
-            : Plan.Direction.GIVE_WAY;
+        leaving.stream().anyMatch(Group::hasOwner) ? Plan.Direction.LEAVE : Plan.Direction.GIVE_WAY;
     return new Plan(
         direction,
         new Plan.Followers(now.heard(), false),
@@ -97,16 +95,19 @@ public final class FloatingRules {
   /** Without sync, the offer itself finds out whether a backup lives. */
   private boolean givesWay(Group group) {
     return addresses(group).isOfferDue()
-        && !hasOwner(group)
+        && !group.hasOwner()
         && (!now.peers().runs() || hasSuccessor(group));
   }
 
   /** Clients may still come here, so a backup that would fail them all is not worth a guess. */
   private boolean hasSuccessor(Group group) {
-    Peer backup = SwitchoverRules.ableBackup(group, now.peers());
+    Peer backup = now.ableSuccessor(group);
+    var anyAnswer =
+        new Inquiry(
+            now, peer -> Inquiry.questionsAnsweredBy(peer).isEmpty() ? null : peer.summary());
     return backup != null
         && (!addresses(group).isOfferAGuess()
-            || new Inquiry(Inquiry.ANY, now).servesAny(group, backup));
+            || MoveRule.PROVIDER_REFUSES.allows(anyAnswer.compare(null, backup, group), true));
   }
 
   /** Whether an offer depends on the peers' services, for which {@link Fitness} then asks. */
@@ -114,10 +115,6 @@ public final class FloatingRules {
     return !now.floating().instances().isEmpty()
         && now.groups().stream()
             .anyMatch(group -> now.floating().of(group.names()).isOfferAGuess());
-  }
-
-  private static boolean hasOwner(Group group) {
-    return group.members().stream().anyMatch(member -> member.priority() == 255);
   }
 
   /** For a stop: whether the addresses have moved, or nobody takes them. */

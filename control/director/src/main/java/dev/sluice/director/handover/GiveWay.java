@@ -2,7 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.director.election.QuorumTracking;
 import dev.sluice.director.port.Moment;
-import dev.sluice.director.readiness.AddressServices;
+import dev.sluice.sync.PeerReport.Quorums;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -11,7 +11,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,12 @@ final class GiveWay {
   /** Those that the present attempt has judged. */
   private final Set<Offer> judged = new HashSet<>();
 
-  private record Offer(List<String> instances, InetAddress backup) {}
+  /** {@code quorums}: a backup whose quorums have changed is asked again at once. */
+  private record Offer(List<String> instances, InetAddress backup, @Nullable Quorums quorums) {
+    static Offer of(Group group, Peer backup) {
+      return new Offer(group.names(), backup.address(), QuorumTracking.reportOf(backup));
+    }
+  }
 
   GiveWay(Situation now) {
     this.now = now;
@@ -115,14 +119,11 @@ final class GiveWay {
   }
 
   private boolean areRivalsHeard(Inquiry inquiry) {
-    return masters()
-        .flatMap(group -> Stream.ofNullable(rival(group)))
-        .allMatch(peer -> inquiry.awaitAnswer(peer).isComplete());
+    return masters().flatMap(group -> Stream.ofNullable(rival(group))).noneMatch(inquiry::awaits);
   }
 
   /** An attempt has ended. */
   void tried(Moment time) {
-
     compareAt = time.nanos() + COMPARE_AGAIN_NANOS;
     heldUntil = time.nanos() + RETRY_NANOS;
   }
@@ -136,25 +137,27 @@ final class GiveWay {
     List<Group> groups = new ArrayList<>();
     Set<InetAddress> successors = new LinkedHashSet<>();
     Map<String, String> held = new HashMap<>();
+    judged.clear();
     for (Group group : masters().toList()) {
       Peer backup = backup(group);
       Peer rival = rival(group);
-      if (backup != null
-          && (inquiry.servesMore(group, backup)
-              || (isBarred(group)
-                  && inquiry.compare(null, backup, group.addresses()).refusal() == null))) {
+      if (backup != null && isRelievedBy(backup, group, inquiry, patient)) {
         groups.add(group);
-        successors.add(backup.address());
+        // A stalled backup neither answers nor prepares, but its VRRP and its plane go on.
+        if (!inquiry.awaits(backup)) {
+          successors.add(backup.address());
+        }
       } else if (offers && hasNothingToLose(group)) {
         // Without sync, the offer itself finds out whether a backup lives.
         groups.add(group);
-      } else if (backup != null && !patient && isBarred(group) && forwardsNothing(group)) {
-        // A stalled backup neither answers nor prepares, but its VRRP and its plane go on.
-        groups.add(group);
-      } else if (rival != null && isBetter(rival, group, inquiry)) {
+      } else if (rival != null && isOutdoneBy(rival, group, inquiry)) {
         groups.add(group);
         successors.add(rival.address());
         group.names().forEach(name -> held.put(name, rival.label() + " serves more"));
+      }
+      // A backup that has had no time to answer is asked again at once.
+      if (backup != null && (groups.contains(group) || !inquiry.awaits(backup))) {
+        judged.add(Offer.of(group, backup));
       }
     }
     if (offers && !groups.isEmpty()) {
@@ -162,14 +165,6 @@ final class GiveWay {
       offerPause *= 2;
     }
     now.instances().holdBackAfterGivingWay(held);
-    judged.clear();
-    for (Group group : masters().toList()) {
-      Peer backup = backup(group);
-      // A backup that has had no time to answer is asked again at once.
-      if (backup != null && (groups.contains(group) || inquiry.awaitAnswer(backup).isComplete())) {
-        judged.add(new Offer(group.names(), backup.address()));
-      }
-    }
     if (untested && areRivalsHeard(inquiry)) {
       split.onTested();
     }
@@ -185,37 +180,37 @@ final class GiveWay {
             List.of());
   }
 
-  private boolean isBetter(Peer rival, Group group, Inquiry inquiry) {
-    return (untested && inquiry.hasMoreServices(group, rival))
-        || (isObstructed(group)
-            && inquiry.servesMore(group, rival)
-            && !inquiry.compareForwarding(rival, group.addresses()).losses().isEmpty());
+  /** Only a master that forwards nothing stops waiting for the backup's report. */
+  private boolean isRelievedBy(Peer backup, Group group, Inquiry inquiry, boolean patient) {
+    MoveRule rule = isBarred(group) ? MoveRule.CANNOT_FORWARD : MoveRule.LOST_QUORUM;
+    return rule.allows(inquiry.compare(null, backup, group), patient || !forwardsNothing(group));
   }
 
-  /** The address owner has to be MASTER (RFC 9568 6.4.1). */
+  private boolean isOutdoneBy(Peer rival, Group group, Inquiry inquiry) {
+    Comparison found = inquiry.compare(null, rival, group);
+    return (untested && MoveRule.HEALED_SPLIT.allows(found, true))
+        || (isObstructed(group) && MoveRule.SHARED_FAULT.allows(found, true));
+  }
+
+  /** Whether a move can cost no client. An older table or plane may still serve them. */
+  private boolean forwardsNothing(Group group) {
+    return now.services().table().services().stream()
+        .map(service -> service.key())
+        .filter(now.servicesOf(group.addresses()))
+        .allMatch(now.survey()::failsClients);
+  }
+
   private Stream<Group> masters() {
-    return now.groups().stream()
-        .filter(Group::hasMaster)
-        .filter(group -> group.members().stream().noneMatch(i -> i.priority() == 255));
+    return now.groups().stream().filter(group -> group.hasMaster() && !group.hasOwner());
   }
 
   private boolean isBarred(Group group) {
-    return group.members().stream().anyMatch(i -> now.instances().unforwarded(i) != null)
-        && (blamesGateway || isObstructed(group));
+    return now.cannotForward(group) && (blamesGateway || isObstructed(group));
   }
 
   /** A dead gateway is no reason: the backup is likely to miss it, too. */
   private boolean hasNothingToLose(Group group) {
     return isBarred(group) && isObstructed(group) && forwardsNothing(group);
-  }
-
-  /** Whether this director forwards no service of a group, so that a move can cost no client. */
-  private boolean forwardsNothing(Group group) {
-    Set<InetAddress> addresses = group.addresses();
-    AddressServices finder = now.readiness().finder();
-    return now.services().table().services().stream()
-        .filter(service -> finder.isFor(service.key(), addresses))
-        .allMatch(service -> now.survey().failsClients(service.key()));
   }
 
   /** Whether it cannot forward an address, for another reason than a dead gateway. */
@@ -227,31 +222,17 @@ final class GiveWay {
 
   /** The backup that would take over, if only its services can show that it is better off. */
   private @Nullable Peer rival(Group group) {
-    return (untested || (compares && isObstructed(group) && !isBarred(group)))
-            && SuccessorChoice.of(group.routers(), now.peers().all(), null)
-                instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)
-            && !DirectorRules.isDrained(peer)
-            && !isLowered(peer, group)
-        ? peer
-        : null;
-  }
-
-  private static boolean isLowered(Peer peer, Group group) {
-    return Objects.requireNonNull(peer.summary()).routers().stream()
-        .filter(theirs -> theirs.priority() < theirs.fullPriority())
-        .anyMatch(theirs -> group.routers().stream().anyMatch(theirs::isSame));
+    boolean compared = untested || (compares && isObstructed(group) && !isBarred(group));
+    return compared ? now.successor(group) : null;
   }
 
   /** The backup that would take over, if by its last report it is better off; else null. */
   private @Nullable Peer backup(Group group) {
     QuorumTracking quorums = now.instances().quorums();
     boolean barred = isBarred(group);
-    Peer next =
-        retries && (barred || quorums.isOutdone())
-            ? SwitchoverRules.ableBackup(group, now.peers())
-            : null;
+    Peer next = retries && (barred || quorums.isOutdone()) ? now.ableSuccessor(group) : null;
     return next != null
-            && !pausedUntil.containsKey(new Offer(group.names(), next.address()))
+            && !pausedUntil.containsKey(Offer.of(group, next))
             && (barred || quorums.isOutdone(next.address(), group.addresses()))
         ? next
         : null;

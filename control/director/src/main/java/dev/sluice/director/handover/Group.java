@@ -82,9 +82,8 @@ record Group(List<Instance> members) {
   }
 
   /** The advertised addresses that a peer's instances are known not to have. */
-  Set<InetAddress> lackingAt(Peer peer) {
-    DirectorSummary summary = peer.summary();
-    List<DirectorSummary.Router> theirs = summary == null ? List.of() : summary.routers();
+  Set<InetAddress> lackingAt(DirectorSummary peer) {
+    List<DirectorSummary.Router> theirs = peer.routers();
     Set<InetAddress> lacking = new HashSet<>();
     for (Instance member : members) {
       // A longer list of addresses is cut off.
@@ -98,21 +97,38 @@ record Group(List<Instance> members) {
     return lacking;
   }
 
-  /** The addresses that a peer serves by its instances of these, and that are not {@code here}. */
-  Set<InetAddress> onlyAt(Peer peer, Set<InetAddress> here) {
-    List<DirectorSummary.Router> ours = routers();
-    return mastersAt(peer)
-        .filter(theirs -> ours.stream().anyMatch(theirs::isSame))
+  /** The addresses that a peer serves by its instances of these, and that none of ours has. */
+  Set<InetAddress> onlyAt(DirectorSummary peer, List<Instance> all) {
+    Set<InetAddress> own = addresses();
+    return among(peer.routers()).stream()
+        .filter(theirs -> theirs.state() == DirectorSummary.State.MASTER)
         .flatMap(theirs -> theirs.addresses().stream())
-        .filter(address -> !here.contains(address))
+        .filter(address -> !own.contains(address) && !new Group(all).addresses().contains(address))
         .collect(Collectors.toSet());
   }
 
-  /** The instances that a peer reports as MASTER. */
-  static Stream<DirectorSummary.Router> mastersAt(Peer peer) {
-    return Stream.ofNullable(peer.summary())
-        .flatMap(summary -> summary.routers().stream())
-        .filter(router -> router.state() == DirectorSummary.State.MASTER);
+  /** Those of a director's instances that are the same virtual routers as these. */
+  List<DirectorSummary.Router> among(List<DirectorSummary.Router> all) {
+    List<DirectorSummary.Router> ours = routers();
+    return all.stream().filter(one -> ours.stream().anyMatch(one::isSame)).toList();
+  }
+
+  /** Whether a peer reports itself as their MASTER. */
+  boolean isMasteredBy(Peer peer) {
+    DirectorSummary.Router ours = Routers.of(first());
+    return peer.summary() != null
+        && peer.summary().routers().stream()
+            .anyMatch(its -> its.state() == DirectorSummary.State.MASTER && ours.isSame(its));
+  }
+
+  boolean outranksMaster() {
+    return members.stream()
+        .allMatch(i -> i.state() == VrrpState.BACKUP && i.priority() > i.masterPriority());
+  }
+
+  /** The address owner has to preempt and to stay MASTER (RFC 9568 6.1, 6.4.1). */
+  boolean hasOwner() {
+    return members.stream().anyMatch(i -> i.priority() == 255);
   }
 
   boolean hasMaster() {

@@ -1,199 +1,158 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.director.plan.NameLookup;
-import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.ServiceHealth.Server;
 import dev.sluice.sync.ServiceHealth.Service;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What clients would lose if their services moved from one director to another. Pure. */
+/** The part of a {@link Comparison} that is about one service and its servers. */
 final class ServiceComparison {
-  static final String THIS_DIRECTOR = "this director";
-  private static final int NAMED = 3;
+  private static final String UNCHECKED = "has no check result yet for %2$s of %1$s";
 
-  private ServiceComparison() {}
+  private final Service here;
+  private final Standing successor;
+  private final boolean sameSite;
+  private final NameLookup names;
+  private final @Nullable Service there;
+  private final Map<RealKey, Server> ours = new HashMap<>();
+  private final Map<RealKey, Server> theirs = new HashMap<>();
 
-  /** What the successor must have. Another site may have servers of its own. */
-  enum Depth {
-    /** Each service, with its quorum and a check result for the servers that it would use. */
-    SERVICES,
-    /** Also the servers that have connections. */
-    CONNECTIONS,
-    /** Also those that get new clients, and no other one. */
-    SERVERS
-  }
-
-  /**
-   * The losses, a sentence part each. A fault that both directors share is none.
-   *
-   * @param successor the name of the director that takes the services
-   * @param depth how much of a service is compared
-   */
-  static List<String> losses(
-      List<Service> leaving, String successor, ServiceIndex there, Depth depth, NameLookup names) {
-    String place = successor.equals(THIS_DIRECTOR) ? "here" : "there";
-    List<String> losses = new ArrayList<>();
-    for (Service here : leaving) {
-      String loss =
-          here.forwarded() ? loss(here, there.get(here.key()), depth, place, names) : null;
-      if (loss != null) {
-        losses.add(successor + " " + loss);
-      }
+  private ServiceComparison(Service here, Standing from, Standing to, NameLookup names) {
+    this.here = here;
+    this.successor = to;
+    this.sameSite = Objects.equals(from.site(), to.site());
+    this.names = names;
+    this.there = Objects.requireNonNull(to.services()).get(here.key());
+    here.servers().forEach(server -> ours.put(server.key(), server));
+    if (there != null) {
+      there.servers().forEach(server -> theirs.put(server.key(), server));
     }
-    return losses;
   }
 
-  private static @Nullable String loss(
-      Service here, @Nullable Service there, Depth depth, String place, NameLookup names) {
-    List<Server> living = here.servers().stream().filter(Server::up).toList();
-    boolean same = depth == Depth.SERVERS && here.quorum();
-    List<Server> busy =
-        here.servers().stream().filter(s -> s.busy() || (same && s.up() && s.scheduled())).toList();
+  /** The worst loss of a service of {@code from}, and a doubt; either may be missing. */
+  static List<Difference> of(Service service, Standing from, Standing to, NameLookup names) {
+    if (!service.forwarded()) {
+      return List.of();
+    }
+    var comparison = new ServiceComparison(service, from, to, names);
+    List<Difference> found = new ArrayList<>();
+    Optional.ofNullable(comparison.loss()).ifPresent(found::add);
+    if (service.servers().stream().anyMatch(comparison::isInDoubt)) {
+      found.add(
+          new Difference(Kind.DOUBT, "a server has another state here than on " + from.name()));
+    }
+    return found;
+  }
+
+  private @Nullable Difference loss() {
+    if (here.key().mark() == 0 && successor.election().lacking().contains(here.key().address())) {
+      Difference loss = loss(Kind.SERVICE, "lacks the address of %s in virtual_ipaddress", "");
+      return new Difference(loss.kind(), loss.text(), "; add it and reload");
+    }
     if (there == null) {
-      return here.quorum() || !busy.isEmpty() ? "has no service " + names.label(here.key()) : null;
+      boolean used = here.quorum() || here.servers().stream().anyMatch(Server::busy);
+      return used ? loss(Kind.SERVICE, "has no service %s", "") : null;
     }
     if (!there.forwarded()) {
-      return "cannot forward " + names.label(here.key());
+      return loss(Kind.FORWARDING, "cannot forward %s", "");
     }
     if (here.quorum() && !there.quorum()) {
-      String servers = lacking(living, there, place, names);
-      return "has no quorum in "
-          + names.label(here.key())
-          + (servers == null ? "" : ": " + servers);
+      String down = worseThere(Server::up);
+      return loss(Kind.QUORUM, "has no quorum in %s%s", down.isEmpty() ? "" : ": " + down);
     }
+    boolean unproven = here.quorum() && Standing.isProven(here) && !Standing.isProven(there);
+    String unchecked = list(there, s -> s.presumed() && (unproven || isNeededChecked(s)));
+    if (!unchecked.isEmpty()) {
+      return loss(unproven ? Kind.QUORUM : Kind.SERVER, UNCHECKED, unchecked);
+    }
+    // Within a site, an idle server may get a client before the move.
+    boolean alike = sameSite && here.quorum();
     // A version that does not report its default route reports no server as scheduled either.
-    if (same
+    if (alike
         && there.unrouted()
         && !here.unrouted()
-        && living.stream().anyMatch(Server::scheduled)) {
-      return "has no working default route for the replies of " + names.label(here.key());
+        && here.servers().stream().anyMatch(ServiceComparison::getsClients)) {
+      return loss(Kind.SERVER, "has no working default route for the replies of %s", "");
     }
-    String servers = depth == Depth.SERVICES ? null : lacking(busy, there, place, names);
-    if (servers != null) {
-      return "would break connections of " + names.label(here.key()) + ": " + servers;
+    String broken = worseThere(s -> s.busy() || (alike && getsClients(s)));
+    if (!broken.isEmpty()) {
+      Kind kind = sameSite ? Kind.SERVER : Kind.REMOTE_SERVER;
+      return loss(kind, "would break connections of %s: %s", broken);
     }
-    List<String> unknown = same ? onlyAtSuccessor(here, there, names) : List.of();
-    if (!unknown.isEmpty()) {
-      return "would send clients of "
-          + names.label(here.key())
-          + " to "
-          + some(unknown, ", ")
-          + ", which the other director does not have";
+    String extra = list(there, s -> alike && s.scheduled() && !ours.containsKey(s.key()));
+    if (!extra.isEmpty()) {
+      String text = "would send clients of %s to %s, which the other director does not have";
+      return loss(Kind.SERVER, text, extra);
     }
-    List<String> unchecked = unchecked(here, there, depth != Depth.SERVICES, names);
-    return unchecked.isEmpty()
-        ? null
-        : "has no check result yet for " + some(unchecked, ", ") + " of " + names.label(here.key());
+    String inherited = list(there, s -> s.presumed() && hasClients(ours.get(s.key())));
+    return inherited.isEmpty() ? null : loss(Kind.REMOTE_SERVER, UNCHECKED, inherited);
   }
 
-  private static boolean hasClients(Server server) {
-    return server.busy() && (server.up() || server.alive());
+  /** A service without its quorum serves only some clients, so no loss of it is a whole one. */
+  private Difference loss(Kind kind, String format, String servers) {
+    return new Difference(
+        here.quorum() || kind == Kind.REMOTE_SERVER ? kind : Kind.SERVER,
+        successor.name() + " " + format.formatted(names.label(here.key()), servers));
+  }
+
+  /** Whether clients would depend on a server of the successor, unless they run that risk now. */
+  private boolean isNeededChecked(Server server) {
+    Server old = ours.get(server.key());
+    return (sameSite && hasClients(old))
+        || (here.quorum() && server.scheduled() && (old == null || !old.presumed()));
+  }
+
+  private boolean isInDoubt(Server server) {
+    Server other = theirs.get(server.key());
+    if (other == null) {
+      return false;
+    }
+    return (hasClients(server) || getsClients(server))
+        ? other.presumed() || isWorseThere(server)
+        : !server.up() && other.presumed() && other.scheduled();
+  }
+
+  private static boolean getsClients(Server server) {
+    return server.up() && server.scheduled();
+  }
+
+  private static boolean hasClients(@Nullable Server server) {
+    return server != null && server.busy() && (server.up() || server.alive());
   }
 
   /** A drain keeps a server in the table of a director that does not reach it. */
-  private static boolean isWorse(Server here, @Nullable Server there) {
-    return there == null || (here.up() && !there.up()) || (here.alive() && !there.alive());
+  private boolean isWorseThere(Server server) {
+    Server other = theirs.get(server.key());
+    return other == null || (server.up() && !other.up()) || (server.alive() && !other.alive());
   }
 
-  private static Map<ServiceTable.RealKey, Server> byKey(Service service) {
-    Map<ServiceTable.RealKey, Server> all = new HashMap<>();
-    service.servers().forEach(server -> all.put(server.key(), server));
-    return all;
-  }
-
-  private static List<String> onlyAtSuccessor(Service here, Service there, NameLookup names) {
-    Set<ServiceTable.RealKey> known =
-        here.servers().stream().map(Server::key).collect(Collectors.toSet());
-    return there.servers().stream()
-        .filter(s -> s.scheduled() && !known.contains(s.key()))
-        .map(s -> names.label(here.key(), s.key()))
-        .toList();
-  }
-
-  /**
-   * The servers that clients would depend on, and that the successor only presumes to be up, as
-   * after a start or a reload: each one that it would schedule, unless the leaving director
-   * presumes it, too.
-   *
-   * @param inherits also those with connections, or all if none has passed its checks there
-   */
-  private static List<String> unchecked(
-      Service here, Service there, boolean inherits, NameLookup names) {
-    boolean all = isProven(here) && !isProven(there);
-    Set<ServiceTable.RealKey> needed =
+  /** Names those of some servers that are missing or down at the successor; empty: none is. */
+  private String worseThere(Predicate<Server> which) {
+    String place = successor.name().equals(Standing.THIS_DIRECTOR) ? "here" : "there";
+    return Objections.some(
         here.servers().stream()
-            .filter(server -> inherits && ((all && server.up()) || hasClients(server)))
-            .map(Server::key)
-            .collect(Collectors.toSet());
-    Set<ServiceTable.RealKey> presumed =
-        here.servers().stream()
-            .filter(Server::presumed)
-            .map(Server::key)
-            .collect(Collectors.toSet());
-    return there.servers().stream()
-        .filter(Server::presumed)
-        .filter(s ->
-            needed.contains(s.key())
-                || (here.quorum() && s.scheduled() && !presumed.contains(s.key())))
-        .map(server -> names.label(here.key(), server.key()))
-        .toList();
-  }
-
-  /**
-   * Whether a server with clients is down or untried at the successor; one that it lacks does not
-   * count.
-   */
-  static boolean usesDown(Service here, @Nullable Service there) {
-    Map<ServiceTable.RealKey, Server> theirs = there == null ? Map.of() : byKey(there);
-    return here.servers().stream()
-        .filter(server -> hasClients(server) || (server.up() && server.scheduled()))
-        .anyMatch(server -> {
-          Server other = theirs.get(server.key());
-          return other != null && (other.presumed() || isWorse(server, other));
-        });
-  }
-
-  /** Whether the successor would schedule a server that is down here, before a check of its own. */
-  static boolean presumesDown(Service here, @Nullable Service there) {
-    Set<ServiceTable.RealKey> down =
-        here.servers().stream()
-            .filter(server -> !server.up())
-            .map(Server::key)
-            .collect(Collectors.toSet());
-    return there != null
-        && there.servers().stream()
-            .anyMatch(s -> s.presumed() && s.scheduled() && down.contains(s.key()));
-  }
-
-  private static boolean isProven(Service service) {
-    return service.servers().stream().anyMatch(server -> server.up() && !server.presumed());
-  }
-
-  /** Those of some servers that are missing or down at the successor; null: none is. */
-  private static @Nullable String lacking(
-      List<Server> some, Service there, String place, NameLookup names) {
-    Map<ServiceTable.RealKey, Server> theirs = byKey(there);
-    List<String> all =
-        some.stream()
-            .filter(server -> isWorse(server, theirs.get(server.key())))
+            .filter(which.and(this::isWorseThere))
             .map(s ->
-                names.label(there.key(), s.key())
-                    + (theirs.containsKey(s.key()) ? " is down " : " is missing ")
-                    + place)
-            .toList();
-    return all.isEmpty() ? null : some(all, ", ");
+                label(s) + (theirs.containsKey(s.key()) ? " is down " : " is missing ") + place)
+            .toList(),
+        ", ");
   }
 
-  /** The first few of a list, and the number of the others. */
-  static String some(List<String> all, String separator) {
-    return all.size() <= NAMED
-        ? String.join(separator, all)
-        : String.join(separator, all.subList(0, NAMED)) + " and " + (all.size() - NAMED) + " more";
+  private String list(Service service, Predicate<Server> which) {
+    return Objections.some(
+        service.servers().stream().filter(which).map(this::label).toList(), ", ");
+  }
+
+  private String label(Server server) {
+    return names.label(here.key(), server.key());
   }
 }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,11 @@ record SiteMove(String site, List<Director> directors, SiteOrders orders, Set<In
    * @param announced as up or backup
    * @param inStep connections go both ways between it and this one
    */
-  record Director(String name, @Nullable String site, Set<InetAddress> announced, boolean inStep) {}
+  record Director(String name, @Nullable String site, Set<InetAddress> announced, boolean inStep) {
+    Set<InetAddress> sharedWith(Director other) {
+      return announced.stream().filter(other.announced::contains).collect(Collectors.toSet());
+    }
+  }
 
   /** Why the site cannot go as a whole; null: its addresses decide. */
   @Nullable String obstacle() {

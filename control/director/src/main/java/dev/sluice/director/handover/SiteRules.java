@@ -10,8 +10,11 @@ import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.director.handover.Plan.Direction;
+import dev.sluice.director.handover.SiteMove.Director;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
@@ -21,10 +24,11 @@ import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.machine.Greeting;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -61,51 +65,43 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
       List<Announced> explained = stuck.stream().map(one -> explain(one, move)).toList();
       return new Verdict.Wait(end(new DirectorAnswer("refused", List.of(), null, null, explained)));
     }
-    Inquiry.Findings found = compare(move);
-    String refusal = found.refusal();
-    if (asks && refusal != null) {
-      return new Verdict.Wait(refused(refusal));
-    }
+    Objections found =
+        eachPair(
+            move, (ours, other) -> onMove(MoveRule.DRAIN, ours, other, ours.sharedWith(other)));
     String fate =
-        found.after(
-            ConnectionFate.join(unshared(move), now.usesFullNat(inquiry) ? FULL_NAT : null));
-    Verdict verdict =
+        found.after(ConnectionFate.join(unshared(move), now.usesFullNat() ? FULL_NAT : null));
+    Verdict go =
         order.dryRun()
             ? end(new DirectorAnswer("possible", List.of(), null, fate, addresses))
             : go(Direction.LEAVE, new Plan.Followers(now.heard(), !order.force()), fate, addresses);
-    return verdict.waitingIf(!found.isComplete());
+    return found.decide(null, !asks, DirectorRules::refused, go);
   }
 
   /** Adds what may keep the other sites from announcing an address. */
   private Announced explain(Announced stuck, SiteMove move) {
     Set<InetAddress> address = Set.of(InetAddress.ofLiteral(stuck.address()));
-    List<Inquiry.Findings> found = new ArrayList<>();
-    for (SiteMove.Director leaving : move.leaving()) {
-      for (SiteMove.Director taking : move.staying()) {
-        found.add(inquiry.compare(peer(leaving), peer(taking), address));
-      }
-    }
-    String obstacle = Inquiry.Findings.of(found).explain(Objects.requireNonNull(stuck.obstacle()));
+    String obstacle =
+        eachPair(move, (ours, other) -> onMove(MoveRule.DRAIN, ours, other, address))
+            .explain(Objects.requireNonNull(stuck.obstacle()));
     return new Announced(stuck.address(), stuck.state(), stuck.others(), obstacle);
   }
 
-  /** Compares each director of the site with each one that would get some of its clients. */
-  private Inquiry.Findings compare(SiteMove move) {
-    List<Inquiry.Findings> found = new ArrayList<>();
-    for (SiteMove.Director leaving : move.leaving()) {
-      for (SiteMove.Director taking : move.staying()) {
-        Set<InetAddress> both = new HashSet<>(leaving.announced());
-        both.retainAll(taking.announced());
-        if (!both.isEmpty()) {
-          found.add(inquiry.compare(peer(leaving), peer(taking), both));
-        }
-      }
-    }
-    return Inquiry.Findings.of(found);
+  /** Pairs each director of the site with each one of the other sites. */
+  private static Objections eachPair(
+      SiteMove move, BiFunction<Director, Director, Objections> test) {
+    return Objections.of(
+        move.leaving().stream()
+            .flatMap(ours -> move.staying().stream().map(other -> test.apply(ours, other))));
+  }
+
+  private Objections onMove(MoveRule rule, Director from, Director to, Set<InetAddress> addresses) {
+    return addresses.isEmpty()
+        ? Objections.NONE
+        : rule.objections(inquiry.compare(peer(from), peer(to), addresses));
   }
 
   /** Null: it is this director. */
-  private @Nullable Peer peer(SiteMove.Director director) {
+  private @Nullable Peer peer(Director director) {
     return now.peers().all().stream()
         .filter(peer -> Addresses.text(peer.address()).equals(director.name()))
         .findFirst()
@@ -117,61 +113,39 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
       return refused(
           "site " + site + " is not drained, as far as this director knows" + SiteMove.FORCE);
     }
-    // Without another site that announces, no connections come over.
-    boolean alone = move().staying().stream().allMatch(d -> d.announced().isEmpty());
-    boolean unasked = order.force() || alone || now.heard().isEmpty();
-    String obstacle = unasked ? null : now.obstacleToReturn();
-    if (obstacle != null) {
-      return new Verdict.Wait(refused(obstacle));
-    }
     SiteMove move = move();
-    String unfit = unasked ? null : unfitOnReturn(move);
-    if (unfit != null) {
-      return new Verdict.Wait(refused(unfit));
-    }
-    Inquiry.Findings found = compareReturn(move);
+    // Without another site that announces, no connections come over.
+    boolean alone = move.staying().stream().allMatch(d -> d.announced().isEmpty());
+    boolean unasked = order.force() || alone || now.heard().isEmpty();
+    // What would refuse any other order is at least named.
+    Objections named =
+        eachPair(move, (ours, other) -> onMove(MoveRule.DRAIN, other, ours, other.announced()));
     String fate =
         ConnectionFate.join(
-            alone ? null : found.after(ConnectionFate.join(unshared(move), fullNatOnReturn())),
+            alone ? null : named.after(ConnectionFate.join(unshared(move), fullNatOnReturn())),
             unknownOnReturn());
-    Verdict verdict =
+    Verdict go =
         order.dryRun()
             ? end(new DirectorAnswer("possible", List.of(), null, fate))
             : go(Direction.COME_BACK, now.forReturn(unasked), fate, List.of());
-    return verdict.waitingIf(!found.isComplete());
+    return eachPair(move, this::onUndrain)
+        .decide(
+            now.obstacleToReturn(),
+            unasked,
+            DirectorRules::refused,
+            go.waitingIf(named.has(Kind.NO_REPORT)));
   }
 
-  /** Why a director of the site would fail new clients; null: none would. */
-  private @Nullable String unfitOnReturn(SiteMove move) {
-    List<String> losses = new ArrayList<>();
-    for (SiteMove.Director returning : move.leaving()) {
-      Peer peer = peer(returning);
-      if (peer == null ? now.drains().directorSince() != null : DirectorRules.isDrained(peer)) {
-        continue;
-      }
-      for (SiteMove.Director serving : move.staying()) {
-        serving
-            .announced()
-            .forEach(
-                address -> losses.addAll(inquiry.lossesOnUndrain(peer(serving), peer, address)));
-      }
-    }
-    return new Inquiry.Findings(losses.stream().distinct().toList(), List.of()).refusal();
-  }
-
-  /** Compares each director that has the site's clients with each one that gets them back. */
-  private Inquiry.Findings compareReturn(SiteMove move) {
-    List<Inquiry.Findings> found = new ArrayList<>();
-    for (SiteMove.Director serving : move.staying()) {
-      for (SiteMove.Director returning : move.leaving()) {
-        found.add(inquiry.compare(peer(serving), peer(returning), serving.announced()));
-        Peer taker = peer(returning);
-        if (taker != null && !serving.announced().isEmpty()) {
-          found.add(Inquiry.Findings.ofSync(taker));
-        }
-      }
-    }
-    return Inquiry.Findings.of(found);
+  /** Tests a director of the site for the addresses that it would announce again. */
+  private Objections onUndrain(Director returning, Director serving) {
+    Peer peer = peer(returning);
+    boolean drained =
+        peer == null ? now.drains().directorSince() != null : Situation.isDrained(peer);
+    return Objections.of(
+        serving.announced().stream()
+            .map(Set::of)
+            .filter(address -> !drained && !inquiry.standing(peer, null, address, null).staysAway())
+            .map(address -> onMove(MoveRule.UNDRAIN, serving, returning, address)));
   }
 
   /** What happens to the connections of announced addresses while sync lags; null: nothing. */
@@ -179,9 +153,8 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     boolean known =
         now.peers().runs()
             && unreachable().isEmpty()
-            && move.directors().stream().allMatch(SiteMove.Director::inStep);
-    Set<InetAddress> announced = now.announced();
-    return now.fate(service -> inquiry.isOf(service, announced)).text(known);
+            && move.directors().stream().allMatch(Director::inStep);
+    return now.fate(now.servicesOf(now.announced())).text(known);
   }
 
   /** The peers whose site and connections are unknown. */
@@ -200,19 +173,19 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     List<String> peers = unreachable();
     return peers.isEmpty() || now.announced().isEmpty()
         ? null
-        : ServiceComparison.some(peers, ", ")
+        : Objections.some(peers, ", ")
             + " cannot be reached: connections that began there meanwhile break if they return";
   }
 
   /** The connections that the site would reach by full NAT only; null: there are none. */
   private @Nullable String fullNatOnReturn() {
-    Set<InetAddress> announced = now.announced();
+    Predicate<VirtualServer.Key> announced = now.servicesOf(now.announced());
     boolean here = site.equals(now.drains().siteName());
     Site own = now.drains().site();
     NameLookup names = now.sources().names();
     var affected = new ArrayList<String>();
     for (ServiceTable.Service service : now.services().inForce().services()) {
-      if (inquiry.isOf(service.key(), announced)
+      if (announced.test(service.key())
           && service.reals().stream().anyMatch(real -> real.method() == ForwardingMethod.FULLNAT)) {
         // From another site, the returning one is taken to mirror this one's file.
         List<String> servers =
@@ -224,14 +197,14 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
                 .map(real -> names.label(service.key(), real.key()))
                 .toList();
         if (!servers.isEmpty()) {
-          affected.add(ServiceComparison.some(servers, ", ") + " of " + names.label(service.key()));
+          affected.add(Objections.some(servers, ", ") + " of " + names.label(service.key()));
         }
       }
     }
     return affected.isEmpty()
         ? null
         : "connections to "
-            + ServiceComparison.some(affected, "; ")
+            + Objections.some(affected, "; ")
             + " break when their clients return to site "
             + site
             + (here ? ", which reaches" : ", if it reaches")
@@ -250,15 +223,13 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
 
   private SiteMove move() {
     String own = now.drains().siteName();
-    List<SiteMove.Director> all = new ArrayList<>();
-    all.add(new SiteMove.Director("this director", own, now.announcements().offered(), true));
+    List<Director> all = new ArrayList<>();
+    all.add(new Director(Standing.THIS_DIRECTOR, own, now.announcements().offered(), true));
     for (Peer peer : now.peers().all()) {
       DirectorSummary its = peer.summary();
       if (its != null) {
         boolean inStep = peer.giving().keepsUp() && peer.taking().keepsUp();
-        all.add(
-            new SiteMove.Director(
-                Addresses.text(peer.address()), its.site(), its.announced(), inStep));
+        all.add(new Director(Addresses.text(peer.address()), its.site(), its.announced(), inStep));
       }
     }
     // Peers do not tell what they announce as drain: it may be any address of our file.

@@ -9,8 +9,8 @@ import dev.sluice.director.announce.AnnounceReports;
 import dev.sluice.director.announce.Announcements;
 import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
+import dev.sluice.director.cluster.Ability;
 import dev.sluice.director.cluster.Peers;
-import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.floating.FloatingAddresses;
@@ -21,11 +21,11 @@ import dev.sluice.director.site.SiteHealth;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
-import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -50,6 +50,40 @@ public record Situation(
     return Group.of(instances.all());
   }
 
+  Optional<Peer> peer(InetAddress address) {
+    return peers.all().stream().filter(peer -> peer.address().equals(address)).findFirst();
+  }
+
+  static boolean isDrained(Peer peer) {
+    DirectorSummary its = peer.summary();
+    return its != null && its.standing() != null && its.standing().drained();
+  }
+
+  /** Whether VRRP is told that this director cannot forward an address of a group. */
+  boolean cannotForward(Group group) {
+    return group.members().stream().anyMatch(member -> instances.unforwarded(member) != null);
+  }
+
+  /** The backup that would take over; null: none is ready. */
+  @Nullable Peer successor(Group group) {
+    return SuccessorChoice.of(group.routers(), peers.all(), null)
+            instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)
+        ? peer
+        : null;
+  }
+
+  /** The same, if it reports that it can forward. */
+  @Nullable Peer ableSuccessor(Group group) {
+    Peer next = successor(group);
+    return next != null && Ability.of(next.summary(), group.addresses()).forwards() ? next : null;
+  }
+
+  /** The services that clients of these addresses come to. */
+  Predicate<VirtualServer.Key> servicesOf(Set<InetAddress> addresses) {
+    AddressServices finder = readiness.finder();
+    return service -> finder.isFor(service, addresses);
+  }
+
   /** What a move does to the connections of some services that the next director may not know. */
   ConnectionFate fate(Predicate<VirtualServer.Key> which) {
     Configuration now = configuration.get();
@@ -70,9 +104,7 @@ public record Situation(
 
   /** The packets that had come to these addresses when the counters were read. */
   long announcedPackets() {
-    Set<InetAddress> addresses = announced();
-    AddressServices finder = readiness.finder();
-    return survey.packets(service -> finder.isFor(service, addresses));
+    return survey.packets(servicesOf(announced()));
   }
 
   /** Whether a master offers its addresses. */
@@ -81,10 +113,10 @@ public record Situation(
   }
 
   /** Whether a server of an announced address is reached by full NAT. */
-  boolean usesFullNat(Inquiry inquiry) {
-    Set<InetAddress> announced = announced();
+  boolean usesFullNat() {
+    Predicate<VirtualServer.Key> announced = servicesOf(announced());
     return services.inForce().services().stream()
-        .filter(service -> inquiry.isOf(service.key(), announced))
+        .filter(service -> announced.test(service.key()))
         .flatMap(service -> service.reals().stream())
         .anyMatch(real -> real.method() == ForwardingMethod.FULLNAT);
   }
@@ -103,43 +135,6 @@ public record Situation(
           + SiteMove.FORCE;
     }
     return null;
-  }
-
-  /** What the clients of these groups would lose if they came back from their present masters. */
-  Inquiry.Findings onReturn(List<Group> groups, Inquiry inquiry) {
-    List<Inquiry.Findings> found = new ArrayList<>();
-    Set<InetAddress> listed = new Group(instances.all()).addresses();
-    for (Group group : groups) {
-      if (group.members().stream().allMatch(Situation::outranksMaster)) {
-        found.add(Inquiry.Findings.ofLoss(floating.of(group.names()).obstacle()));
-        DirectorSummary.Router ours = Routers.of(group.first());
-        List<Peer> masters =
-            peers.all().stream().filter(p -> Group.mastersAt(p).anyMatch(ours::isSame)).toList();
-        masters.forEach(peer -> found.add(inquiry.compareReturn(peer, group, listed)));
-        if (masters.isEmpty() && group.master() != null) {
-          // A peer that has only just taken over says so with its answer.
-          peers.all().forEach(peer -> found.add(inquiry.awaitAnswer(peer)));
-        }
-      }
-    }
-    return Inquiry.Findings.of(found);
-  }
-
-  /**
-   * Whether a tracker has lowered the master of an instance, other than one that fails here, too.
-   *
-   * @param fullPriority the master's without that loss
-   */
-  boolean isLowered(Instance instance, int fullPriority) {
-    int loss = fullPriority - instance.masterPriority();
-    return loss > 0
-        && instances.routers().stream()
-            .filter(Routers.of(instance)::isSame)
-            .noneMatch(ours -> ours.fullPriority() - ours.priority() == loss);
-  }
-
-  private static boolean outranksMaster(Instance instance) {
-    return instance.state() == VrrpState.BACKUP && instance.priority() > instance.masterPriority();
   }
 
   /** Whether an instance was elected since a plan was judged, or another backup may win by now. */

@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.Plane;
@@ -8,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the services with full NAT whose local addresses no other director can take over. */
@@ -15,12 +17,13 @@ final class StayingAddresses {
   private StayingAddresses() {}
 
   /** Names those of these instances in a sentence; null: there is none, or nothing is shared. */
-  static @Nullable String of(List<Group> leaving, Situation now, Inquiry inquiry) {
+  static @Nullable String of(List<Group> leaving, Situation now) {
     if (!now.peers().runs() || now.survey().localPorts().isEmpty()) {
       return null;
     }
     Set<InetAddress> moving = new HashSet<>();
     leaving.forEach(group -> moving.addAll(group.addresses()));
+    Predicate<VirtualServer.Key> moves = now.servicesOf(moving);
     Set<InetAddress> virtual = new Group(now.instances().all()).addresses();
     NameLookup names = now.sources().names();
     Set<String> services = new TreeSet<>();
@@ -30,7 +33,7 @@ final class StayingAddresses {
           .seen()
           .forEach((service, locals) -> {
             for (InetAddress local : locals) {
-              if (!virtual.contains(local) && inquiry.isOf(service, moving)) {
+              if (!virtual.contains(local) && moves.test(service)) {
                 services.add(names.label(service));
                 staying.add(Addresses.text(local));
               }
@@ -41,7 +44,7 @@ final class StayingAddresses {
         ? null
         : "connections of %s do not survive a takeover: their servers see %s, which only this director has"
             .formatted(
-                ServiceComparison.some(List.copyOf(services), ", "),
-                ServiceComparison.some(List.copyOf(staying), ", "));
+                Objections.some(List.copyOf(services), ", "),
+                Objections.some(List.copyOf(staying), ", "));
   }
 }

@@ -130,7 +130,7 @@ public final class StopRules {
     Verdict verdict = new DirectorRules(now, inquiry, DRAIN, now.groups()).judge();
     // An operator's drain also waits for an obstacle to pass; a stop only waits for the answers.
     if (verdict instanceof Verdict.Wait(Verdict.End refusal)
-        && now.peers().all().stream().allMatch(peer -> inquiry.awaitAnswer(peer).isComplete())) {
+        && now.peers().all().stream().noneMatch(inquiry::awaits)) {
       return refusal;
     }
     if (!(verdict instanceof Verdict.Go(Plan plan))) {

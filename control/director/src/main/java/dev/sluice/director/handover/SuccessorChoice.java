@@ -1,14 +1,12 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.director.cluster.Ability;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
-import dev.sluice.sync.PeerReport;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -63,7 +61,8 @@ sealed interface SuccessorChoice {
         if (there == null || obstacle != null) {
           return new Candidate(peer, name, obstacle, false, 0);
         }
-        priority = Math.min(priority, isBarred(summary, there) ? 1 : there.priority());
+        boolean barred = Ability.of(summary, there.addresses()).isBarred();
+        priority = Math.min(priority, barred ? 1 : there.priority());
       }
       String shortfall = peer.giving().shortfall();
       String lack =
@@ -72,14 +71,6 @@ sealed interface SuccessorChoice {
               : shortfall + "; 'sluice status' says what to do" + SiteMove.FORCE;
       boolean ready = peer.giving().stage() == Stage.IN_STEP;
       return new Candidate(peer, name, ready ? null : lack, !ready, priority);
-    }
-
-    /** One that cannot serve takes over as late as with the lowest priority. */
-    private static boolean isBarred(DirectorSummary director, Router router) {
-      ServiceHealth health = director.health();
-      PeerReport.Quorums quorums = director.report() == null ? null : director.report().quorums();
-      return (health != null && !Collections.disjoint(health.unforwarded(), router.addresses()))
-          || (quorums != null && !Collections.disjoint(quorums.barred(), router.addresses()));
     }
 
     private static String silence(Peer peer) {

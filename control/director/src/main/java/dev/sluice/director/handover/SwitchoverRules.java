@@ -2,19 +2,14 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.Failure;
 import dev.sluice.api.maintenance.SwitchoverOrder;
-import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.handover.Plan.Direction;
 import dev.sluice.director.port.Order;
 import dev.sluice.linux.Addresses;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
-import java.util.Collections;
 import java.util.List;
-import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Judges {@code sluice switchover}. */
@@ -42,8 +37,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
     if (order.force() && order.to() != null) {
       return refused(group, "with --force the successor cannot be chosen: omit --to");
     }
-    Set<InetAddress> addresses = group.addresses();
-    String staying = StayingAddresses.of(List.of(group), now, inquiry);
+    String staying = StayingAddresses.of(List.of(group), now);
     return switch (SuccessorChoice.forOrder(
         group.routers(), now.peers().all(), order.to(), order.force())) {
       case SuccessorChoice.Refusal(String reason, boolean passes) -> {
@@ -51,39 +45,19 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
           yield refused(group, reason).waitingIf(passes);
         }
         String fate =
-            ConnectionFate.join(
-                now.fate(service -> inquiry.isOf(service, addresses)).text(false), staying);
+            ConnectionFate.join(now.fate(now.servicesOf(group.addresses())).text(false), staying);
         yield go(Direction.LEAVE, new Plan.Followers(List.of(), false), group, fate, dryRun);
       }
       case SuccessorChoice.Successor(Peer _, List<Peer> possible) -> {
-        Inquiry.Findings found =
-            Inquiry.Findings.of(
-                possible.stream()
-                    .flatMap(peer ->
-                        Stream.of(inquiry.compare(group, peer), Inquiry.Findings.ofSync(peer)))
-                    .toList());
-        String refusal = found.refusal() != null ? found.refusal() : drained(possible);
-        if (refusal != null && !order.force()) {
-          yield new Verdict.Wait(refused(group, refusal));
-        }
+        Objections found =
+            MoveRule.SWITCHOVER.objections(
+                possible.stream().map(to -> inquiry.compare(null, to, group)));
         var preparation =
             new Plan.Followers(possible.stream().map(Peer::address).toList(), !order.force());
-        yield go(Direction.LEAVE, preparation, group, found.after(staying), dryRun)
-            .waitingIf(!found.isComplete());
+        Verdict go = go(Direction.LEAVE, preparation, group, found.after(staying), dryRun);
+        yield found.decide(null, order.force(), reason -> refused(group, reason), go);
       }
     };
-  }
-
-  /** The standby that a switchover leaves does not bar one in the other direction. */
-  private @Nullable String drained(List<Peer> successors) {
-    return successors.stream()
-        .filter(peer -> DirectorRules.isDrained(peer) && !now.peers().hasSwitchedOver(peer))
-        .map(peer ->
-            peer.label()
-                + " is drained: run 'sluice undrain director' there first"
-                + SiteMove.FORCE)
-        .findFirst()
-        .orElse(null);
   }
 
   private static @Nullable String notMaster(Group group) {
@@ -108,26 +82,11 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
           "%s is not on standby; 'sluice why instance %s' says why it is %s"
               .formatted(first.name(), first.name(), first.state()));
     }
-    Inquiry.Findings found = now.onReturn(List.of(group), inquiry);
-    String obstacle = now.obstacleToReturn();
-    String refusal = obstacle == null ? found.refusal() : obstacle;
-    if (refusal != null && !order.force()) {
-      return new Verdict.Wait(refused(group, refusal));
-    }
-    return go(Direction.COME_BACK, now.forReturn(order.force()), group, found.after(null), dryRun)
-        .waitingIf(!found.isComplete());
-  }
-
-  /** The backup that would take over, if it reports that it can forward; else null. */
-  static @Nullable Peer ableBackup(Group group, Peers peers) {
-    if (SuccessorChoice.of(group.routers(), peers.all(), null)
-        instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)) {
-      ServiceHealth health = Inquiry.health(peer);
-      if (health != null && Collections.disjoint(health.unforwarded(), group.addresses())) {
-        return peer;
-      }
-    }
-    return null;
+    Objections found = inquiry.onReturn(group);
+    Verdict go =
+        go(Direction.COME_BACK, now.forReturn(order.force()), group, found.after(null), dryRun);
+    return found.decide(
+        now.obstacleToReturn(), order.force(), reason -> refused(group, reason), go);
   }
 
   private static Verdict go(

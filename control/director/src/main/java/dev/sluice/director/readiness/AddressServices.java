@@ -65,7 +65,7 @@ public record AddressServices(
     return pool.failsOpen() ? Fallback.FAIL_OPEN : Fallback.NONE;
   }
 
-  private static boolean isQuorate(ServicePool pool) {
+  static boolean isQuorate(ServicePool pool) {
     return pool.state() != ServiceState.BELOW_QUORUM && pool.state() != ServiceState.DOWN;
   }
 

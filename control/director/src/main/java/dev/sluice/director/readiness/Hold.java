@@ -1,7 +1,6 @@
 package dev.sluice.director.readiness;
 
 import static dev.sluice.director.readiness.Purpose.ANNOUNCE;
-import static dev.sluice.director.readiness.Purpose.HANDOVER;
 import static dev.sluice.director.readiness.Purpose.HEALTH;
 import static dev.sluice.director.readiness.Purpose.PREEMPT;
 import static dev.sluice.director.readiness.Purpose.READY;
@@ -16,24 +15,25 @@ import java.util.Set;
  */
 public enum Hold {
   /** The plane is being loaded, has failed, or is not on the address's interface. */
-  PLANE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, READY, HANDOVER),
+  PLANE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, READY),
 
   /** The plane lacks a service, or has refused its table. */
-  TABLE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, HANDOVER),
+  TABLE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH),
 
   /** A setting of this machine, such as IP forwarding, would fail a service's clients. */
-  MACHINE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH, HANDOVER),
+  MACHINE(PREEMPT, ANNOUNCE, HEALTH, SITE_HEALTH),
+
   /** No server has passed its checks since the start. */
   FIRST_CHECK(ANNOUNCE, SITE_HEALTH),
 
   /** A service has too few living servers. */
-  QUORUM(ANNOUNCE, HEALTH, SITE_HEALTH, HANDOVER),
+  QUORUM(ANNOUNCE, HEALTH, SITE_HEALTH),
 
   /** The site has too few living servers of its own. */
   SITE_QUORUM(ANNOUNCE, SITE_HEALTH),
 
   /** The peers' connections are on their way here. Ends after {@code sync_wait}. */
-  CONNECTIONS(PREEMPT, ANNOUNCE, READY, HANDOVER),
+  CONNECTIONS(PREEMPT, ANNOUNCE, READY),
 
   /** Changes may have been made while this director was away. Ends after {@code sync_wait}. */
   CHANGES(PREEMPT, ANNOUNCE),
@@ -45,7 +45,7 @@ public enum Hold {
   SITE_ORDERS(SITE_HEALTH),
 
   /** An operator drains this director or its site. */
-  DRAIN(ANNOUNCE, HANDOVER);
+  DRAIN(ANNOUNCE);
 
   @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
   private final Set<Purpose> purposes;

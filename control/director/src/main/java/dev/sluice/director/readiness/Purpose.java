@@ -11,7 +11,5 @@ public enum Purpose {
   /** Telling name servers that the site is up. */
   SITE_HEALTH,
   /** Telling systemd that the start is complete. */
-  READY,
-  /** Taking addresses in a planned handover. */
-  HANDOVER
+  READY
 }

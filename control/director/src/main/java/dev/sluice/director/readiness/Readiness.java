@@ -7,6 +7,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceFlow;
+import dev.sluice.director.cluster.Ability;
 import dev.sluice.director.cluster.KubernetesRole;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plan.NameLookup;
@@ -17,7 +18,6 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
-import dev.sluice.sync.ServiceHealth;
 import dev.sluice.vrrp.VrrpHolds;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -121,6 +121,20 @@ public final class Readiness {
         .forEach((address, its) ->
             all.put(
                 address, of(address, its).stream().filter(h -> h.hold().counts(purpose)).toList()));
+    return all;
+  }
+
+  /** The holds of one service, by the plane and by its quorum. */
+  public List<Hold> of(VirtualServer.Key service) {
+    List<Hold> all = new ArrayList<>();
+    if (plane.unforwarded(service) != null) {
+      boolean attached = loader.isOpen() && plane.unattached(service.address()) == null;
+      all.add(!attached ? Hold.PLANE : plane.obstacle(service) == null ? Hold.TABLE : Hold.MACHINE);
+    }
+    ServicePool pool = catalog.poolOf(service);
+    if (pool != null && !AddressServices.isQuorate(pool)) {
+      all.add(Hold.QUORUM);
+    }
     return all;
   }
 
@@ -275,7 +289,7 @@ public final class Readiness {
    */
   public Map<InetAddress, Diagnosis> uncomparedGateways() {
     return deadGateways().isEmpty()
-            || !reports().isEmpty()
+            || isCompared()
             || services.table().services().stream().allMatch(s -> plane.obstacle(s.key()) != null)
         ? Map.of()
         : deadGateways;
@@ -305,8 +319,7 @@ public final class Readiness {
     if (unforwarded().isEmpty()) {
       return Map.of();
     }
-    Set<InetAddress> shared =
-        reports().isEmpty() ? uncomparedGateways().keySet() : obstructedEverywhere();
+    Set<InetAddress> shared = isCompared() ? obstructedEverywhere() : uncomparedGateways().keySet();
     if (shared.isEmpty()) {
       return unforwarded();
     }
@@ -315,11 +328,9 @@ public final class Readiness {
     return rest;
   }
 
-  private List<ServiceHealth> reports() {
-    return peers.all().stream()
-        .flatMap(peer -> Stream.ofNullable(peer.summary()))
-        .flatMap(summary -> Stream.ofNullable(summary.health()))
-        .toList();
+  /** Whether a peer reports what it can forward. */
+  private boolean isCompared() {
+    return peers.all().stream().anyMatch(p -> p.summary() != null && p.summary().health() != null);
   }
 
   /** An obstacle is no reason to leave an address to peers that cannot forward it either. */
@@ -327,11 +338,12 @@ public final class Readiness {
     if (unforwarded().isEmpty()) {
       return Set.of();
     }
-    List<ServiceHealth> others = reports();
-    return obstructed.keySet().stream()
-        .filter(
-            a -> !others.isEmpty() && others.stream().allMatch(o -> o.unforwarded().contains(a)))
-        .collect(Collectors.toSet());
+    return obstructed.keySet().stream().filter(this::noPeerForwards).collect(Collectors.toSet());
+  }
+
+  private boolean noPeerForwards(InetAddress address) {
+    return isCompared()
+        && peers.all().stream().noneMatch(p -> Ability.of(p.summary(), Set.of(address)).forwards());
   }
 
   /**

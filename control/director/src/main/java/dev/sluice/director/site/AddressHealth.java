@@ -3,6 +3,8 @@ package dev.sluice.director.site;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.NameLookup;
+import dev.sluice.director.readiness.Hold;
+import dev.sluice.director.readiness.Purpose;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.pool.OwnServers;
@@ -18,25 +20,21 @@ import org.jspecify.annotations.Nullable;
 public final class AddressHealth {
   private AddressHealth() {}
 
-  /**
-   * A service of the address.
-   *
-   * @param up it has its own quorum, of whatever servers
-   * @param presumed its servers count as alive only because their first checks are still to come
-   */
-  public record Service(
-      VirtualServer.Key key, boolean inPlane, boolean up, boolean presumed, OwnServers own) {
+  /** A service of the address, with its holds, of which the first is named. */
+  public record Service(VirtualServer.Key key, List<Hold> holds, OwnServers own) {
     private @Nullable String fault(String site, NameLookup names) {
-      if (!inPlane) {
-        return "the plane does not have " + names.label(key);
-      }
-      if (!own.quorate()) {
-        return SiteConditions.below(site, names.label(key), own);
-      }
-      if (!up) {
-        return "no quorum in " + names.label(key);
-      }
-      return presumed ? "no server of " + names.label(key) + " has passed its checks yet" : null;
+      return holds.stream()
+          .filter(hold -> hold.counts(Purpose.SITE_HEALTH))
+          .findFirst()
+          .map(hold ->
+              switch (hold) {
+                case SITE_QUORUM -> SiteConditions.below(site, names.label(key), own);
+                case QUORUM -> "no quorum in " + names.label(key);
+                case FIRST_CHECK ->
+                    "no server of " + names.label(key) + " has passed its checks yet";
+                default -> "the plane does not have " + names.label(key);
+              })
+          .orElse(null);
     }
   }
 

@@ -10,16 +10,15 @@ import dev.sluice.director.address.AddressTable;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plane.PlaneLoader;
-import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Hold;
+import dev.sluice.director.readiness.Purpose;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.pool.OwnServers;
-import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SiteOrders;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -39,7 +38,6 @@ public final class SiteHealth {
   private final AddressTable addresses;
   private final ServiceCatalog catalog;
   private final PlaneLoader loader;
-  private final PlaneState plane;
   private final Readiness readiness;
   private final Drains drains;
   private final Peers peers;
@@ -57,7 +55,6 @@ public final class SiteHealth {
       AddressTable addresses,
       ServiceCatalog catalog,
       PlaneLoader loader,
-      PlaneState plane,
       Readiness readiness,
       Drains drains,
       Peers peers,
@@ -65,7 +62,6 @@ public final class SiteHealth {
     this.addresses = addresses;
     this.catalog = catalog;
     this.loader = loader;
-    this.plane = plane;
     this.readiness = readiness;
     this.drains = drains;
     this.peers = peers;
@@ -86,7 +82,7 @@ public final class SiteHealth {
     basis = next;
     judged = judge();
     atHome = site.tiers().networks().stream().anyMatch(addresses::hasOwnAddressIn);
-    health = health(site, next.active().contains(Hold.SITE_ORDERS));
+    health = health(site, next.active().stream().anyMatch(h -> h.counts(Purpose.SITE_HEALTH)));
     // While the plane is loaded, the file stays as the daemon before left it.
     if (!loader.isAwaited() && site.healthFile() != null) {
       out.set(new Effect.PublishHealth(health));
@@ -101,15 +97,20 @@ public final class SiteHealth {
         .forEach((key, pool) -> {
           OwnServers own = pool.ownServers();
           if (own != null) {
-            boolean up = pool.state() == ServiceState.UP || pool.state() == ServiceState.DEGRADED;
+            List<Hold> holds = new ArrayList<>(readiness.of(key));
+            if (!own.quorate()) {
+              // It says more than the service's own quorum.
+              holds.remove(Hold.QUORUM);
+              holds.add(Hold.SITE_QUORUM);
+            }
             if (checked.contains(pool.key()) || pool.proven()) {
               passed.add(pool.key());
             }
             // With ha_suspend no check comes, and a VRRP backup would say DOWN for good.
-            boolean presumed =
-                !passed.contains(pool.key()) && !addresses.suspendsChecks(pool.config());
-            all.add(
-                new AddressHealth.Service(key, plane.unforwarded(key) == null, up, presumed, own));
+            if (!passed.contains(pool.key()) && !addresses.suspendsChecks(pool.config())) {
+              holds.add(Hold.FIRST_CHECK);
+            }
+            all.add(new AddressHealth.Service(key, holds, own));
           }
         });
     checked = passed;

@@ -5,10 +5,15 @@ import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.sync.ServiceHealth.Server;
 import dev.sluice.sync.ServiceHealth.Service;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ServiceComparisonTest {
@@ -21,13 +26,21 @@ class ServiceComparisonTest {
     return new Service(WEB, true, quorum, List.of(servers));
   }
 
+  private static Standing standing(String name, String site, Service... services) {
+    Map<VirtualServer.Key, Service> all = new LinkedHashMap<>();
+    Stream.of(services).forEach(service -> all.put(service.key(), service));
+    return new Standing(name, site, all, false, null, Standing.Election.NONE);
+  }
+
+  private static Comparison compare(String site, Service here, Service... there) {
+    return Comparison.of(
+        standing("lb1", "north", here), standing("lb2", site, there), Blocks.noNames());
+  }
+
   private static List<String> losses(Service here, Service... there) {
-    return ServiceComparison.losses(
-        List.of(here),
-        "lb2",
-        new ServiceIndex(List.of(there)),
-        ServiceComparison.Depth.SERVERS,
-        Blocks.noNames());
+    return MoveRule.DRAIN.objections(compare("north", here, there)).stops().stream()
+        .map(Difference::text)
+        .toList();
   }
 
   private static Server scheduled(Server server, boolean presumed) {
@@ -97,9 +110,28 @@ class ServiceComparisonTest {
   }
 
   @Test
+  void asManyServersAreNotTheSameServers() {
+    Service here = web(true, BUSY, new Server(TWO, false, false));
+    Service there = web(true, DOWN, SPARE);
+    assertThat(compare("north", here, there).differences())
+        .map(Difference::kind)
+        .containsExactly(Kind.SERVER, Kind.DOUBT);
+    assertThat(compare("south", here, there).differences())
+        .map(Difference::kind)
+        .containsExactly(Kind.REMOTE_SERVER, Kind.DOUBT);
+  }
+
+  @Test
+  void onlyAServerThatHasPassedItsChecksMakesAGain() {
+    Service dead = web(false, DOWN);
+    assertThat(compare("north", dead, web(true, IDLE)).gains()).containsExactly(Kind.QUORUM);
+    assertThat(compare("north", dead, web(true, scheduled(IDLE, true))).gains()).isEmpty();
+  }
+
+  @Test
   void aLongListIsCut() {
-    assertThat(ServiceComparison.some(List.of("a", "b", "c"), ", ")).isEqualTo("a, b, c");
-    assertThat(ServiceComparison.some(List.of("a", "b", "c", "d", "e"), ", "))
+    assertThat(Objections.some(List.of("a", "b", "c"), ", ")).isEqualTo("a, b, c");
+    assertThat(Objections.some(List.of("a", "b", "c", "d", "e"), ", "))
         .isEqualTo("a, b, c and 2 more");
   }
 }

@@ -16,27 +16,19 @@ import static dev.sluice.sync.SyncSnapshot.Stage.SNAPSHOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.announce.RouteClass;
-import dev.sluice.api.maintenance.SwitchoverAnswer;
-import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.MachineFault;
-import dev.sluice.director.port.Options;
-import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.SiteOrders;
-import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpHolds;
-import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.TrackerReading;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -93,33 +85,10 @@ class HoldTest {
       }
       case ANNOUNCE ->
           director.last(Effect.AnnounceRoutes.class).classes().get(VIP) != RouteClass.UP;
-      // These two are what /healthz reads of a service.
-      case HEALTH ->
-          view.unforwarded(WEB) != null
-              || !Set.of(ServiceState.UP, ServiceState.DEGRADED)
-                  .contains(Objects.requireNonNull(view.pool(WEB)).state());
+      case HEALTH -> view.healthHold(WEB) != null;
       case SITE_HEALTH -> !Objects.requireNonNull(view.site()).addresses().getFirst().healthy();
       case READY -> !view.isReady();
-      case HANDOVER -> isRefusedAsSuccessor(director, hold);
     };
-  }
-
-  private static boolean isRefusedAsSuccessor(TestDirector successor, @Nullable Hold hold) {
-    TestDirector master = new TestDirector("lb2", Options.DEFAULT).configure(FILE + instance(150));
-    master.become(VrrpState.MASTER);
-    if (hold == Hold.SITE_QUORUM) {
-      // Else the server alone would be a reason.
-      master.check(false, TWO);
-    }
-    SyncSnapshot.Stage link = successor.peers.getFirst().taking().stage();
-    master.hear(peer(link, successor.told()));
-    var answer =
-        master.order(new Order.Switchover(new SwitchoverOrder("web", null, false, false), true));
-    successor.hear(peer(link, master.told()));
-    master.hear(peer(link, successor.told()));
-    master.pass(3_000);
-    return answer.get() instanceof Order.Switched(SwitchoverAnswer said)
-        && said.result().equals("refused");
   }
 
   @ParameterizedTest

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.director.readiness.SiteConditions;
 import dev.sluice.director.site.AddressHealth.Order;
 import dev.sluice.director.site.AddressHealth.Service;
@@ -22,9 +23,7 @@ class AddressHealthTest {
   private static Service service(int port, boolean presumed) {
     return new Service(
         new VirtualServer.Key(VIP, port, Protocol.TCP),
-        true,
-        true,
-        presumed,
+        presumed ? List.of(Hold.FIRST_CHECK) : List.of(),
         new OwnServers(2, 2, true, false));
   }
 

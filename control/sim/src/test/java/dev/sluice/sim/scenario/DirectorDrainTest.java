@@ -120,8 +120,8 @@ class DirectorDrainTest {
     assertThat(pair.order(pair.a, DRAIN).connections()).isNull();
     pair.pass(10);
     assertThat(pair.order(pair.b, DRAIN).moves().getFirst().reason())
-        .contains("(10.98.0.1) is drained, too", "--force");
+        .contains("(10.98.0.1) is drained", "--force");
     assertThat(pair.holders(WEB)).containsExactly(pair.b);
-    assertThat(pair.order(pair.b, FORCED).connections()).contains("(10.98.0.1) is drained, too");
+    assertThat(pair.order(pair.b, FORCED).connections()).contains("(10.98.0.1) is drained");
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.http.answer;
 
 import dev.sluice.api.status.AnnounceReport;
+import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.why.WhyService;
@@ -132,7 +133,9 @@ final class Health {
   }
 
   private static boolean serves(StatusReport.Service service) {
-    return isUpHere(service) && service.notForwarded() == null;
+    return service.healthHold() == null
+        && !service.clientsStayAway()
+        && service.condition() != ServiceCondition.NEVER_REACHED;
   }
 
   private static boolean isUpHere(StatusReport.Service service) {

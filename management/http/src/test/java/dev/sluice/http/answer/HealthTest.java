@@ -16,9 +16,9 @@ class HealthTest {
 
   private static String service(int port, String state, String serving) {
     return """
-    {"vip":"192.0.2.10","port":%d,"protocol":"tcp","state":"%s","serving":"%s","reals":[]}\
+    {"vip":"192.0.2.10","port":%d,"protocol":"tcp","state":"%s","serving":"%s","reals":[]%s}\
     """
-        .formatted(port, state, serving);
+        .formatted(port, state, serving, state.equals("down") ? ",\"health_hold\":\"quorum\"" : "");
   }
 
   private static StatusReport report(String vrrp, boolean failed, String... services) {
@@ -61,13 +61,17 @@ class HealthTest {
   void noServiceAndNoPlaneAreReasons() {
     assertThat(reason(report("", false, service(80, "down", "held")))).contains("no service");
     assertThat(reason(report("", false, service(80, "up", "standby")))).contains("no service");
+    assertThat(reason(report("", false, service(0, "never_reached", "by_mark"))))
+        .contains("no service");
     assertThat(reason(report("", true, UP))).isEqualTo("packets are not forwarded: no room");
   }
 
   @Test
   void aServiceThatIsNotForwardedIsNotServed() {
     String refused =
-        UP.replace("{", "{\"not_forwarded\":\"the forwarding plane is not attached to eth1\",");
+        UP.replace(
+            "{",
+            "{\"health_hold\":\"plane\",\"not_forwarded\":\"the forwarding plane is not attached to eth1\",");
     String reason = "192.0.2.10:80/tcp is up, but the forwarding plane is not attached to eth1";
     assertThat(reason(report(instance("MASTER"), false, refused))).isEqualTo(reason);
 

@@ -7,6 +7,7 @@ import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.BfdChecks;
 import dev.sluice.director.plan.Serving;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param seen addresses of this machine that servers with full NAT see
  * @param unreached the state where no packet is for it; null: some are
  * @param unforwarded why this director cannot forward it; null: it can
+ * @param hold what keeps {@code /healthz} from counting it; null: nothing does
  */
 record PoolSnapshot(
     ServicePool pool,
@@ -37,6 +39,7 @@ record PoolSnapshot(
     @Nullable String unreached,
     Serving serving,
     @Nullable String unforwarded,
+    @Nullable Hold hold,
     List<String> seen,
     boolean synProxy) {
 
@@ -102,6 +105,7 @@ record PoolSnapshot(
         false,
         serving,
         unforwarded,
+        hold,
         pool.desired().persistence(),
         config.name());
   }

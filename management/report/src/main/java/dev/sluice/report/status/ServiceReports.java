@@ -10,6 +10,7 @@ import dev.sluice.lvs.Plane;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +52,8 @@ final class ServiceReports {
         s.synProxy(),
         s.failsOpen(),
         s.unforwarded(),
-        s.configuredName());
+        s.configuredName(),
+        s.hold() == null ? null : s.hold().name().toLowerCase(Locale.ROOT));
   }
 
   private StatusReport.Real real(ServiceSnapshot.Real r) {

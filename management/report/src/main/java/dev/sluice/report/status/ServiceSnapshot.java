@@ -4,6 +4,7 @@ import dev.sluice.api.override.ServerDrain;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.Serving;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param synProxy whether its SYN proxy is on now
  * @param byHand made by ipvsadm, not by the configuration
  * @param unforwarded why this director cannot forward it; null: it can
+ * @param hold what keeps {@code /healthz} from counting it; null: nothing does
  * @param configuredName null: it has none
  */
 public record ServiceSnapshot(
@@ -48,6 +50,7 @@ public record ServiceSnapshot(
     boolean byHand,
     Serving serving,
     @Nullable String unforwarded,
+    @Nullable Hold hold,
     Persistence persistence,
     @Nullable String configuredName) {
 

@@ -5,6 +5,7 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.Pause;
+import dev.sluice.director.readiness.Hold;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -371,6 +372,7 @@ public final class ServiceSnapshots {
             unreached,
             services.view().serving(service),
             services.view().unforwarded(service),
+            services.view().healthHold(service),
             services.watch().localPorts().addresses(service),
             plane != null && plane.isProxying(service));
     return () -> reading.of(services.checks(pool.key()));
@@ -420,6 +422,7 @@ public final class ServiceSnapshots {
         true,
         services.view().serving(s.key()),
         services.view().unforwarded(s.key()),
+        up ? services.view().healthHold(s.key()) : Hold.QUORUM,
         s.persistence(),
         null);
   }

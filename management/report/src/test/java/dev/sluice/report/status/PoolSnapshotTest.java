@@ -80,7 +80,16 @@ class PoolSnapshotTest {
     }
     var counters = new Plane.ServiceCounters(SERVICE.key(), Plane.Counters.NONE, counted);
     return new PoolSnapshot(
-            POOL, SERVICE.key(), counters, places, null, Serving.LOCAL, null, List.of(), false)
+            POOL,
+            SERVICE.key(),
+            counters,
+            places,
+            null,
+            Serving.LOCAL,
+            null,
+            null,
+            List.of(),
+            false)
         .of(checks);
   }
 

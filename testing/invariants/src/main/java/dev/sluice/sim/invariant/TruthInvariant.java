@@ -6,7 +6,6 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.Serving;
-import dev.sluice.director.readiness.Purpose;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.pool.ServicePool;
@@ -82,10 +81,7 @@ final class TruthInvariant extends Witness {
         "another role than VRRP has");
     auditSite(machine, view, address, forwards);
     if (!forwards) {
-      require(
-          machine,
-          !view.holds(address, Purpose.HEALTH).isEmpty(),
-          "that it is healthy, and cannot forward");
+      require(machine, view.healthHold(service) != null, "that it is healthy, and cannot forward");
     } else if (!outdated) {
       auditServers(machine, view, address);
     }
@@ -140,7 +136,7 @@ final class TruthInvariant extends Witness {
     boolean here = machine.holds(address) || machine.announced().containsKey(address);
     // A probe would count as a client of a drained site.
     if (here
-        && view.holds(address, Purpose.HEALTH).isEmpty()
+        && view.healthHold(service.key()) == null
         && !world.clients().haveLeft()
         && story.lastChange(world.now(), _ -> true) < world.now() - windows.fall) {
       require(

@@ -1,0 +1,75 @@
+package dev.sluice.director.handover;
+
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.election.Masters;
+import dev.sluice.director.handover.Difference.Kind;
+import dev.sluice.director.plan.NameLookup;
+import dev.sluice.sync.ServiceHealth.Service;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How clients would fare if they moved from one director to another. Services and servers are
+ * compared as sets, and a fault that both share is no difference. Pure.
+ *
+ * @param differences the losses and the unknowns
+ * @param gains for each service that works only at the successor, what the other director lacks
+ */
+record Comparison(List<Difference> differences, Set<Kind> gains) {
+
+  static Comparison of(Standing from, Standing to, NameLookup names) {
+    List<Difference> all = new ArrayList<>();
+    Set<Kind> gains = EnumSet.noneOf(Kind.class);
+    Map<VirtualServer.Key, Service> old = from.services();
+    Map<VirtualServer.Key, Service> next = to.services();
+    if (old != null && next != null) {
+      for (Service service : old.values()) {
+        all.addAll(ServiceComparison.of(service, from, to, names));
+      }
+      next.values().stream()
+          .filter(service -> Standing.works(service) && Standing.isProven(service))
+          .flatMap(service -> Stream.ofNullable(lack(old.get(service.key()))))
+          .forEach(gains::add);
+      if (old.values().stream().anyMatch(Standing::works)
+          && next.values().stream().noneMatch(Standing::works)) {
+        all.add(new Difference(Kind.EVERYTHING, to.name() + " has no working service"));
+      }
+    } else if (from.awaited() || (to.awaited() && old != null && !old.isEmpty())) {
+      String name = from.awaited() ? from.name() : to.name();
+      String text = name + " did not report the health of its services in time";
+      all.add(new Difference(Kind.NO_REPORT, text, ""));
+    }
+    if (to.shortfall() != null) {
+      all.add(new Difference(Kind.CONNECTIONS, to.name() + " " + to.shortfall()));
+    }
+    if (to.election().immovable() != null) {
+      all.add(new Difference(Kind.FLOATING, to.election().immovable()));
+    }
+    if (to.election().standby() != null) {
+      String remedy = ": run 'sluice undrain director' there first";
+      all.add(new Difference(to.election().standby(), to.name() + " is drained", remedy));
+    }
+    if (to.election().routers().stream()
+        .anyMatch(router -> Masters.isLowered(router, from.election().routers()))) {
+      all.add(new Difference(Kind.LOWERED, "a tracker has lowered " + to.name()));
+    }
+    return new Comparison(all, gains);
+  }
+
+  /** Why a service does not work; null: it does. */
+  private static @Nullable Kind lack(@Nullable Service service) {
+    if (service == null) {
+      return Kind.SERVICE;
+    }
+    return !service.forwarded() ? Kind.FORWARDING : service.quorum() ? null : Kind.QUORUM;
+  }
+
+  List<Difference> only(List<Kind> kinds) {
+    return differences.stream().filter(one -> kinds.contains(one.kind())).toList();
+  }
+}
