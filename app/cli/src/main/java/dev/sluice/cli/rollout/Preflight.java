@@ -196,7 +196,7 @@ final class Preflight {
             List.of(
                 prefix
                     + (lacksIncludes
-                        ? refused.replaceFirst("[;?]? [iI]f that is intended.*", "")
+                        ? refused.replaceFirst("(; remedy:|;)? [iI]f that is intended.*", "")
                         : refused.replace(DAEMONS_OFFER, FORCE))));
       }
     }

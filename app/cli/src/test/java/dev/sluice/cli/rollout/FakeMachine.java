@@ -170,7 +170,7 @@ final class FakeMachine implements Machine {
 
   private String refusal(Map<String, String> next, boolean force) {
     if (!force && next.get("").isEmpty() && !active.get("").isEmpty()) {
-      return "everything would be removed; if that is intended, 'sluice apply --force'";
+      return "everything would be removed; remedy: if that is intended, 'sluice apply --force'";
     }
     return has(next, "broken") ? "a brace is missing" : null;
   }

@@ -103,6 +103,13 @@ class RolloutOptionsTest extends RolloutRig {
   }
 
   @Test
+  void forgottenIncludesAreNotAnsweredWithTheDaemonsOfferOfForce() {
+    Outcome outcome = apply(FRESH);
+    assertThat(outcome.reasons()).contains("lb1: everything would be removed");
+    assertThat(reasons(outcome)).contains("copy the whole folder").doesNotContain("--force");
+  }
+
+  @Test
   void aDryRunChangesNothingNotEvenAWarningOrALeftOverTrial() {
     apply(B);
     lb(1).warn("an older warning");
