@@ -80,9 +80,14 @@ final class FileComparison {
         .toList();
   }
 
-  /** The strays that must stay: they are not sluice's to remove, or are its key. */
+  /** The files that would be removed or overwritten, and are not sluice's, or are its key. */
   List<String> foreign() {
-    return strays.stream().filter(name -> !mayRemove(name)).toList();
+    Stream<String> overwritten =
+        lacking(disk, known).stream().filter(name -> !running.containsKey(name));
+    return Stream.concat(strays.stream(), overwritten)
+        .distinct()
+        .filter(name -> !mayRemove(name))
+        .toList();
   }
 
   private boolean mayRemove(String name) {

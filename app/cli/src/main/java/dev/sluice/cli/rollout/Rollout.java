@@ -254,6 +254,9 @@ final class Rollout {
       }
     }
     boolean counts = order.isEmpty() || !active.isEmpty();
+    if (!counts) {
+      order.forEach(director -> restoreWayBack(director, failures));
+    }
     for (Participant director : all.stream().filter(p -> !p.changes()).toList()) {
       active.add(director.name());
       if (counts && goal instanceof Goal.Apply) {
@@ -280,6 +283,21 @@ final class Rollout {
     return failures.isEmpty()
         ? outcome(success(order, Result.DONE), objections.overridden())
         : outcome(Result.INCOMPLETE, failures.stream().distinct().toList());
+  }
+
+  /** An older agent stores its record at once, and keeps it even if it can install nothing. */
+  private void restoreWayBack(Participant director, List<String> failures) {
+    if (director.offered().effects() == null) {
+      try {
+        directors
+            .ask(director.member(), Step.Plain.ABORT, Step.Aborted.class)
+            .notes()
+            .forEach(note -> failures.add(director.name() + ": " + note));
+        tell(director, new Step.Warn(warning(director, false)));
+      } catch (CommandException e) {
+        failures.add(reason(e));
+      }
+    }
   }
 
   private void revise(Participant director, Step.Revise step, List<String> failures) {

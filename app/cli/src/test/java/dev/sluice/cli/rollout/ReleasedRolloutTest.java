@@ -36,6 +36,7 @@ class ReleasedRolloutTest extends RolloutRig {
   private List<String> requests;
   private List<String> answers;
   private String unknown;
+  private boolean confirmFails;
   private LastRollout stored;
 
   @BeforeEach
@@ -60,6 +61,13 @@ class ReleasedRolloutTest extends RolloutRig {
       public <T> T ask(Step step, Class<T> type) {
         String request = Wire.request(step);
         int at = requests.stream().map(ReleasedRolloutTest::kind).toList().indexOf(kind(request));
+        if (step == Step.Plain.ABORT) {
+          sent.add(member.name() + " ABORT");
+          return Wire.answer(Wire.MARK + "answer {\"notes\":[]}", type);
+        }
+        if (step == Step.Plain.CONFIRM && confirmFails) {
+          return Wire.answer(Wire.MARK + "failed cannot write", type);
+        }
         if (at < 0) {
           return Wire.answer(unknown, type);
         }
@@ -107,6 +115,23 @@ class ReleasedRolloutTest extends RolloutRig {
             line -> line.replace("\"strays\":[]", "\"strays\":[\"/etc/x.conf\"]"));
     assertThat(outcome.result()).isEqualTo(Result.REFUSED);
     assertThat(outcome.reasons()).anyMatch(reason -> reason.contains("also matches /etc/x.conf"));
+  }
+
+  @Test
+  void itsAgentIsNotAskedToOverwriteAForeignFile() {
+    force = true;
+    Outcome outcome =
+        applyToReleasedAgents(
+            line -> line.replace("\"edited\":[]", "\"edited\":[\"/etc/x.conf\"]"));
+    assertThat(outcome.result()).isEqualTo(Result.REFUSED);
+    assertThat(outcome.reasons()).anyMatch(reason -> reason.contains("also matches /etc/x.conf"));
+  }
+
+  @Test
+  void itsAgentForgetsAChangeThatNobodyCouldInstall() {
+    confirmFails = true;
+    assertThat(applyToReleasedAgents(line -> line).result()).isEqualTo(Result.INCOMPLETE);
+    assertThat(sent).containsSubsequence("lb2 Begin", "lb2 ABORT", "lb2 Warn");
   }
 
   @Test

@@ -30,6 +30,18 @@ class RolloutFilesTest extends RolloutRig {
   }
 
   @Test
+  void aForeignFileIsNotOverwrittenButAnIdenticalOrLoadedOneIsNoObstacle() {
+    var outside = Map.of("", "b", "web", "1", "/srv/other.conf", "mine");
+    force = true;
+    lb(1).disk.put("/srv/other.conf", "mine");
+    lb(2).disk.put("/srv/other.conf", "system");
+    assertRefused(outside, "lb2: an include also matches /srv/other.conf");
+    lb(2).reload();
+    apply(outside);
+    assertAllHave(outside);
+  }
+
+  @Test
   void aFileThatWasInstalledElsewhereIsRemovedAgain() {
     var outside = Map.of("", "b", "web", "1", "/srv/mail", "1");
     apply(outside);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What offered files would do to a director besides changing its configuration.
  *
- * @param foreign the names of the {@link ChangePreview#strays} that sluice must not remove
+ * @param foreign the names of the matched files that sluice must neither remove nor overwrite
  * @param restricted of the files that would lose readers, because their sources have fewer
  * @param broken null: its daemon is older, and does not say which servers go
  */
