@@ -217,7 +217,8 @@ class ManualTest {
       } else if (verb.equals("ipvsadm")) {
         return IpvsadmSyntax.error(arguments);
       } else if (SAFE_TO_RUN.contains(verb)
-          && !(verb.equals("apply") && arguments.contains("--all"))) {
+          && !(verb.equals("apply")
+              && (arguments.contains("--all") || arguments.contains("--from")))) {
         CommandLine run =
             CommandLine.run(
                 Map.of("SLUICE_RUNTIME_DIR", folder.toString()), words.toArray(String[]::new));

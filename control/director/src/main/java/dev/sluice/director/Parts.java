@@ -114,6 +114,7 @@ record Parts(
             running,
             instances,
             peers,
+            revisions,
             announcements,
             site,
             drains,

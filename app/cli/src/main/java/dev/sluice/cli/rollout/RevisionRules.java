@@ -2,7 +2,7 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.KnownRevisions;
-import dev.sluice.api.rollout.KnownRevisions.Missed;
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Revision;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ final class RevisionRules {
   private final List<Participant> judged;
 
   /** Their revisions, and those that they have heard of directors that are left out. */
-  private final List<Missed> known = new ArrayList<>();
+  private final List<OfDirector> known = new ArrayList<>();
 
   RevisionRules(Goal goal, List<Participant> all) {
     this.goal = goal;
@@ -35,7 +35,7 @@ final class RevisionRules {
         all.stream()
             .filter(p -> p.state().revisions() != null && !p.state().running().members().isEmpty())
             .toList();
-    judged.forEach(p -> known.add(new Missed(p.member(), revision(p))));
+    judged.forEach(p -> known.add(new OfDirector(p.member(), revision(p))));
     reports()
         .flatMap(report -> report.missed().stream())
         .filter(missed -> !takesPart(missed))
@@ -50,14 +50,14 @@ final class RevisionRules {
     return Objects.requireNonNull(director.state().revisions()).own();
   }
 
-  private boolean takesPart(Missed missed) {
+  private boolean takesPart(OfDirector missed) {
     return all.stream().anyMatch(p -> p.name().equals(missed.director().name()));
   }
 
   /** Adds what speaks against the files. */
   void check(Objections objections) {
     List<Participant> bases = bases();
-    Optional<Missed> undone =
+    Optional<OfDirector> undone =
         known.stream()
             .filter(other -> bases.stream().allMatch(p -> revision(p).lacks(other.revision())))
             .max(
@@ -95,7 +95,7 @@ final class RevisionRules {
             || apply.files().checksums().equals(director.state().running().checksums()));
   }
 
-  private void refuse(Participant base, Missed missed, Objections objections) {
+  private void refuse(Participant base, OfDirector missed, Objections objections) {
     String ahead = missed.director().name();
     boolean split = missed.revision().lacks(revision(base));
     String remedy = "run '" + missed.command() + "' on " + base.name();
@@ -179,7 +179,7 @@ final class RevisionRules {
   /** The revision of this change. One that only brings directors up to date needs no new one. */
   Revision next(long nowMillis) {
     List<Revision> every =
-        Stream.concat(reports().map(KnownRevisions::own), known.stream().map(Missed::revision))
+        Stream.concat(reports().map(KnownRevisions::own), known.stream().map(OfDirector::revision))
             .toList();
     return judged.stream()
         .filter(p -> !p.changes())

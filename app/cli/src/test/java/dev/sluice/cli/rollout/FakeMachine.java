@@ -54,7 +54,7 @@ final class FakeMachine implements Machine {
   boolean locked;
   boolean stopped;
   boolean hasRevisions = true;
-  List<KnownRevisions.Missed> missed = List.of();
+  List<KnownRevisions.OfDirector> missed = List.of();
   boolean diskFull;
 
   /** The files that only their owner may read. */

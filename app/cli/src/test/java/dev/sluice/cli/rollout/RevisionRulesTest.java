@@ -3,7 +3,7 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.api.rollout.KnownRevisions.Missed;
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.cli.rollout.Rollout.Outcome;
 import dev.sluice.cli.rollout.Rollout.Result;
 import java.util.List;
@@ -72,7 +72,7 @@ class RevisionRulesTest extends RolloutRig {
 
   @Test
   void skippingThoseThatAreAheadIsNoWayAround() {
-    lb(1).missed = List.of(new Missed(lb(2).member, lb(2).revisions().own()));
+    lb(1).missed = List.of(new OfDirector(lb(2).member, lb(2).revisions().own()));
     skipped = List.of("lb2", "lb3");
     assertThat(refusal(on("lb1", FROM_OLD, JUST_NOW))).contains("which lb2 has", "--force");
     assertThat(refusal(on(null, FROM_OLD, JUST_NOW))).contains("which lb2 has");

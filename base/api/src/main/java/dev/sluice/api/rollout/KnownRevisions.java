@@ -10,7 +10,7 @@ import java.util.Objects;
  * @param missed those of other directors that have a change which it lacks
  */
 @Json
-public record KnownRevisions(Revision own, List<Missed> missed) {
+public record KnownRevisions(Revision own, List<OfDirector> missed) {
   /** Without a stored state. */
   public static final KnownRevisions NONE = new KnownRevisions(Revision.NONE, List.of());
 
@@ -19,9 +19,9 @@ public record KnownRevisions(Revision own, List<Missed> missed) {
     missed = List.copyOf(missed);
   }
 
-  /** The revision that a director has reported last. */
+  /** A director and its revision. */
   @Json
-  public record Missed(Member director, Revision revision) {
+  public record OfDirector(Member director, Revision revision) {
     /** The command that fetches it. */
     public String command() {
       return "sluice apply --from " + director.name();

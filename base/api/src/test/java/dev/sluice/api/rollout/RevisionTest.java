@@ -77,7 +77,8 @@ class RevisionTest {
   void itSurvivesTheWireAndTheDisk() {
     Revision any = edit(NEW, Long.MIN_VALUE + 1, 300);
     var known =
-        new KnownRevisions(any, List.of(new KnownRevisions.Missed(new Member("a", "::1"), OLD)));
+        new KnownRevisions(
+            any, List.of(new KnownRevisions.OfDirector(new Member("a", "::1"), OLD)));
 
     assertThat(NEW.line()).isEqualTo("2 2 2 c9 0 c8 64");
     assertThat(Revision.parse(any.line())).isEqualTo(any);

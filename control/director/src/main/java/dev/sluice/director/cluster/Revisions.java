@@ -4,7 +4,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.rollout.KnownRevisions;
-import dev.sluice.api.rollout.KnownRevisions.Missed;
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Revision;
 import dev.sluice.director.port.Effect;
@@ -147,13 +147,13 @@ public final class Revisions {
         own = own.caughtUpWith(its);
       }
     }
-    List<Missed> missed =
+    List<OfDirector> missed =
         members.stream()
             .filter(member -> !member.equals(self))
             .flatMap(member ->
                 Stream.ofNullable(theirs.get(member.address()))
                     .filter(own::lacks)
-                    .map(its -> new Missed(member, its)))
+                    .map(its -> new OfDirector(member, its)))
             .toList();
     List<String> ahead = missed.stream().map(one -> one.director().address()).toList();
     foundAhead.retainAll(ahead);
@@ -184,41 +184,48 @@ public final class Revisions {
     return told;
   }
 
+  /** The revision of this director; null: it has no {@code cluster} block. */
+  public @Nullable OfDirector own() {
+    return self == null ? null : new OfDirector(self, own);
+  }
+
   /** The revision of a peer; null: it cannot be compared with ours. */
-  public @Nullable Revision of(Peer peer) {
-    if (self == null) {
-      return null;
-    }
+  public @Nullable OfDirector of(Peer peer) {
     String address = blockAddress(peer);
-    return members.stream().anyMatch(member -> member.address().equals(address))
-        ? theirs.get(address)
-        : null;
+    Revision its = theirs.get(address);
+    return its == null
+        ? null
+        : members.stream()
+            .filter(member -> member.address().equals(address))
+            .findFirst()
+            .map(member -> new OfDirector(member, its))
+            .orElse(null);
   }
 
   /**
    * Whether a peer turned out to be ahead when we met, so that no election can have known it. That
    * excludes a master that an operator has just skipped, or has edited since.
    */
-  public boolean wasFoundAhead(Peer peer) {
-    Revision its = foundAhead.isEmpty() ? null : of(peer);
-    return its != null
-        && foundAhead.contains(blockAddress(peer))
-        && !its.lacks(own)
-        && !own.isEditedAfter(its);
+  public boolean wasFoundOutdated() {
+    return !foundAhead.isEmpty()
+        && known.missed().stream()
+            .filter(one -> foundAhead.contains(one.director().address()))
+            .map(OfDirector::revision)
+            .anyMatch(its -> !its.lacks(own) && !own.isEditedAfter(its));
   }
 
   /** The newest of the revisions that we lack; null: we lack none. */
-  public @Nullable Missed newestMissed() {
+  private @Nullable OfDirector newestMissed() {
     return known.missed().stream()
         .max(
-            Comparator.<Missed, Boolean>comparing(one -> isHeard(one.director().address()))
+            Comparator.<OfDirector, Boolean>comparing(one -> isHeard(one.director().address()))
                 .thenComparingLong(one -> one.revision().millis()))
         .orElse(null);
   }
 
   /** That this director is behind. */
   public List<Problem> problems() {
-    Missed missed = lasts ? newestMissed() : null;
+    OfDirector missed = lasts ? newestMissed() : null;
     if (missed == null) {
       return List.of();
     }

@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.election.Masters;
 import dev.sluice.director.handover.Difference.Kind;
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * compared as sets, and a fault that both share is no difference. Pure.
  *
  * @param differences the losses and the unknowns
- * @param gains for each service that works only at the successor, what the other director lacks
+ * @param gains for each service that works only at the successor, what the other director lacks;
+ *     and a newer revision
  */
 record Comparison(List<Difference> differences, Set<Kind> gains) {
 
@@ -43,6 +45,15 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
       String name = from.awaited() ? from.name() : to.name();
       String text = name + " did not report the health of its services in time";
       all.add(new Difference(Kind.NO_REPORT, text, ""));
+    }
+    OfDirector ours = from.files();
+    OfDirector theirs = to.files();
+    if (ours != null && theirs != null && theirs.revision().lacks(ours.revision())) {
+      String text = to.name() + " has missed revision " + ours.revision().number() + " of the file";
+      String remedy = ": run '" + ours.command() + "' on " + theirs.director().name();
+      all.add(new Difference(Kind.REVISION, text, remedy));
+    } else if (ours != null && theirs != null && ours.revision().lacks(theirs.revision())) {
+      gains.add(Kind.REVISION);
     }
     if (to.shortfall() != null) {
       all.add(new Difference(Kind.CONNECTIONS, to.name() + " " + to.shortfall()));

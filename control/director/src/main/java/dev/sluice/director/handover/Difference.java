@@ -23,6 +23,8 @@ record Difference(Kind kind, String text, String remedy) {
     SERVER,
     /** The same for a server with connections, between two sites. Each may have its own servers. */
     REMOTE_SERVER,
+    /** Its file lacks a rollout, whose change the services need not show. */
+    REVISION,
     /** It lacks connections, as sync lags or its table is full. */
     CONNECTIONS,
     /** It cannot move a floating address. */

@@ -4,6 +4,7 @@ import dev.sluice.announce.Condition;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.director.port.Moment;
@@ -66,7 +67,12 @@ public final class Fitness {
   private record Judged(Objections objections, long since) {}
 
   /** What {@link #claims} was computed from. */
-  private record Basis(long services, long returned, List<Claim> claims, List<Heard> peers) {}
+  private record Basis(
+      long services,
+      long returned,
+      KnownRevisions revisions,
+      List<Claim> claims,
+      List<Heard> peers) {}
 
   private record Heard(
       @Nullable DirectorSummary answer, boolean current, @Nullable String shortfall) {}
@@ -109,7 +115,13 @@ public final class Fitness {
         now.peers().all().stream()
             .map(peer -> new Heard(answer(peer), isAnswering(peer), peer.taking().shortfall()))
             .toList();
-    var next = new Basis(now.services().version(), now.services().returnedNanos(), wanted, heard);
+    var next =
+        new Basis(
+            now.services().version(),
+            now.services().returnedNanos(),
+            now.revisions().known(),
+            wanted,
+            heard);
     if (!next.equals(basis)) {
       basis = next;
       if (adopts) {
@@ -249,9 +261,17 @@ public final class Fitness {
         "fitness",
         lasts ? Condition.Effect.WEAKENS : Condition.Effect.WAITS,
         judged.objections.text(),
-        judged.objections.has(Kind.CONNECTIONS)
-            ? "fix the connection_sync problem that 'sluice status' shows"
-            : ProblemCode.DIRECTOR_UNFIT.remedy());
+        remedy(claim, judged));
+  }
+
+  private String remedy(Claim claim, Judged judged) {
+    KnownRevisions.OfDirector ahead = now.peer(claim.peer()).map(now.revisions()::of).orElse(null);
+    if (ahead != null && judged.objections.has(Kind.REVISION)) {
+      return "run '" + ahead.command() + "' here";
+    }
+    return judged.objections.has(Kind.CONNECTIONS)
+        ? "fix the connection_sync problem that 'sluice status' shows"
+        : ProblemCode.DIRECTOR_UNFIT.remedy();
   }
 
   /** Null: the claim need not wait any longer. */

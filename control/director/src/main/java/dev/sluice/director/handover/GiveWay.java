@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Says when a master tries to give its addresses to a backup that is better off: it cannot forward,
- * has lost a tracked quorum, or has won a split without a test.
+ * has lost a tracked quorum, or has won without a test: in a split, or with an old file.
  */
 final class GiveWay {
   /** A refused table is applied again each second, which may mend it. */
@@ -48,6 +48,7 @@ final class GiveWay {
   private boolean compares;
   private boolean blamesGateway;
   private boolean untested;
+  private boolean outdated;
   private boolean offers;
 
   /** Until when each offer is not tried again. Another group or backup does not wait for that. */
@@ -74,7 +75,8 @@ final class GiveWay {
     boolean barred = now.instances().anyBarred();
     boolean obstructed = !now.readiness().unforwarded().isEmpty();
     dueAt = timer(dueAt, outdone || barred, time.nanos() + (outdone ? 0 : PATIENCE_NANOS));
-    compareAt = timer(compareAt, obstructed, time.nanos() + PATIENCE_NANOS);
+    outdated = now.revisions().wasFoundOutdated();
+    compareAt = timer(compareAt, obstructed || outdated, time.nanos() + PATIENCE_NANOS);
     gatewayAt = timer(gatewayAt, barred, time.nanos() + GATEWAY_NANOS);
     blamesGateway = time.nanos() >= gatewayAt;
     untested = split.isUntested(time);
@@ -124,7 +126,7 @@ final class GiveWay {
 
   /** An attempt has ended. */
   void tried(Moment time) {
-    compareAt = time.nanos() + COMPARE_AGAIN_NANOS;
+    compareAt = time.nanos() + (outdated ? RETRY_NANOS : COMPARE_AGAIN_NANOS);
     heldUntil = time.nanos() + RETRY_NANOS;
   }
 
@@ -189,6 +191,7 @@ final class GiveWay {
   private boolean isOutdoneBy(Peer rival, Group group, Inquiry inquiry) {
     Comparison found = inquiry.compare(null, rival, group);
     return (untested && MoveRule.HEALED_SPLIT.allows(found, true))
+        || (outdated && MoveRule.OUTDATED.allows(found, true))
         || (isObstructed(group) && MoveRule.SHARED_FAULT.allows(found, true));
   }
 
@@ -222,7 +225,8 @@ final class GiveWay {
 
   /** The backup that would take over, if only its services can show that it is better off. */
   private @Nullable Peer rival(Group group) {
-    boolean compared = untested || (compares && isObstructed(group) && !isBarred(group));
+    boolean compared =
+        untested || (compares && (outdated || (isObstructed(group) && !isBarred(group))));
     return compared ? now.successor(group) : null;
   }
 

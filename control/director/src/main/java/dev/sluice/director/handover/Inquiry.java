@@ -109,7 +109,8 @@ final class Inquiry {
                   group.among(now.instances().routers()),
                   lackingHere(group, other),
                   now.floating().of(group.names()).obstacle(),
-                  null)); // an order that brings addresses here ends our drain
+                  null), // an order that brings addresses here ends our drain
+          now.revisions().own());
     }
     DirectorSummary answer = answers.apply(director);
     DirectorSummary summary = answer == null ? director.summary() : answer;
@@ -127,7 +128,8 @@ final class Inquiry {
                 group.among(summary.routers()),
                 group.lackingAt(summary),
                 now.floating().of(group.names()).obstacleAt(director),
-                Situation.isDrained(director) ? standby : null));
+                Situation.isDrained(director) ? standby : null),
+        now.revisions().of(director));
   }
 
   private Set<InetAddress> lackingHere(Group group, @Nullable Peer master) {

@@ -10,6 +10,7 @@ import static dev.sluice.director.handover.Difference.Kind.LOWERED;
 import static dev.sluice.director.handover.Difference.Kind.NO_REPORT;
 import static dev.sluice.director.handover.Difference.Kind.QUORUM;
 import static dev.sluice.director.handover.Difference.Kind.REMOTE_SERVER;
+import static dev.sluice.director.handover.Difference.Kind.REVISION;
 import static dev.sluice.director.handover.Difference.Kind.SERVER;
 import static dev.sluice.director.handover.Difference.Kind.SERVICE;
 import static dev.sluice.director.handover.Difference.Kind.STANDBY;
@@ -27,21 +28,23 @@ import java.util.stream.Stream;
 enum MoveRule {
   /** A switchover, and the way back of a VRRP instance. */
   SWITCHOVER(
-      stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, CONNECTIONS),
+      stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(FLOATING, DRAINED, NO_REPORT)),
 
   /** A drain of a director or a site, and the handover of a stop. */
   DRAIN(
-      stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, CONNECTIONS),
+      stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       stops(FLOATING, DRAINED, STANDBY, NO_REPORT)),
 
   /** The way back of an announced address. */
-  UNDRAIN(stops(FORWARDING, SERVICE, QUORUM, NO_REPORT), stopsUnlessGain(SERVER, CONNECTIONS)),
+  UNDRAIN(
+      stops(FORWARDING, SERVICE, QUORUM, NO_REPORT),
+      stopsUnlessGain(SERVER, REVISION, CONNECTIONS)),
 
   /** A backup with the higher priority preempts. {@link FloatingRules} holds it back, too. */
   PREEMPT(
       stops(FORWARDING, SERVICE, QUORUM),
-      stopsUnlessGain(SERVER, REMOTE_SERVER, CONNECTIONS),
+      stopsUnlessGain(SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
       delays(NO_REPORT, DOUBT)),
 
   /** The same from a master that a tracker has lowered, which says that it does not serve. */
@@ -50,7 +53,7 @@ enum MoveRule {
   /** This director begins to announce an address beside a peer. */
   ANNOUNCE(
       stops(FORWARDING, SERVICE, QUORUM),
-      stopsUnlessGain(SERVER, CONNECTIONS),
+      stopsUnlessGain(SERVER, REVISION, CONNECTIONS),
       delays(NO_REPORT, DOUBT)),
 
   /** A master that cannot forward an address gives way to a backup that can. */
@@ -67,7 +70,14 @@ enum MoveRule {
   LOST_QUORUM(stops(FORWARDING, SERVICE, QUORUM), needsGainOf(FORWARDING, QUORUM)),
 
   /** A master that was elected during a split gives way to the one that it has displaced. */
-  HEALED_SPLIT(stops(FORWARDING, SERVICE, QUORUM, DRAINED, STANDBY, LOWERED), needsGainOf(SERVICE)),
+  HEALED_SPLIT(
+      stops(FORWARDING, SERVICE, QUORUM, REVISION, DRAINED, STANDBY, LOWERED),
+      needsGainOf(SERVICE)),
+
+  /** A master gives way to a backup with a newer file, which may have removed what that lacks. */
+  OUTDATED(
+      stops(FORWARDING, QUORUM, CONNECTIONS, FLOATING, DRAINED, STANDBY, LOWERED, NO_REPORT),
+      needsGainOf(REVISION)),
 
   /** A master gives way because its provider refuses it, though clients may still come here. */
   PROVIDER_REFUSES(stops(EVERYTHING, NO_REPORT));

@@ -11,6 +11,7 @@ import dev.sluice.director.catalog.ServiceFlow;
 import dev.sluice.director.catalog.ServiceSources;
 import dev.sluice.director.cluster.Ability;
 import dev.sluice.director.cluster.Peers;
+import dev.sluice.director.cluster.Revisions;
 import dev.sluice.director.cluster.ServiceSurvey;
 import dev.sluice.director.election.Instances;
 import dev.sluice.director.floating.FloatingAddresses;
@@ -37,6 +38,7 @@ public record Situation(
     Supplier<Configuration> configuration,
     Instances instances,
     Peers peers,
+    Revisions revisions,
     Announcements announcements,
     SiteHealth site,
     Drains drains,

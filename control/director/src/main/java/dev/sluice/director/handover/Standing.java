@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.handover.Difference.Kind;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param awaited it is going to report them; an older version never does, and is trusted
  * @param shortfall why it lacks connections of the other director; null: it keeps up
  * @param election its part in the VRRP instances of these addresses
+ * @param files null: their revision is not known
  */
 record Standing(
     String name,
@@ -25,11 +27,12 @@ record Standing(
     @Nullable Map<VirtualServer.Key, Service> services,
     boolean awaited,
     @Nullable String shortfall,
-    Election election) {
+    Election election,
+    @Nullable OfDirector files) {
   static final String THIS_DIRECTOR = "this director";
 
   /** A router that is no peer, such as keepalived. */
-  static final Standing STRANGER = new Standing("", null, null, false, null, Election.NONE);
+  static final Standing STRANGER = new Standing("", null, null, false, null, Election.NONE, null);
 
   /**
    * A director's part in some instances.

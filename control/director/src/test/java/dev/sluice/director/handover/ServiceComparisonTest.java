@@ -29,7 +29,7 @@ class ServiceComparisonTest {
   private static Standing standing(String name, String site, Service... services) {
     Map<VirtualServer.Key, Service> all = new LinkedHashMap<>();
     Stream.of(services).forEach(service -> all.put(service.key(), service));
-    return new Standing(name, site, all, false, null, Standing.Election.NONE);
+    return new Standing(name, site, all, false, null, Standing.Election.NONE, null);
   }
 
   private static Comparison compare(String site, Service here, Service... there) {

@@ -27,6 +27,11 @@ public final class InstalledText {
     send(new Input.RolledOut(rollout));
   }
 
+  /** The running daemon stops reporting its revision, like a version without them. */
+  public void hideFromPeers() {
+    send(new Input.FilesInstalled(Revision.NONE.text(), null, List.of()));
+  }
+
   /** 0: it has none. */
   public long number() {
     return installed == null ? 0 : installed.text().bytes();

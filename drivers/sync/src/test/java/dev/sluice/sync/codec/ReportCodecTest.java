@@ -122,7 +122,8 @@ class ReportCodecTest {
         summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
     CodecTest.same(
         REPORT + "00000011 3c 0000000000000002 0000000000000003" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L), null)));
+        summary(
+            new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L), null)));
     var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
     CodecTest.same(
         REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,

@@ -21,6 +21,7 @@ public enum Invariant {
   DRAINS("a wait for a server ends when it has no connection left, or is up, and only then"),
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
+  REVISION("a director that has missed a rollout takes no clients from one that has it"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   NO_CRASH("no director throws an exception, or spins"),
   JUDGE("the judge and its world throw no exception; this is no fault of a director");

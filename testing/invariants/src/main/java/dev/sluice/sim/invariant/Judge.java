@@ -60,7 +60,10 @@ public final class Judge {
     world.watch(shared);
     var kubernetes = new KubernetesInvariant(world, findings);
     world.watch(kubernetes);
-    world.watch(new ReadinessInvariant(world, orders, quorums, shared, kubernetes, findings));
+    var revisions = new RevisionInvariant(world, findings);
+    world.watch(revisions);
+    world.watch(
+        new ReadinessInvariant(world, orders, quorums, shared, kubernetes, revisions, findings));
     this.drift = new DriftInvariant(world, findings);
     world.watch(drift);
     world.watch(new SenderInvariant(world, findings));

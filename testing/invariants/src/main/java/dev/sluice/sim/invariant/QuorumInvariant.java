@@ -1,6 +1,7 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.director.election.QuorumTracking;
+import dev.sluice.director.handover.Handover;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.sim.cluster.Machine;
@@ -48,7 +49,8 @@ final class QuorumInvariant extends Witness implements Watcher {
         || it.move() != Effect.MoveInstances.Move.GIVE_WAY
         || delivery.mayGiveWay(machine)
         || lately(fault -> fault.director() == machine.index() && breaksPlane(fault))
-        || wonSplitWithOlderFile(machine)) {
+        || wonSplitWithOlderFile(machine)
+        || hasMissedRollout(machine)) {
       return;
     }
     findings.reach(Findings.Landmark.GAVE_WAY_FOR_QUORUM);
@@ -86,6 +88,14 @@ final class QuorumInvariant extends Witness implements Watcher {
       throw new Violation(
           Invariant.QUORUM, machine + " preempts " + master + ", and reaches none of its servers");
     }
+  }
+
+  /** It may have caught up while it prepared to give way. */
+  private boolean hasMissedRollout(Machine machine) {
+    return story.any(
+        world.now() - Handover.PEER_NANOS,
+        world.now(),
+        fault -> fault.is(Kind.LEFT_OUT, machine.index()));
   }
 
   private boolean wonSplitWithOlderFile(Machine machine) {

@@ -35,6 +35,7 @@ final class ReadinessInvariant extends Witness implements Watcher {
   private final QuorumInvariant quorums;
   private final ChangeInvariant changes;
   private final KubernetesInvariant kubernetes;
+  private final RevisionInvariant revisions;
   private final Findings findings;
   private final Map<Listener, Heard> heard = new HashMap<>();
   private final Set<Integer> announcing = new HashSet<>();
@@ -50,12 +51,14 @@ final class ReadinessInvariant extends Witness implements Watcher {
       QuorumInvariant quorums,
       ChangeInvariant changes,
       KubernetesInvariant kubernetes,
+      RevisionInvariant revisions,
       Findings findings) {
     super(world);
     this.changes = changes;
     this.orders = orders;
     this.quorums = quorums;
     this.kubernetes = kubernetes;
+    this.revisions = revisions;
     this.findings = findings;
   }
 
@@ -96,6 +99,7 @@ final class ReadinessInvariant extends Witness implements Watcher {
         findings.reach(Findings.Landmark.PREEMPTION);
         quorums.preempts(machine, last.master);
         kubernetes.preempts(machine, last.master);
+        revisions.takesClients(machine, last.master);
         judgePreemption(machine, address, last);
       }
     }

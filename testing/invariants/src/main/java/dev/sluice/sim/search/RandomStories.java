@@ -66,7 +66,26 @@ public final class RandomStories {
 
   /** Always the same story for a seed. */
   public static Story of(long seed) {
-    return withSlowWorld(withFilteredRecords(withRedispatch(new RandomStories(seed).story(seed))));
+    Story plain = withMissedRollout(new RandomStories(seed).story(seed));
+    return withSlowWorld(withFilteredRecords(withRedispatch(plain)));
+  }
+
+  /** Draws from a stream of its own. Some directors miss a rollout while they are away. */
+  private static Story withMissedRollout(Story story) {
+    var random = new SplittableRandom(story.seed() + 5).split();
+    Fault away = story.faults().size() == 1 ? story.faults().getFirst() : null;
+    if (away == null
+        || !away.kind().restarts()
+        || away.until() == Time.NEVER
+        || !story.layout().has(Option.CONNECTION_SYNC)
+        || random.nextBoolean()) {
+      return story;
+    }
+    long at = (away.from() + away.until()) / 2;
+    long until = away.until() + random.nextLong(5, 30) * Time.SECOND;
+    int how = random.nextBoolean() ? Fault.BY_HAND : 0;
+    return story.with(
+        List.of(away, new Fault(Fault.Kind.LEFT_OUT, away.director(), how, at, until)));
   }
 
   /** Draws from a stream of its own. A switch learns a virtual MAC from the first frame. */
