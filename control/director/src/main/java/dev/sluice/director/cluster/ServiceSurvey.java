@@ -130,9 +130,9 @@ public final class ServiceSurvey {
     return counters.values().stream().filter(s -> which.test(s.key()));
   }
 
-  /** Whether the clients of a service surely fail here. An older table or plane may serve them. */
+  /** Whether all clients of a service surely fail here. An older table or plane may serve them. */
   public boolean failsClients(VirtualServer.Key service) {
-    return plane.unattached(service.address()) != null || plane.obstacle(service) != null;
+    return plane.failsAllClients(service);
   }
 
   /** The peers' questions that {@link #all} answers. */

@@ -24,6 +24,7 @@ public final class AutomaticReturn {
   /** Nobody waits for its answer. */
   static final long NUMBER = Long.MIN_VALUE;
 
+  /** Each attempt has the peers send all their services, and keeps other orders waiting. */
   private static final long RETRY_NANOS = 5 * Moment.SECOND;
 
   private final Situation now;

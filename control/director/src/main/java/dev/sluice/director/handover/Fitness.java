@@ -41,6 +41,7 @@ public final class Fitness {
   /** First checks and a reload of all directors take a moment, which is no problem. */
   private static final long PATIENCE_NANOS = 5 * Moment.SECOND;
 
+  /** A daemon that restarts in place keeps its routes, and is back in sync within this time. */
   private static final long RESTART_NANOS = 30 * Moment.SECOND;
 
   /** A master out of contact may have stopped serving, and cannot give way without sync. */

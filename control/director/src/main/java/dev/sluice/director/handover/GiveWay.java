@@ -23,7 +23,11 @@ final class GiveWay {
   /** A refused table is applied again each second, which may mend it. */
   private static final long PATIENCE_NANOS = 2 * Moment.SECOND;
 
+  /** Each attempt has the backup send all its services, and each offer disturbs the election. */
   private static final long RETRY_NANOS = 5 * Moment.SECOND;
+
+  /** Without sync, only an offer finds a backup that has come back. */
+  private static final long LONGEST_PAUSE_NANOS = 60 * Moment.SECOND;
 
   /** Directors notice a dead gateway when their ARP entries expire, up to 45 s apart. */
   private static final long GATEWAY_NANOS = 50 * Moment.SECOND;
@@ -164,7 +168,7 @@ final class GiveWay {
     }
     if (offers && !groups.isEmpty()) {
       offerAt = time.nanos() + offerPause;
-      offerPause *= 2;
+      offerPause = Math.min(2 * offerPause, LONGEST_PAUSE_NANOS);
     }
     now.instances().holdBackAfterGivingWay(held);
     if (untested && areRivalsHeard(inquiry)) {

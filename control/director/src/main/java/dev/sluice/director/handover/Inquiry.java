@@ -58,7 +58,9 @@ final class Inquiry {
   /** Compares two directors for announced addresses. */
   Comparison compare(@Nullable Peer from, @Nullable Peer to, Set<InetAddress> addresses) {
     return Comparison.of(
-        standing(from, to, addresses, null), standing(to, from, addresses, null), names);
+        standing(from, to, true, addresses, null),
+        standing(to, from, false, addresses, null),
+        names);
   }
 
   /** Compares a peer and this director, in either order, for the addresses of our instances. */
@@ -66,7 +68,9 @@ final class Inquiry {
     Set<InetAddress> addresses = new HashSet<>(group.addresses());
     addresses.addAll(lackingHere(group, from));
     return Comparison.of(
-        standing(from, to, addresses, group), standing(to, from, addresses, group), names);
+        standing(from, to, true, addresses, group),
+        standing(to, from, false, addresses, group),
+        names);
   }
 
   /** What speaks against an order that takes a group back from its master. */
@@ -82,25 +86,28 @@ final class Inquiry {
     return MoveRule.SWITCHOVER.objections(
         masters.isEmpty()
             ? Stream.of(
-                Comparison.of(Standing.STRANGER, standing(null, null, Set.of(), group), names))
+                Comparison.of(
+                    Standing.STRANGER, standing(null, null, false, Set.of(), group), names))
             : masters.stream().map(master -> compare(master, null, group)));
   }
 
   /**
    * The standing of a director beside another one.
    *
+   * @param serves whether it is the one that has the clients
    * @param group null: the addresses are announced
    */
   Standing standing(
       @Nullable Peer director,
       @Nullable Peer other,
+      boolean serves,
       Set<InetAddress> addresses,
       @Nullable Group group) {
     if (director == null) {
       return new Standing(
           Standing.THIS_DIRECTOR,
           now.drains().siteName(),
-          services(now.survey().all(), addresses, group),
+          services(now.survey().all(), addresses, false),
           false,
           other == null ? null : other.taking().shortfall(),
           group == null
@@ -119,7 +126,7 @@ final class Inquiry {
     return new Standing(
         director.label(),
         summary == null ? director.site() : summary.site(),
-        health == null ? null : services(health.services(), addresses, group),
+        health == null ? null : services(health.services(), addresses, group != null && serves),
         answer == null && (summary == null || summary.health() != null),
         director.giving().shortfall(),
         group == null || summary == null
@@ -138,11 +145,11 @@ final class Inquiry {
   }
 
   private Map<VirtualServer.Key, Service> services(
-      List<Service> all, Set<InetAddress> addresses, @Nullable Group group) {
+      List<Service> all, Set<InetAddress> addresses, boolean withUnknownMarks) {
     ServiceIndex index = indexes.computeIfAbsent(all, ServiceIndex::new);
     Map<VirtualServer.Key, Service> found = new LinkedHashMap<>();
     index.of(addresses, finder).forEach(service -> found.put(service.key(), service));
-    if (group != null) {
+    if (withUnknownMarks) {
       // Without their match lines, we cannot tell which instance such services belong to.
       index
           .marksMissingFrom(indexes.computeIfAbsent(now.survey().all(), ServiceIndex::new))

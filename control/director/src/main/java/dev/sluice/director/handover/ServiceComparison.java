@@ -60,7 +60,9 @@ final class ServiceComparison {
     }
     if (there == null) {
       boolean used = here.quorum() || here.servers().stream().anyMatch(Server::busy);
-      return used ? loss(Kind.SERVICE, "has no service %s", "") : null;
+      // A firewall mark that we do not know may belong to other addresses.
+      boolean unsure = here.key().mark() != 0 && successor.isLocal();
+      return used ? loss(unsure ? Kind.SERVER : Kind.SERVICE, "has no service %s", "") : null;
     }
     if (!there.forwarded()) {
       return loss(Kind.FORWARDING, "cannot forward %s", "");
@@ -137,7 +139,7 @@ final class ServiceComparison {
 
   /** Names those of some servers that are missing or down at the successor; empty: none is. */
   private String worseThere(Predicate<Server> which) {
-    String place = successor.name().equals(Standing.THIS_DIRECTOR) ? "here" : "there";
+    String place = successor.isLocal() ? "here" : "there";
     return Objections.some(
         here.servers().stream()
             .filter(which.and(this::isWorseThere))

@@ -144,7 +144,8 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     return Objections.of(
         serving.announced().stream()
             .map(Set::of)
-            .filter(address -> !drained && !inquiry.standing(peer, null, address, null).staysAway())
+            .filter(address ->
+                !drained && !inquiry.standing(peer, null, false, address, null).staysAway())
             .map(address -> onMove(MoveRule.UNDRAIN, serving, returning, address)));
   }
 

@@ -50,6 +50,10 @@ record Standing(
     static final Election NONE = new Election(List.of(), Set.of(), null, null);
   }
 
+  boolean isLocal() {
+    return name.equals(THIS_DIRECTOR);
+  }
+
   static boolean works(Service service) {
     return service.forwarded() && service.quorum();
   }

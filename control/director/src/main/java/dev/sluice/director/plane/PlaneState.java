@@ -16,6 +16,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.vrrp.machine.TrackerReading;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -243,6 +244,14 @@ public final class PlaneState {
   public @Nullable Diagnosis obstacle(VirtualServer.Key service) {
     MachineFault fault = obstacles.get(service);
     return fault != null && fault.kind().failsClients() ? fault.diagnosis() : null;
+  }
+
+  /** Whether no client of a service can be served, not even by an older table or plane. */
+  public boolean failsAllClients(VirtualServer.Key service) {
+    MachineFault fault = obstacles.get(service);
+    return loader.reading() instanceof TrackerReading.Down
+        || unattached(service.address()) != null
+        || (fault != null && fault.kind().failsClients() && !fault.partial());
   }
 
   /** Whether the replies of a service have no default route, which its clients may not need. */

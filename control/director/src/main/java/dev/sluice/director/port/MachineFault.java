@@ -2,8 +2,17 @@ package dev.sluice.director.port;
 
 import dev.sluice.linux.Diagnosis;
 
-/** What this machine lacks for a service. */
-public record MachineFault(Kind kind, Diagnosis diagnosis) {
+/**
+ * What this machine lacks for a service.
+ *
+ * @param partial some of its servers are not affected
+ */
+public record MachineFault(Kind kind, Diagnosis diagnosis, boolean partial) {
+  /** One that affects all servers. */
+  public MachineFault(Kind kind, Diagnosis diagnosis) {
+    this(kind, diagnosis, false);
+  }
+
   /** The most certain one comes first. */
   public enum Kind {
     /** Clients would fail because of a setting. */

@@ -15,7 +15,11 @@ public final class MachineFaults {
   /** Replaces the faults of a machine by one that these services have. */
   public static void report(
       Machine machine, MachineFault.Kind kind, VirtualServer.Key... services) {
-    var fault = new MachineFault(kind, Diagnosis.of(kind.name()));
+    report(machine, new MachineFault(kind, Diagnosis.of(kind.name())), services);
+  }
+
+  /** The same for any fault. */
+  public static void report(Machine machine, MachineFault fault, VirtualServer.Key... services) {
     Objects.requireNonNull(machine.daemon())
         .director
         .send(

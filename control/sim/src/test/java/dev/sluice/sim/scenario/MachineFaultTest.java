@@ -10,7 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.port.MachineFault;
 import dev.sluice.director.port.MachineFault.Kind;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sim.story.Layout;
 import dev.sluice.vrrp.machine.EffectivePriority;
 import dev.sluice.vrrp.machine.MachineEvent;
@@ -102,6 +104,27 @@ class MachineFaultTest {
     report(pair.a, Kind.SETTING, HTTP, HTTPS);
     pair.await("a to give way", () -> !pair.a.holds(WEB));
     pair.stays("b keeps the address", 40, () -> !pair.a.holds(WEB));
+  }
+
+  @Test
+  void withoutSyncAMasterOffersNothingWhileSomeServersWork() {
+    ScriptedPair pair = pair("", "").start();
+    report(pair.a, new MachineFault(Kind.SETTING, Diagnosis.of("eth1"), true), HTTP, HTTPS);
+    pair.stays("a keeps the address", 40, () -> !pair.b.holds(WEB));
+    report(pair.a, Kind.SETTING, HTTP, HTTPS);
+    pair.await("a to give way", () -> !pair.a.holds(WEB));
+  }
+
+  @Test
+  void withoutSyncABackupThatWasOffForLongIsFoundWithinAMinute() {
+    ScriptedPair pair = pair("", "nopreempt").start();
+    pair.b.powerOff();
+    report(pair.a, Kind.SETTING, HTTP, HTTPS);
+    pair.pass(700);
+    pair.b.powerOn();
+    pair.b.start();
+    pair.pass(65);
+    assertThat(pair.holders(WEB)).containsExactly(pair.b);
   }
 
   @Test

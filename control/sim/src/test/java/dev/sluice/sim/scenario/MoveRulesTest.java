@@ -121,6 +121,17 @@ class MoveRulesTest {
   }
 
   @Test
+  void norDoesAnUnknownFirewallMarkWeighAsMuchAsAService() {
+    String marked =
+        service(80, 11)
+            .replace("10.98.0.100 80 {", "fwmark 7 {\nmatch destination 10.98.0.101 port 80");
+    startALate(ONE + web(150, ""), SYNC + service(80, 13) + marked + web(100, ""));
+    staysWith(pair.b);
+    pair.refusing.add(THIRTEEN);
+    movesTo(pair.a);
+  }
+
+  @Test
   void aLoweredMasterIsRelievedByAnyBackupThatForwardsAsMuch() {
     start(TWO + service(8080, 11) + web(150, ""), TWO + web(100, ""));
     report(pair.b, SETTING, HTTP, HTTPS);

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -130,6 +131,9 @@ final class ObstacleSearch {
     final Map<VirtualServer.Key, MachineFault> faults = new HashMap<>();
     final List<VirtualServer.Key> unmarked = new ArrayList<>();
 
+    /** The services with an obstacle that affects all their servers. */
+    final Set<VirtualServer.Key> stopped = new HashSet<>();
+
     /** For each obstacle, an address whose route shows it. */
     final Map<Obstacle, InetAddress> evidence = new HashMap<>();
 
@@ -177,7 +181,9 @@ final class ObstacleSearch {
       }
       found.forEach((obstacle, services) -> {
         MachineFault fault = obstacle.fault(true);
-        services.forEach(service -> faults.merge(service, fault, SUREST));
+        var partial = new MachineFault(fault.kind(), fault.diagnosis(), true);
+        services.forEach(
+            service -> faults.merge(service, stopped.contains(service) ? fault : partial, SUREST));
       });
       return this;
     }
@@ -207,12 +213,16 @@ final class ObstacleSearch {
       if (!settings.dropsAny()) {
         return;
       }
+      Function<Real, @Nullable String> dropping =
+          server ->
+              server.method().translates()
+                  ? settings.dropping(routes.cached(server.key().address(), kernel))
+                  : null;
       for (Real server : servers) {
-        InetAddress address = server.key().address();
-        String setting =
-            server.method().translates() ? settings.dropping(routes.cached(address, kernel)) : null;
+        String setting = dropping.apply(server);
         if (setting != null) {
-          add(service, new Obstacle.ForwardingOff(setting), address);
+          boolean all = servers.stream().allMatch(one -> dropping.apply(one) != null);
+          add(service, new Obstacle.ForwardingOff(setting), server.key().address(), all);
           return;
         }
       }
@@ -224,19 +234,24 @@ final class ObstacleSearch {
      */
     private void checkLocalAddresses(VirtualServer.Key service, List<Real> servers, Kernel kernel) {
       for (Real server : servers) {
-        List<InetAddress> named = server.fullNat().localAddresses();
-        if (server.method() == ForwardingMethod.FULLNAT
-            && !named.isEmpty()
-            && routes.cached(named.getFirst(), kernel) instanceof NextHop.OnLink(String device)
-            && named.stream().allMatch(a -> routes.cached(a, kernel) instanceof NextHop.OnLink)
-            && !(routes.cached(server.key().address(), kernel) instanceof NextHop.Local)) {
-          add(
-              service,
-              new Obstacle.LocalAddressMissing(named.getFirst(), device),
-              named.getFirst());
+        Obstacle.LocalAddressMissing missing = missingAddress(server, kernel);
+        if (missing != null) {
+          boolean all = servers.stream().allMatch(one -> missingAddress(one, kernel) != null);
+          add(service, missing, missing.address(), all);
           return;
         }
       }
+    }
+
+    private Obstacle.@Nullable LocalAddressMissing missingAddress(Real server, Kernel kernel) {
+      List<InetAddress> named = server.fullNat().localAddresses();
+      return server.method() == ForwardingMethod.FULLNAT
+              && !named.isEmpty()
+              && routes.cached(named.getFirst(), kernel) instanceof NextHop.OnLink(String device)
+              && named.stream().allMatch(a -> routes.cached(a, kernel) instanceof NextHop.OnLink)
+              && !(routes.cached(server.key().address(), kernel) instanceof NextHop.Local)
+          ? new Obstacle.LocalAddressMissing(named.getFirst(), device)
+          : null;
     }
 
     private void checkDefaultRoute(VirtualServer.Key service, Kernel kernel) {
@@ -251,7 +266,7 @@ final class ObstacleSearch {
               ? new Obstacle.DeadGateway(gateway)
               : new Obstacle.NoDefaultRoute(service.ipv6());
       if (stranded.has(service)) {
-        add(service, obstacle, any);
+        add(service, obstacle, any, false); // clients in our own subnets need no default route
       } else {
         faults.putIfAbsent(service, doubts.computeIfAbsent(obstacle, _ -> obstacle.fault(false)));
         evidence.putIfAbsent(obstacle, any);
@@ -272,11 +287,15 @@ final class ObstacleSearch {
         blamed = gateway;
       }
       if (blamed != null) {
-        add(service, new Obstacle.DeadGateway(blamed), servers.getLast().key().address());
+        add(service, new Obstacle.DeadGateway(blamed), servers.getLast().key().address(), true);
       }
     }
 
-    private void add(VirtualServer.Key service, Obstacle obstacle, InetAddress address) {
+    private void add(
+        VirtualServer.Key service, Obstacle obstacle, InetAddress address, boolean all) {
+      if (all) {
+        stopped.add(service);
+      }
       List<VirtualServer.Key> services = found.computeIfAbsent(obstacle, _ -> new ArrayList<>());
       if (services.isEmpty() || !services.getLast().equals(service)) {
         services.add(service);

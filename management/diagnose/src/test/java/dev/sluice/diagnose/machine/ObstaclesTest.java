@@ -287,6 +287,18 @@ class ObstaclesTest {
   }
 
   @Test
+  void theDirectorHearsWhetherSomeServersAreNotAffected() {
+    kernel.stopForwarding("ipv4");
+    String file = service("NAT", SERVER, "10.0.0.2");
+    load(file);
+    assertThat(reported.partial()).isFalse();
+    load(file.replace("10.0.0.2 80 {", "10.0.0.2 80 {\nlvs_method DR"));
+    pass(1);
+    assertThat(reported.kind()).isEqualTo(MachineFault.Kind.SETTING);
+    assertThat(reported.partial()).isTrue();
+  }
+
+  @Test
   void theDirectorHearsOfTheDefaultRouteWithoutClients() {
     load(service("NAT", SERVER));
     assertThat(reported.kind()).isEqualTo(MachineFault.Kind.NO_DEFAULT_ROUTE);

@@ -221,10 +221,11 @@ final class Placement extends Witness implements Watcher {
     InetAddress address = client.service().address();
     long arrived = layout.usesVrrp() ? arrival(at, address).at : 0;
     long due = Math.max(since, arrived) + window;
-    // Without sync a master offers at once, and then after pauses that double.
+    // Without sync a master offers at once, and then after pauses that double, up to a minute.
+    long offered = now - window - NEXT_OFFER;
     long chance =
         layout.usesVrrp() && !layout.has(Option.CONNECTION_SYNC)
-            ? Math.max(since, (since + now - window - NEXT_OFFER) / 2)
+            ? Math.max(since, Math.max((since + offered) / 2, offered - 60 * Time.SECOND))
             : now - window;
     if (now < due
         || arrived > chance

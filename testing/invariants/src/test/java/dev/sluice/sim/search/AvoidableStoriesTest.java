@@ -105,7 +105,8 @@ class AvoidableStoriesTest {
       Fault.of(Kind.HOOKS_REFUSED, A, 10, 310), Fault.of(Kind.HOOKS_REFUSED, B, 10, 310)
     };
     List<String> lines = Stories.told(Story.of(1, WITHOUT_SYNC, both));
-    assertThat(lines).filteredOn(line -> line.contains("GIVE_WAY")).hasSizeBetween(2, 14);
+    // Each offers after 0, 5, 15, 35 and 75 s, and then once a minute.
+    assertThat(lines).filteredOn(line -> line.contains("GIVE_WAY")).hasSizeBetween(2, 2 * 8);
   }
 
   /** The plane forgets its connections, and drops their segments as if a peer had them. */
