@@ -25,6 +25,8 @@ public final class Masters {
   private record Master(
       InetAddress source, @Nullable InetAddress peer, int fullPriority, boolean lowered) {}
 
+  public Masters() {}
+
   /** Whether a tracker has lowered a router, other than one that fails at its rival, too. */
   public static boolean isLowered(Router router, List<Router> rivals) {
     int loss = router.fullPriority() - router.priority();
