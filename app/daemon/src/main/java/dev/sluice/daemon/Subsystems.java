@@ -31,7 +31,6 @@ import dev.sluice.daemon.override.OverrideKeeper;
 import dev.sluice.daemon.plane.PlaneChoice;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.reload.RevisionKeeper;
 import dev.sluice.daemon.sync.SyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
 import dev.sluice.diagnose.splitbrain.RivalWatch;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /** Digests of a configuration's files, in FNV-1a. Directors of all versions must agree on them. */
-final class TextDigest {
+public final class TextDigest {
   private static final long OFFSET = 0xcbf29ce484222325L;
   private static final long PRIME = 0x100000001b3L;
 
@@ -19,7 +19,7 @@ final class TextDigest {
   private TextDigest() {}
 
   /** Of the files that were read, given in that order with their checksums. */
-  static Revision.Text of(Map<Path, String> checksums) {
+  public static Revision.Text of(Map<Path, String> checksums) {
     var digest = new TextDigest();
     checksums.forEach(digest::add);
     return new Revision.Text(digest.bytes, digest.words, digest.writtenMillis);

@@ -1,4 +1,4 @@
-package dev.sluice.daemon.reload;
+package dev.sluice.daemon;
 
 import dev.sluice.api.Api;
 import dev.sluice.api.problem.Problem;
@@ -11,6 +11,8 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.daemon.reload.RolloutPreview;
+import dev.sluice.daemon.reload.TextDigest;
 import dev.sluice.director.port.Input;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.state.Checksum;
@@ -21,7 +23,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the director which files are installed, and stores its revisions for the next daemon. */
-public final class RevisionKeeper {
+final class RevisionKeeper {
   /** The time that a disk has for a small file. */
   private static final long STORE_MILLIS = 1_000;
 
@@ -30,7 +32,7 @@ public final class RevisionKeeper {
   private final CoreThread core;
 
   /** Reads nothing until {@link #start}. */
-  public RevisionKeeper(Path directory, DirectorLoop director, CoreThread core) {
+  RevisionKeeper(Path directory, DirectorLoop director, CoreThread core) {
     this.director = director;
     this.core = core;
     this.store =
@@ -43,7 +45,7 @@ public final class RevisionKeeper {
   }
 
   /** Before the first files are applied; not on the core thread. */
-  public void start(LoadResult files) {
+  void start(LoadResult files) {
     Optional<KnownRevisions> stored = store.load(json -> Api.from(KnownRevisions.class, json));
     stored.ifPresent(this::store); // From now on it is written again if somebody removes it.
     give(new Input.RevisionsRestored(stored.orElse(KnownRevisions.NONE)));
@@ -51,7 +53,7 @@ public final class RevisionKeeper {
   }
 
   /** These are the daemon's own files from now on. It reads them, so not on the core thread. */
-  public void installed(LoadResult files) {
+  void installed(LoadResult files) {
     Cluster cluster = files.configuration().cluster();
     Cluster.Director self = cluster == null ? null : cluster.self();
     give(
@@ -64,7 +66,7 @@ public final class RevisionKeeper {
   }
 
   /** Answers {@code Request.Revise}; not on the core thread. */
-  public KnownRevisions revise(@Nullable Revision rollout) {
+  KnownRevisions revise(@Nullable Revision rollout) {
     if (rollout != null) {
       give(new Input.RolledOut(rollout));
       store.await(STORE_MILLIS);
@@ -77,17 +79,17 @@ public final class RevisionKeeper {
   }
 
   /** Begins to write the file. */
-  public void store(KnownRevisions next) {
+  void store(KnownRevisions next) {
     store.keep(next.equals(KnownRevisions.NONE) ? null : Api.toJson(next));
   }
 
   /** Writes what the disk has refused or lost; once a second. */
-  public void tick() {
+  void tick() {
     store.restore();
   }
 
   /** That the disk refuses the file. */
-  public List<Problem> problems() {
+  List<Problem> problems() {
     return ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, store.warnings());
   }
 }
