@@ -35,6 +35,12 @@ import org.jspecify.annotations.Nullable;
 /** The block {@code announce}: gives each address the class that its holds allow. */
 public final class Announcements {
   /**
+   * The peers prepare this long before an address gets its class: they send the connections that
+   * {@code maglev} made needless to share, and older planes stop resetting unknown ones.
+   */
+  private static final long JOINING_NANOS = 2 * Moment.SECOND;
+
+  /**
    * Routers use a route the moment that their session is back, before we hear of it. Our checks and
    * connections are out of date then.
    */
@@ -139,13 +145,20 @@ public final class Announcements {
       joiningUntil = Moment.NEVER;
     }
     classify(now);
+    for (InetAddress address : pending()) {
+      AnnouncedAddress one = addresses.get(address);
+      long left = one == null ? 0 : one.holdsFor(now.nanos());
+      if (left > 0 && left <= JOINING_NANOS) {
+        join(address, now.nanos() + left);
+      }
+    }
   }
 
-  /** An address has got its class. Planes wait for the handshakes that the peers share from now. */
-  private void join(InetAddress address, Moment now) {
+  /** An address gets its class at that time. */
+  private void join(InetAddress address, long at) {
     // While all routes are of last resort, the peers have clients, too.
     if (isAnnouncedByPeer(address) || (hasRoute(address) && peers.runs() && !peers.areAllApart())) {
-      joiningUntil = now.nanos() + Contest.FOLLOWING_NANOS;
+      joiningUntil = Math.max(isJoining() ? joiningUntil : at, at + Contest.FOLLOWING_NANOS);
     }
   }
 
@@ -264,7 +277,7 @@ public final class Announcements {
         long left = one.holdsFor(now.nanos());
         RouteClass route = next.getLast().announced();
         if (route != null && route.wantsClients() && pending.contains(address)) {
-          join(address, now);
+          join(address, now.nanos());
         }
         if (left > 0) {
           // Each second, as the time that is left is shown.
@@ -282,7 +295,7 @@ public final class Announcements {
     on(configured.isEmpty() ? RouterView.NOT_ASKED : router);
   }
 
-  /** Whether the routers may still be spreading the peers' connections anew. */
+  /** Whether the routers are about to spread the peers' connections anew, or just have. */
   public boolean isJoining() {
     return joiningUntil != Moment.NEVER;
   }

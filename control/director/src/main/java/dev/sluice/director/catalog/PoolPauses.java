@@ -28,6 +28,8 @@ import java.util.stream.Collectors;
  */
 final class PoolPauses {
   private static final int MOST_COMPARED = 3;
+
+  /** A server that answered late passes now and then, so it is no measure for the others yet. */
   private static final int FLAPPING_SECONDS = 10;
 
   /** One comparison may be chance, so a slow server's verdict waits for this many. */

@@ -43,6 +43,7 @@ public final class Handover {
   /** Beyond the time that VRRP itself gives a successor. */
   private static final long VRRP_NANOS = 10 * Moment.SECOND;
 
+  /** Routers that still send clients by then have no other route, or ignore the class. */
   private static final int EMPTYING_SECONDS = 15;
 
   private final Situation now;
