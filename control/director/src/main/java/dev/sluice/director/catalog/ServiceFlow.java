@@ -159,7 +159,10 @@ public final class ServiceFlow {
     }
   }
 
-  /** Not before the checks follow the plan: those of a new server do not run yet. */
+  /**
+   * A server that waits for a check gets no clients, and its next one may be a {@code delay_loop}
+   * away. Not before the checks follow the plan: those of a new server do not run yet.
+   */
   private void verifyWaiting() {
     if (followUp == null) {
       checks.verify(catalog.pools().takeToVerify());

@@ -32,7 +32,7 @@ final class GiveWay {
   /** Directors notice a dead gateway when their ARP entries expire, up to 45 s apart. */
   private static final long GATEWAY_NANOS = 50 * Moment.SECOND;
 
-  /** Only their services show whether two directors have the same obstacle. */
+  /** Only a new answer shows that a backup with the same obstacle forwards more by now. */
   private static final long COMPARE_AGAIN_NANOS = 30 * Moment.SECOND;
 
   private final Situation now;

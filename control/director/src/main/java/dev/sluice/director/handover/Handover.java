@@ -245,7 +245,8 @@ public final class Handover {
     List<String> names = plan.namesIn(now.instances().all());
     if (!names.isEmpty()) {
       now.instances().move(plan.move(), names);
-      // Until our next advert, a third router may follow the last one of the former master.
+      // Until our next advert, a third router may follow the last one of the former master. If it
+      // cannot forward, it would then take an offer of ours ahead of the fit backups.
       boolean unsure = plan.comesBack() && now.peers().all().size() > 1;
       followedAt = time.nanos() + (unsure ? interval * 5 / 4 : 0);
     }

@@ -31,7 +31,7 @@ public final class StopRules {
   /** The part of it for the peers' answers, and for the routers. */
   public static final Duration PREPARATION_LIMIT = Duration.ofSeconds(2);
 
-  /** The part of it that is kept for the last connections: a few scans. */
+  /** The part of it that is kept for the last connections, which sync only finds by scanning. */
   private static final long LAST_SCANS_NANOS = Moment.SECOND * 3 / 10;
 
   /** Gateways take a moment to follow the successor, and the daemon to notice an end. */
