@@ -107,6 +107,16 @@ class RevisionStoriesTest {
   }
 
   @Test
+  void butNotToABackupThatReachesNoServer() {
+    assertServing(
+        Map.of(49, "a", 69, "b", 85, "a"),
+        PAIR,
+        Fault.of(Kind.PARTITION, A, 10, 25),
+        MISSED,
+        Fault.of(Kind.BLIND, B, Fault.ALL_SERVERS, 12, 50));
+  }
+
+  @Test
   void aMasterThatIsSkippedStays() {
     assertServing(Map.of(30, "a", 69, "a"), PAIR, MISSED);
   }
