@@ -238,6 +238,11 @@ final class MemoryConnections implements ConnectionStore {
       if (halfOpen && here != null && here.state.active() && !here.isHalfOpen()) {
         continue;
       }
+      // As is_opening() of stages/migrate.h: a scan's copy must not undo the record of a SYN-ACK.
+      if (halfOpen && here != null && here.isHalfOpen() && here.server == server) {
+        here.seen = Math.max(here.seen, seen);
+        continue;
+      }
       if (here == null || seen + (halfOpen ? 0 : Entry.SETTLE_NANOS) > here.seen) {
         Entry _ = table.put(flow, server, c.state(), seen);
       }

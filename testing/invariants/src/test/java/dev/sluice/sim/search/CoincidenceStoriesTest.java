@@ -374,4 +374,16 @@ class CoincidenceStoriesTest {
         Fault.of(Kind.SERVER_REMOVED, B, 1, 17.16, 28.327),
         Fault.of(Kind.DRAIN, A, 25.396, FOR_GOOD));
   }
+
+  /** The scan says SYN_RECV, which a plane with NAT distrusts while it holds resets back. */
+  @Test
+  void aScanDuringAHandoverDoesNotUndoTheRecordOfASynAck() {
+    assertHolds(
+        Layout.of(
+            VRRP, 2, Option.CONNECTION_SYNC, Option.SYNC_GROUP, Option.SHARE_CHANGES, Option.NAT),
+        new Delays(9_100_000_813L, 100, 1, 481, 1527),
+        Fault.of(Kind.DRAIN_SERVER, A, 1, 8.709, 33.689),
+        Fault.of(Kind.SERVER_SHUTS_DOWN, A, 1, 10.125, 21.816),
+        Fault.of(Kind.POWER_CUT, A, 10.467, 10.772));
+  }
 }
