@@ -120,6 +120,16 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 	return h->kind == MIGRATED_HALF_OPEN || h->kind == MIGRATED_RECORDED;
 }
 
+/* Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? */
+__noinline int has_opened(struct flow *f, struct migrated_conn *h)
+{
+	__u32 meta;
+	struct conn *c = f && h && h->kind == MIGRATED_RECORDED ? find_conn(MAIN, f, &meta) : 0;
+
+	return c && !is_template(h->state) && (meta & REAL_MASK) == h->real && !is_orphan(c, meta, f->now) &&
+	       (__s32)(f->since - READ(c->seen)) <= (__s32)config.settle;
+}
+
 /*
  * Is this handshake here already? During a handover the peers send ours back. Replacing it would undo what has
  * happened since, and race with its next segment.
@@ -130,7 +140,7 @@ __noinline int is_opening(struct flow *f, struct migrated_conn *h)
 	struct conn *c = f && h && is_handshake(h) ? find_conn(EMBRYONIC, f, &meta) : 0;
 
 	if (!c || (meta & REAL_MASK) != h->real || !is_half_open(state_of(meta)))
-		return 0;
+		return has_opened(f, h);
 	if ((__s32)(f->since - READ(c->seen)) > 0)
 		WRITE(c->seen, f->since);
 	return 1;

@@ -381,6 +381,33 @@ class RecordsTest {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"DR", "NAT", "FULLNAT"})
+  void norDoesItReopenAConnectionThatHasEnded(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      long next = 501;
+      if (method.translates()) {
+        next = open(r, r.master, 1).synAck().sequence() + 1;
+      } else {
+        byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      }
+      assertThat(r.share()).hasSize(1);
+      var echo = r.backup.plane.connectionStore().halfOpen();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, next));
+      byte[] _ = r.forward(r.master, r.request(1, Frame.FIN | ACK, next));
+      List<String> closing = states(r.master);
+      r.master.plane.setClock(1000.05);
+
+      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(states(r.master)).isEqualTo(closing);
+
+      r.master.plane.setClock(1001);
+      assertThat(r.master.plane.connectionStore().enter(echo).taken()).isOne();
+      assertThat(r.master.plane.connectionStore().halfOpen()).as("a later one is new").hasSize(1);
+    });
+  }
+
   @Test
   void whatSyncSkipsHasNoRecordAndDoesNotWait() {
     run(r -> {
