@@ -161,12 +161,14 @@ final class FileComparison {
       return new LastRollout(
           begin.number(), begin.members(), files, last.before(), last.membersBefore());
     }
+    // What a director ran that had missed changes is no way back for the others.
+    boolean missed = (last == null ? 0 : last.number()) < begin.number() - 1;
     return new LastRollout(
         begin.number(),
         begin.members(),
         files,
         running.equals(offered) ? null : runningTexts(),
-        state.running().members());
+        missed ? List.of() : state.running().members());
   }
 
   /** Null: one was edited in place, and there is no copy. */

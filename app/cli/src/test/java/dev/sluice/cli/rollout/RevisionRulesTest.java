@@ -114,6 +114,15 @@ class RevisionRulesTest extends RolloutRig {
   }
 
   @Test
+  void aRollbackUndoesOnlyTheLastOfTwoMissedChanges() {
+    without(List.of("lb1"), "lb2", FROM_URGENT);
+    assertDone(catchUp(1, "lb2"));
+
+    assertDone(rollback());
+    assertAllHave(URGENT);
+  }
+
+  @Test
   void catchingUpNeedsOnlyThePeerAndNeverGoesBackwards() {
     assertThat(refusal(catchUp(2, "lb1"))).contains("lb1 has missed revision 2,");
     assertThatThrownBy(() -> catchUp(1, "lb1")).hasMessageEndingWith("block: lb2, lb3");

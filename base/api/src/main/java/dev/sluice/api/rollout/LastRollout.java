@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param number counts them
  * @param before null: the director ran the new files already, or the old ones were overwritten
- * @param membersBefore the directors that {@code before} names
+ * @param membersBefore the directors that {@code before} names; none if this one had missed changes
  */
 @Json
 public record LastRollout(
