@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.read.Loader;
 import dev.sluice.config.read.service.UnchangedServices;
 import dev.sluice.config.table.Context;
+import dev.sluice.config.text.ConditionalId;
 import dev.sluice.config.text.Diagnostics;
 import dev.sluice.config.text.ExpandedText;
 import dev.sluice.config.text.LineReader;
@@ -134,14 +135,16 @@ public final class ConfigFile {
   /**
    * Null: the earlier services mean something else now.
    *
-   * @param director the name for conditional lines above the {@code cluster} block, if known
+   * @param director who reads the lines above the {@code cluster} block, if known
    */
   private @Nullable LoadResult read(
-      ConfigEnvironment environment, UnchangedServices unchanged, @Nullable String director) {
+      ConfigEnvironment environment,
+      UnchangedServices unchanged,
+      @Nullable ConditionalId director) {
     Diagnostics diagnostics = new Diagnostics();
     LineReader reader = new LineReader(environment, diagnostics);
     if (director != null) {
-      reader.id().set(director);
+      reader.id().adopt(director);
     }
     if (expanding) {
       reader.recordExpansion();
@@ -161,7 +164,7 @@ public final class ConfigFile {
         return null;
       }
       if (director == null && reader.id().changedLate()) {
-        return read(environment, unchanged, reader.id().get());
+        return read(environment, unchanged, reader.id());
       }
       last = reader.filesRead()::edited;
       configuration = loaded.configuration();

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Finds the weights that can never move a VIP between the directors of a {@code cluster} block. One
- * reading of the file shows only one director's priority, so this reads it as each of them.
+ * Finds the weights that can never move a VIP between the directors of one election. One reading of
+ * the file shows only one director's priority, so this reads it as each of them.
  */
 final class ClusterWeights {
   private static final int OWNER = 255;
@@ -55,7 +55,7 @@ final class ClusterWeights {
       return List.of();
     }
     Map<String, List<Router>> byInstance = new LinkedHashMap<>();
-    for (String director : cluster.names()) {
+    for (String director : cluster.election().stream().map(Cluster.Director::name).toList()) {
       Configuration its = asDirector.apply(director);
       for (VrrpInstance instance : its.vrrpInstances()) {
         byInstance

@@ -116,12 +116,14 @@ final class PeerRule {
         && (!after.containsAll(before) || after.stream().allMatch(isOwn));
   }
 
-  /** Files without the block reload as they do in keepalived. */
+  /**
+   * Files without the block reload as in keepalived, and a lone director has nobody to agree with.
+   */
   private static boolean involvesCluster(Configuration running, Configuration next) {
     List<Cluster> blocks =
         Stream.concat(Stream.ofNullable(running.cluster()), Stream.ofNullable(next.cluster()))
             .toList();
-    return !blocks.isEmpty() && blocks.stream().allMatch(block -> block.directors().size() > 1);
+    return !blocks.isEmpty() && blocks.stream().allMatch(block -> block.election().size() > 1);
   }
 
   private static List<String> linesThatKeep(VrrpInstance old, VrrpInstance next) {

@@ -17,6 +17,7 @@ import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.vrrp.GarpGroup;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -114,6 +115,12 @@ public record Configuration(
   /** The name of this director in the {@code cluster} block. */
   public Optional<String> directorName() {
     return Optional.ofNullable(cluster).map(Cluster::self).map(Cluster.Director::name);
+  }
+
+  /** Whether the {@code announce} block lists an address. */
+  public boolean announces(InetAddress address) {
+    return announce != null
+        && announce.addresses().stream().anyMatch(a -> a.address().equals(address));
   }
 
   /** Whether it has a virtual server of any kind, or a cluster that brings some. */

@@ -18,6 +18,8 @@ import dev.sluice.config.read.service.ClientGroups;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
 import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.LocalAddressGroup;
+import dev.sluice.config.read.service.SiteBuilder;
+import dev.sluice.config.read.service.SiteDefaults;
 import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.read.service.VirtualServerGroups;
 import dev.sluice.config.read.track.BfdBuilder;
@@ -92,6 +94,11 @@ public final class ConfigurationBuilder {
   public @Nullable KubernetesBuilder kubernetes;
   public @Nullable Site site;
   public @Nullable TextSpan siteAt;
+
+  /** The {@code site} blocks of a cluster with sites, until one of them becomes {@link #site}. */
+  public final Map<String, SiteBuilder> clusterSites = new LinkedHashMap<>();
+
+  public @Nullable SiteDefaults siteDefaults;
   public final List<ApiBuilder> apis = new ArrayList<>();
   public final List<FloatingBuilder> floating = new ArrayList<>();
 }

@@ -66,10 +66,10 @@ public final class Loader {
     if (context.reader().openCompanion(complete)) {
       parser.parse(RootTable.TABLE, config);
     }
+    Cluster cluster = config.cluster == null ? null : config.cluster.expand(config, context);
     if (!unchanged.fit(config)) {
       return null;
     }
-    Cluster cluster = config.cluster == null ? null : config.cluster.expand(config, context);
     Scripts scripts = new Scripts(context.environment(), context.diagnostics(), config.global);
     VrrpCompletion vrrp = new VrrpCompletion(config, context, scripts);
     VirtualServerCompletion lvs = new VirtualServerCompletion(config, context, scripts);

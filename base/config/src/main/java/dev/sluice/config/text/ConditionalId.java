@@ -1,15 +1,21 @@
 package dev.sluice.config.text;
 
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 
-/** The ID that {@code @ID} lines are compared with, and that {@code ${_INSTANCE}} stands for. */
+/**
+ * The ID that {@code @ID} lines are compared with, and that {@code ${_INSTANCE}} stands for. In a
+ * cluster with sites, the name of the director's site matches, too.
+ */
 public final class ConditionalId {
   /** So that one file can serve keepalived and us. */
   private static final String PROGRAM = "sluice";
 
   private final Map<String, TextSpan> mentioned = new LinkedHashMap<>();
   private String id;
+  private SequencedMap<String, String> siteOf = new LinkedHashMap<>();
   private boolean used;
   private boolean changedLate;
 
@@ -22,10 +28,26 @@ public final class ConditionalId {
     return id;
   }
 
-  /** Replaces the ID with the name of a director. */
-  public void set(String name) {
-    changedLate |= used && !name.equals(id);
+  /**
+   * Replaces the ID with the name of a director.
+   *
+   * @param sites the site of each director; empty: the cluster has none
+   */
+  public void set(String name, SequencedMap<String, String> sites) {
+    changedLate |= used && !(name.equals(id) && sites.equals(siteOf));
     id = name;
+    siteOf = sites;
+  }
+
+  /** Begins with what an earlier reading of the same file has found out. */
+  public void adopt(ConditionalId earlier) {
+    set(earlier.id, earlier.siteOf);
+  }
+
+  /** The sites of the {@code cluster} block; empty: it has none. */
+  public Collection<String> sites() {
+    used = true;
+    return siteOf.values();
   }
 
   /** Whether earlier lines were read with another ID, so that the file must be read again. */
@@ -38,11 +60,26 @@ public final class ConditionalId {
     return mentioned;
   }
 
-  boolean matches(String written, TextSpan at) {
-    if (written.equals(PROGRAM)) {
-      return true;
+  boolean applies(Condition condition, TextSpan at) {
+    if (condition.name().equals(PROGRAM)) {
+      return !condition.negated();
     }
-    mentioned.putIfAbsent(written, at);
-    return written.equals(get());
+    mentioned.putIfAbsent(condition.name(), at);
+    return appliesTo(get(), condition);
+  }
+
+  boolean appliesTo(String director, Condition condition) {
+    String name = condition.name();
+    return condition.negated()
+        != (name.equals(PROGRAM) || name.equals(director) || name.equals(siteOf.get(director)));
+  }
+
+  boolean namesSite(Condition condition) {
+    return siteOf.containsValue(condition.name());
+  }
+
+  /** A director that reads the lines with this prefix; this one, if none does. */
+  String readerOf(Condition condition) {
+    return siteOf.keySet().stream().filter(d -> appliesTo(d, condition)).findFirst().orElse(id);
   }
 }

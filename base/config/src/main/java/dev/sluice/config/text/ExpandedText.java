@@ -2,9 +2,11 @@ package dev.sluice.config.text;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A configuration as one director runs it: the lines that were read, with the defaults of the
@@ -15,6 +17,7 @@ public final class ExpandedText {
   private final List<String> lines = new ArrayList<>();
   private final IdentityHashMap<Object, Integer> openingBraces = new IdentityHashMap<>();
   private final Map<Integer, List<String>> defaults = new HashMap<>();
+  private final Set<Integer> omittedHeaders = new HashSet<>();
 
   private ExpandedText(boolean recording) {
     this.recording = recording;
@@ -52,6 +55,14 @@ public final class ExpandedText {
     }
   }
 
+  /** Leaves out a block of the outermost level. */
+  public void omitBlock(Object builder) {
+    Integer brace = recording ? openingBraces.get(builder) : null;
+    if (brace != null) {
+      omittedHeaders.add(brace - 1);
+    }
+  }
+
   /** Adds lines at the start of a builder's block. */
   public void addDefault(Object builder, String text) {
     Integer brace = recording ? openingBraces.get(builder) : null;
@@ -63,16 +74,16 @@ public final class ExpandedText {
   /** The text, not indented. Secrets are not masked. */
   public String text() {
     var text = new StringBuilder();
-    boolean inCluster = false;
+    boolean omitted = false;
     int depth = 0;
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i);
       String keyword = line.split("\\s", 2)[0];
       if (depth == 0 && !line.equals("{")) {
-        inCluster = keyword.equals("cluster");
+        omitted = keyword.equals("cluster") || omittedHeaders.contains(i);
       }
       depth = Math.max(0, depth + (line.equals("{") ? 1 : line.equals("}") ? -1 : 0));
-      if (!inCluster && !(depth == 1 && keyword.equals("auto_check"))) {
+      if (!omitted && !(depth == 1 && keyword.equals("auto_check"))) {
         text.append(line.equals("{") ? " " : "\n").append(line);
         defaults.getOrDefault(i, List.of()).forEach(added -> text.append('\n').append(added));
       }

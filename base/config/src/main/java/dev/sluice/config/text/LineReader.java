@@ -20,6 +20,7 @@ public final class LineReader {
   private final ConfigEnvironment environment;
   private final Diagnostics diagnostics;
   private final ConditionalId id;
+  private final OtherSiteLines otherSites;
   private ExpandedText expanded = ExpandedText.discarding();
   private final Definitions definitions;
   private final SourceFiles files;
@@ -54,6 +55,7 @@ public final class LineReader {
     this.environment = environment;
     this.diagnostics = diagnostics;
     this.id = new ConditionalId(environment.configId());
+    this.otherSites = new OtherSiteLines(id, diagnostics);
     this.definitions = new Definitions(environment, id, diagnostics);
     this.files = new SourceFiles(pool, diagnostics);
     this.comments = new CommentStripper(pool, diagnostics);
@@ -220,7 +222,7 @@ public final class LineReader {
   /** Cuts at the first brace outside double quotes; what follows is the next line. */
   private TracedText splitBraces(TracedText line) {
     String text = line.text();
-    int brace = firstBrace(text);
+    int brace = firstBrace(text, 0);
     if (brace < 0) {
       return line;
     }
@@ -249,8 +251,9 @@ public final class LineReader {
         at, "undefined-name", "", "keepalived takes the brace for the start of a block", "");
   }
 
-  private static int firstBrace(String text) {
-    for (int i = 0; i < text.length(); i++) {
+  /** The next brace outside double quotes; -1: none. */
+  static int firstBrace(String text, int from) {
+    for (int i = from; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c == '{' || c == '}') {
         return i;
@@ -280,6 +283,7 @@ public final class LineReader {
       }
       Frame frame = frames.peek();
       if (frame == null) {
+        otherSites.end();
         return null;
       }
       TracedText line = raw(frame);
@@ -384,17 +388,20 @@ public final class LineReader {
       return literal(raw, source);
     }
     TracedText line = raw;
+    if (otherSites.isDropping()) {
+      interpreted++;
+      line = otherSites.filter(line);
+    }
     for (int round = 0; round < ExpansionLimits.EXPANSION_DEPTH; round++) {
       if (line.isEmpty()) {
         return null;
       }
       if (line.charAt(0) == '@') {
         interpreted++;
-        TracedText kept = conditional(line);
-        if (kept == null) {
+        line = conditional(line);
+        if (line.isEmpty()) {
           return null;
         }
-        line = kept;
       }
       if (line.charAt(0) == '$') {
         int name = Definitions.definedNameLength(line.text());
@@ -475,23 +482,15 @@ public final class LineReader {
   }
 
   /** {@code @id text}, {@code @^id text}; the id {@code sluice} is always ours. */
-  private @Nullable TracedText conditional(TracedText line) {
-    String text = line.text();
-    boolean differs = text.startsWith("@^");
-    int from = differs ? 2 : 1;
-    int blank = from;
-    while (blank < text.length() && !TracedText.isBlank(text.charAt(blank))) {
-      blank++;
+  private TracedText conditional(TracedText line) {
+    Condition condition = Condition.of(line.text());
+    if (condition == null) {
+      return line.substring(0, 0);
     }
-    if (blank >= text.length()) {
-      return null;
+    if (id.applies(condition, new TextSpan(line, 0, condition.length()))) {
+      return condition.strip(line);
     }
-    boolean equal = id.matches(text.substring(from, blank), new TextSpan(line, 0, blank));
-    if (equal == differs) {
-      return null;
-    }
-    TracedText rest = line.substring(blank).strip();
-    return rest.isEmpty() ? null : rest;
+    return id.namesSite(condition) ? otherSites.begin(condition, line) : line.substring(0, 0);
   }
 
   private void define(TracedText line, int nameLength) {

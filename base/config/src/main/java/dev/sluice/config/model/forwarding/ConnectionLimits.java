@@ -103,6 +103,20 @@ public record ConnectionLimits(
 
   /** Addresses that agree in their leading bits. */
   public record Net(InetAddress address, int bits) {
+    /** The network of this length that has an address. */
+    public static Net around(InetAddress member, int bits) {
+      byte[] bytes = member.getAddress();
+      for (int i = 0; i < bytes.length; i++) {
+        bytes[i] &= (byte) (0xff00 >> Math.clamp(bits - 8L * i, 0, 8));
+      }
+      return new Net(Addresses.of(bytes), bits);
+    }
+
+    /** Whether the two have an address in common. */
+    public boolean overlaps(Net other) {
+      return contains(other.address) || other.contains(address);
+    }
+
     /** Whether an address is in it. */
     public boolean contains(InetAddress one) {
       byte[] ours = address.getAddress();

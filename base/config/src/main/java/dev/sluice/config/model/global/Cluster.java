@@ -4,7 +4,9 @@ import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * records.
  *
  * @param key the file with the key of connection sync
- * @param directors in the order of their default priority, highest first
+ * @param directors in the order of their default priority within a site, highest first
  * @param self the director that the file was read for; null: none
  */
 public record Cluster(Path key, List<Director> directors, @Nullable Director self) {
@@ -22,8 +24,12 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
     directors = List.copyOf(directors);
   }
 
-  /** A machine, and a permanent address of its own. */
-  public record Director(String name, InetAddress address) {
+  /**
+   * A machine, and a permanent address of its own.
+   *
+   * @param site null: the cluster has no sites
+   */
+  public record Director(String name, InetAddress address, @Nullable String site) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     /** Whether a director may have this name. Lines for {@code @sluice} apply to all directors. */
@@ -39,5 +45,17 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
 
   public List<String> names() {
     return directors.stream().map(Director::name).toList();
+  }
+
+  /** In the order of their first directors; empty: the cluster has none. */
+  public List<String> sites() {
+    return directors.stream().flatMap(d -> Stream.ofNullable(d.site())).distinct().toList();
+  }
+
+  /** The directors that elect together with {@link #self}, which is one of them. */
+  public List<Director> election() {
+    return directors.stream()
+        .filter(d -> self == null || Objects.equals(d.site(), self.site()))
+        .toList();
   }
 }

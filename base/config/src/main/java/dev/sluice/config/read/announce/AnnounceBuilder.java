@@ -69,6 +69,10 @@ public final class AnnounceBuilder {
                 + " directors serve them at the same time.");
   }
 
+  public Set<InetAddress> addresses() {
+    return Set.copyOf(lines.keySet());
+  }
+
   /** What it says; null, with a warning, when it has no address and no cluster brings any. */
   public @Nullable Announce build(@Nullable Site site, boolean forCluster, Context context) {
     if (lines.isEmpty() && !forCluster) {

@@ -4,8 +4,10 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.Cluster.Director;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
+import dev.sluice.config.read.service.SiteDefaults;
 import dev.sluice.config.read.vrrp.InstanceDefaults;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
@@ -21,9 +23,12 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code cluster} while it is read, and its table. */
@@ -41,6 +46,7 @@ public final class ClusterBuilder {
   private boolean faulty;
   private @Nullable Director self;
   private @Nullable Member member;
+  private @Nullable String site;
 
   private ClusterBuilder(TextSpan at) {
     this.at = at;
@@ -73,8 +79,22 @@ public final class ClusterBuilder {
   private void director(String name, Args args) {
     Word word = args.poll();
     InetAddress address = word == null ? null : AddressLiterals.parse(word.text());
-    if (word == null || args.hasNext()) {
-      refuse(args, args.line(), "a director has one name and one address", EXAMPLE);
+    boolean hasSite = args.take("site");
+    Word site = hasSite ? args.poll() : null;
+    if (word == null || args.hasNext() || (hasSite && site == null)) {
+      refuse(
+          args,
+          args.line(),
+          "a director has one name, one address, and at most one site",
+          EXAMPLE + ", or " + EXAMPLE + " site north");
+    } else if (site != null && !(Site.isName(site.text()) && Director.isValidName(site.text()))) {
+      refuse(
+          args,
+          site.at(),
+          "a site cannot be called '" + site.text() + "'",
+          "use up to "
+              + Site.LONGEST_NAME
+              + " letters, digits, '.', '_' and '-'; 'sluice' is reserved");
     } else if (!Director.isValidName(name)) {
       refuse(
           args,
@@ -93,7 +113,7 @@ public final class ClusterBuilder {
           word.text() + " does not identify a machine",
           "use its own address, which must not be a loopback or link-local one");
     } else {
-      addDirector(new Director(name, address), args);
+      addDirector(new Director(name, address, site == null ? null : site.text()), args);
     }
   }
 
@@ -115,8 +135,27 @@ public final class ClusterBuilder {
             "use IPv4 for all directors, or IPv6 for all");
         return;
       }
+      if ((other.site() == null) != (next.site() == null)) {
+        refuse(
+            args,
+            args.line(),
+            "only one of " + other + " and " + next + " has a site",
+            "end every director line with 'site NAME', or none");
+        return;
+      }
     }
     directors.add(next);
+    for (Director other : directors) {
+      if (next.name().equals(other.site()) || other.name().equals(next.site())) {
+        String name = next.name().equals(other.site()) ? next.name() : other.name();
+        refuse(
+            args,
+            args.line(),
+            "'" + name + "' is the name of a director and of a site",
+            "rename one of them, so that @" + name + " has one meaning");
+        return;
+      }
+    }
   }
 
   /** A director that was left out would get no adverts, and become a second master. */
@@ -158,19 +197,28 @@ public final class ClusterBuilder {
     if (!directors.isEmpty()) {
       // Without defaults, the rest of the file would show errors that it does not have.
       Director reader = self == null ? directors.getFirst() : self;
-      context.reader().id().set(reader.name());
+      SequencedMap<String, String> sites = new LinkedHashMap<>();
+      directors.stream().filter(d -> d.site() != null).forEach(d -> sites.put(d.name(), d.site()));
+      context.reader().id().set(reader.name(), sites);
+      site = reader.site();
       member = member(reader, interfaces.get(reader.address()));
     }
   }
 
   private Member member(Director director, @Nullable String interfaceName) {
-    int step = directors.size() <= FIRST_PRIORITY / PRIORITY_STEP ? PRIORITY_STEP : 1;
+    List<Director> election = new Cluster(key, directors, director).election();
+    int step = election.size() <= FIRST_PRIORITY / PRIORITY_STEP ? PRIORITY_STEP : 1;
     return new Member(
         director.address(),
         interfaceName,
-        Math.max(1, FIRST_PRIORITY - step * directors.indexOf(director)),
-        directors.stream().filter(d -> !d.equals(director)).map(Director::address).toList(),
+        Math.max(1, FIRST_PRIORITY - step * election.indexOf(director)),
+        addressesExcept(director, election),
+        addressesExcept(director, directors),
         at);
+  }
+
+  private static List<InetAddress> addressesExcept(Director one, List<Director> all) {
+    return all.stream().filter(d -> !d.equals(one)).map(Director::address).toList();
   }
 
   private void reportUnidentified(List<Director> matching, Context context) {
@@ -205,7 +253,7 @@ public final class ClusterBuilder {
     return directors.stream().map(Director::toString).collect(Collectors.joining(", "));
   }
 
-  /** Fills in what the instances and {@code connection_sync} leave open, after all is read. */
+  /** Fills in what the instances, the site and {@code connection_sync} leave open. */
   public Cluster expand(ConfigurationBuilder config, Context context) {
     if (member == null) {
       return new Cluster(key, directors, null);
@@ -214,21 +262,25 @@ public final class ClusterBuilder {
     config.instances.values().forEach(instances::apply);
     Path usedKey =
         ConnectionSyncBuilder.applyDefaults(config, member, directors, key, keyAt, context);
+    if (site != null) {
+      SiteDefaults.expand(config, site, directors, at, context);
+    }
     var cluster = new Cluster(usedKey, directors, self);
+    List<String> names = Stream.concat(cluster.names().stream(), cluster.sites().stream()).toList();
     context
         .reader()
         .id()
         .mentioned()
         .forEach((id, where) -> {
-          if (!faulty && !cluster.names().contains(id)) {
+          if (!faulty && !names.contains(id)) {
             context
                 .diagnostics()
                 .error(
                     where,
                     "unknown-director",
-                    "there is no director '" + id + "'",
+                    "there is no director " + (site == null ? "'" : "or site '") + id + "'",
                     "no machine matches it, whatever its host name",
-                    "use one of " + String.join(", ", cluster.names()));
+                    "use one of " + String.join(", ", names));
           }
         });
     return cluster;
@@ -239,14 +291,14 @@ public final class ClusterBuilder {
         .rowAt(
             "director",
             Types.samples(
-                Types.text("NAME ADDRESS"),
-                List.of("lb1 192.0.2.11", "lb1 2001:db8::11"),
+                Types.text("NAME ADDRESS [site SITE]"),
+                List.of("lb1 192.0.2.11", "lb1 2001:db8::11", "lb1 192.0.2.11 site north"),
                 List.of("lb1", "lb1 x", "-x 192.0.2.11", "lb1 224.0.0.18", "lb1 fe80::1")),
             ClusterBuilder::director)
         .absentIsError()
         .since("sluice")
         .meaning(
-            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there.");
+            "A machine and its own address; one line each, the preferred master first. @NAME lines apply only there. Directors elect within their site, and @SITE applies a line or a block to one site.");
     TABLE
         .rowAt(
             "key",

@@ -333,4 +333,9 @@ public final class GlobalBuilder {
 
   private static final GarpSettings MINIMAL =
       new GarpSettings(Duration.ZERO, 1, Duration.ZERO, 0, Duration.ZERO, 1, Duration.ZERO);
+
+  /** Whether {@code lvs_plane} asks for the kernel's IPVS. */
+  public boolean wantsIpvs() {
+    return plane == PlaneWish.IPVS;
+  }
 }

@@ -52,7 +52,7 @@ public final class ConnectionSyncBuilder {
       TextSpan keyAt,
       Context context) {
     if (config.connectionSync == null) {
-      if (member.peers().isEmpty()) {
+      if (member.others().isEmpty()) {
         return key;
       }
       config.connectionSync = new ConnectionSyncBuilder(member.at());
@@ -64,7 +64,7 @@ public final class ConnectionSyncBuilder {
       b.keyAt = keyAt;
     }
     if (b.peers.isEmpty()) {
-      for (InetAddress peer : member.peers()) {
+      for (InetAddress peer : member.others()) {
         if (context.useDefault(b, "peer", Addresses.text(peer))) {
           b.peers.add(peer);
         }
@@ -86,7 +86,7 @@ public final class ConnectionSyncBuilder {
             .anyMatch(own -> peers.stream().anyMatch(own::isOnLink));
     List<Director> omitted =
         directors.stream()
-            .filter(d -> member.peers().contains(d.address()) && !peers.contains(d.address()))
+            .filter(d -> member.others().contains(d.address()) && !peers.contains(d.address()))
             .toList();
     if (omitted.isEmpty()) {
       return;

@@ -26,6 +26,9 @@ final class ServiceDefaults {
           && context.useDefault(b, "protocol", protocol.name())) {
         b.protocol = protocol;
       }
+      if (config.siteDefaults != null) {
+        config.siteDefaults.apply(b, front, context);
+      }
       if (b.scheduler == null && context.useDefault(b, "lb_algo", SCHEDULER)) {
         b.scheduler = SCHEDULER;
       }

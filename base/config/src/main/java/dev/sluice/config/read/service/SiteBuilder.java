@@ -9,13 +9,19 @@ import dev.sluice.config.read.BlockNames;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.Args;
 import dev.sluice.config.table.Block;
+import dev.sluice.config.table.Context;
 import dev.sluice.config.table.ValueType;
 import dev.sluice.config.text.Diagnostics;
+import dev.sluice.config.text.TextSpan;
 import dev.sluice.config.text.Word;
+import dev.sluice.linux.Addresses;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,27 +29,34 @@ import org.jspecify.annotations.Nullable;
 public final class SiteBuilder {
   private static final Block<SiteBuilder> TABLE = Block.named("site");
 
-  private final Word name;
+  private final String name;
+  private final TextSpan at;
   private final List<Net> networks = new ArrayList<>();
   private Share quorum = new Share(1, false);
   private @Nullable Share borrowBelow;
   private boolean backup;
   private @Nullable Path healthFile;
 
-  private SiteBuilder(Word name) {
+  SiteBuilder(String name, TextSpan at) {
     this.name = name;
+    this.at = at;
   }
 
   /** Adds the block to those of the outermost level. */
   public static void add(Block<ConfigurationBuilder> root) {
     root.block(
-            "site", "NAME", TABLE, SiteBuilder::open, (b, child, context) -> b.site = child.build())
+            "site",
+            "NAME",
+            TABLE,
+            SiteBuilder::open,
+            (config, b, context) -> b.close(config, context))
         .since("sluice")
-        .meaning("The data centre of this director: its own servers, and when to use other sites.");
+        .meaning(
+            "The data centre of this director: its own servers, and when to use other sites. A cluster with sites may have one block for each.");
   }
 
   private static @Nullable SiteBuilder open(ConfigurationBuilder config, Args args) {
-    Word name = BlockNames.claim(List.of(), args, "site");
+    Word name = BlockNames.claim(config.clusterSites.keySet(), args, "site");
     if (name == null) {
       return null;
     }
@@ -57,6 +70,17 @@ public final class SiteBuilder {
               "up to " + Site.LONGEST_NAME + " letters, digits, dots, dashes and underscores");
       return null;
     }
+    Collection<String> sites = args.context().reader().id().sites();
+    if (!sites.isEmpty() && !sites.contains(name.text())) {
+      args.diagnostics()
+          .error(
+              name.at(),
+              "unknown-site",
+              "no director of the cluster block is in site " + name.text(),
+              "the block is skipped",
+              "use one of " + String.join(", ", new LinkedHashSet<>(sites)));
+      return null;
+    }
     if (config.site != null) {
       args.diagnostics()
           .error(
@@ -64,19 +88,42 @@ public final class SiteBuilder {
               "second-site",
               "this director is in site " + config.site.name() + " already",
               "the block is skipped",
-              "other sites need no block; in a file for all of them, begin its lines with @HOST");
+              "other sites need no block; in a file for all of them, name each director's site in the cluster block");
       return null;
     }
-    config.siteAt = name.at();
-    return new SiteBuilder(name);
+    return new SiteBuilder(name.text(), name.at());
   }
 
-  private Site build() {
-    return new Site(
-        name.text(),
-        backup,
-        new Site.Tiers(networks, borrowBelow == null ? quorum : borrowBelow, quorum),
-        healthFile);
+  private void close(ConfigurationBuilder config, Context context) {
+    if (context.reader().id().sites().isEmpty()) {
+      applyTo(config);
+    } else {
+      config.clusterSites.put(name, this);
+    }
+  }
+
+  /** Makes this the director's site. */
+  Site applyTo(ConfigurationBuilder config) {
+    config.siteAt = at;
+    config.site =
+        new Site(
+            name,
+            backup,
+            new Site.Tiers(networks, borrowBelow == null ? quorum : borrowBelow, quorum),
+            healthFile);
+    return config.site;
+  }
+
+  List<Net> networks() {
+    return List.copyOf(networks);
+  }
+
+  void useNetworks(List<Net> defaults, Context context) {
+    for (Net network : defaults) {
+      if (context.useDefault(this, "network", network)) {
+        networks.add(network);
+      }
+    }
   }
 
   /** Warns of what the rest of the file means for the site. */
@@ -105,11 +152,14 @@ public final class SiteBuilder {
             "correct the length, or write the network's first address");
       }
     }
-    List<VirtualServer> written =
+    List<VirtualServer> all =
         Stream.concat(
                 in.virtualServers().stream(), in.selectedServices().stream().map(s -> s.service()))
-            .filter(s -> s.sources().isEmpty())
             .toList();
+    if (config.siteDefaults != null) {
+      lintUnplaced(config.siteDefaults, all, config.siteAt, diagnostics);
+    }
+    List<VirtualServer> written = all.stream().filter(s -> s.sources().isEmpty()).toList();
     Share quorum = site.tiers().quorum();
     List<VirtualServer> small =
         written.stream()
@@ -142,6 +192,30 @@ public final class SiteBuilder {
           "the site never has its quorum there",
           "network NET for each network of the site's own servers");
     }
+  }
+
+  private static void lintUnplaced(
+      SiteDefaults defaults, List<VirtualServer> services, TextSpan at, Diagnostics diagnostics) {
+    Site site = defaults.own();
+    List<Net> own = site.tiers().networks();
+    services.stream()
+        .flatMap(service -> service.realServers().stream())
+        .filter(real -> !defaults.isPlaced(real.address()))
+        .findFirst()
+        .ifPresent(real ->
+            diagnostics.lint(
+                at,
+                "server-without-site",
+                "the directors' addresses do not tell whether real_server %s is in site %s"
+                    .formatted(Addresses.text(real.address()), site.name()),
+                own.isEmpty()
+                    ? "all servers count as this site's own"
+                    : "only servers in "
+                        + own.stream().map(Net::toString).collect(Collectors.joining(", "))
+                        + " count as this site's own",
+                "name the networks of each site's servers: site "
+                    + site.name()
+                    + " { network NET }"));
   }
 
   private static long own(Site site, VirtualServer service) {
@@ -213,7 +287,7 @@ public final class SiteBuilder {
     TABLE
         .row("network", new Networks(), (b, v) -> b.networks.addAll(v))
         .since("sluice")
-        .standard("all servers")
+        .standard("all servers; in a cluster with several sites, the /16 or /24 of its directors")
         .meaning(
             "Real servers in these networks are the site's own; the others are in reserve."
                 + " May be repeated.");

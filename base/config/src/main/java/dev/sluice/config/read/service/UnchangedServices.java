@@ -34,7 +34,8 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
       boolean alerts,
       boolean logAllFailures,
       @Nullable ClientCertificate own,
-      @Nullable Site site) {
+      @Nullable Site site,
+      @Nullable SiteDefaults siteDefaults) {
     static Defaults of(ConfigurationBuilder config) {
       return new Defaults(
           config.cluster != null,
@@ -42,7 +43,8 @@ public final class UnchangedServices implements UnchangedBlocks<VirtualServerBui
           config.global.checkerAlerts(),
           config.global.logAllFailures,
           config.certificate,
-          config.site);
+          config.site,
+          config.siteDefaults);
     }
   }
 

@@ -26,6 +26,10 @@ public final class InstanceBuilder {
 
   final String name;
   final TextSpan at;
+
+  /** In a cluster: its adverts use the interface that has the director's address. */
+  boolean onDirectorInterface;
+
   @Nullable Word interfaceName;
   @Nullable Integer virtualRouterId;
   @Nullable TextSpan virtualRouterIdAt;

@@ -61,6 +61,8 @@ public final class InstanceDefaults {
 
   private void transport(InstanceBuilder b) {
     boolean unicast = !needsMulticast(b) && isOnDirectorInterface(b);
+    b.onDirectorInterface =
+        unicast || b.interfaceName == null || b.interfaceName.text().equals(member.interfaceName());
     if (b.interfaceName == null) {
       defaultInterface(b);
     }
@@ -176,7 +178,7 @@ public final class InstanceDefaults {
   private void refuseMovingDirectorAddress(InstanceBuilder b) {
     Stream.concat(b.addresses.stream(), b.excluded.stream())
         .map(VirtualAddress::address)
-        .filter(vip -> vip.equals(member.address()) || member.peers().contains(vip))
+        .filter(vip -> vip.equals(member.address()) || member.others().contains(vip))
         .forEach(vip ->
             context
                 .diagnostics()

@@ -13,6 +13,7 @@ public final class VrrpLint {
     new ElectionLint(config, configuration, context).run();
     new InstanceLint(config, configuration, context).run();
     OwnAddressLint.judge(configuration.vrrpInstances(), config, context);
+    DirectorNetworkLint.judge(config, configuration, context);
     PeerLint.judge(
         configuration.vrrpInstances(), configuration.trackers().bfdInstances(), config, context);
   }

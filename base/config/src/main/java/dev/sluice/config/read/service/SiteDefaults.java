@@ -1,0 +1,185 @@
+package dev.sluice.config.read.service;
+
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.global.Cluster.Director;
+import dev.sluice.config.model.service.LvsSetting;
+import dev.sluice.config.model.service.MarkMatch;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.VirtualServerGroup.Entry.Range;
+import dev.sluice.config.read.ConfigurationBuilder;
+import dev.sluice.config.table.Context;
+import dev.sluice.config.text.ExpandedText;
+import dev.sluice.config.text.TextSpan;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The defaults of a cluster with sites.
+ *
+ * @param own the site of the director that the file is read for
+ * @param written whether the file states its networks, so that all other servers are remote
+ * @param others the networks of the other sites
+ * @param ipvs whether the file asks for the kernel's IPVS, which lacks maglev and full NAT
+ */
+public record SiteDefaults(
+    Site own, boolean written, List<Net> others, Set<InetAddress> announced, boolean ipvs) {
+
+  /** With these, a director accepts the connections that routers move to it. */
+  private static final List<String> ANNOUNCED_SETTINGS = List.of("sloppy_tcp", "schedule_icmp");
+
+  /**
+   * Gives the configuration the {@code site} block and the settings of one director.
+   *
+   * @param at the {@code cluster} block
+   */
+  public static void expand(
+      ConfigurationBuilder config,
+      String site,
+      List<Director> directors,
+      TextSpan at,
+      Context context) {
+    ExpandedText text = context.reader().expanded();
+    Map<String, List<Net>> written = new HashMap<>();
+    config.clusterSites.forEach((name, block) -> {
+      written.put(name, block.networks());
+      if (!name.equals(site)) {
+        text.omitBlock(block);
+      }
+    });
+    SiteBuilder block = config.clusterSites.get(site);
+    if (block == null) {
+      block = new SiteBuilder(site, at);
+      text.addBlock(block, "site " + site);
+    }
+    var networks = new SiteNetworks(directors, written);
+    boolean isWritten = !block.networks().isEmpty();
+    if (!isWritten) {
+      block.useNetworks(networks.of(site), context);
+    }
+    List<String> otherSites =
+        directors.stream()
+            .map(d -> Objects.requireNonNull(d.site()))
+            .filter(name -> !name.equals(site))
+            .distinct()
+            .toList();
+    Set<InetAddress> announced = config.announce == null ? Set.of() : config.announce.addresses();
+    config.siteDefaults =
+        new SiteDefaults(
+            block.applyTo(config),
+            isWritten || otherSites.isEmpty(),
+            otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
+            announced,
+            config.global.wantsIpvs());
+    if (!announced.isEmpty()) {
+      addSettings(config, text);
+    }
+  }
+
+  private static void addSettings(ConfigurationBuilder config, ExpandedText text) {
+    List<String> missing =
+        ANNOUNCED_SETTINGS.stream()
+            .filter(name -> config.lvsSettings.stream().noneMatch(s -> s.name().equals(name)))
+            .toList();
+    if (!missing.isEmpty()) {
+      text.addBlock(config.lvsSettings, "lvs_settings");
+    }
+    for (String name : missing) {
+      config.lvsSettings.add(new LvsSetting(name, 1));
+      text.addDefault(config.lvsSettings, name + " 1");
+    }
+  }
+
+  /** Completes a service whose protocol is known. */
+  void apply(VirtualServerBuilder b, ServiceAddresses front, Context context) {
+    boolean isAnnounced = isAnnounced(b, front);
+    if (isAnnounced) {
+      applyAnnounced(b, context);
+    }
+    ForwardingMethod remote = remoteMethod(b, isAnnounced);
+    if (remote == null) {
+      return;
+    }
+    for (RealServerBuilder real : b.reals) {
+      if (real.method == null
+          && real.written().origin == null
+          && isRemote(real.address)
+          && context.useDefault(real, "lvs_method", remote.keyword())) {
+        real.method = remote;
+      }
+    }
+    if (b.sorryAddress != null
+        && b.sorryMethod == null
+        && others.stream().anyMatch(network -> network.contains(b.sorryAddress))
+        && isRemote(b.sorryAddress)
+        && context.useDefault(b, "sorry_server_lvs_method", remote.keyword())) {
+      b.sorryMethod = remote;
+    }
+  }
+
+  private void applyAnnounced(VirtualServerBuilder b, Context context) {
+    String scheduler = ipvs ? "mh" : "maglev";
+    if (b.scheduler == null && context.useDefault(b, "lb_algo", scheduler)) {
+      b.scheduler = scheduler;
+      if (ipvs && b.schedulerFlags.isEmpty() && context.useDefault(b, "mh-fallback", "")) {
+        b.schedulerFlags.add("mh-fallback");
+      }
+    }
+    if (b.method == null && context.useDefault(b, "lb_kind", "DR")) {
+      b.method = ForwardingMethod.DR;
+    }
+  }
+
+  /**
+   * Full NAT needs nothing on the servers. But routers move the connections of an announced VIP
+   * between sites, and only a tunnel continues one that began with DR.
+   *
+   * @return null: the service's own method is kept
+   */
+  private @Nullable ForwardingMethod remoteMethod(VirtualServerBuilder b, boolean isAnnounced) {
+    boolean fullNat = !ipvs && b.protocol != Protocol.SCTP;
+    if (b.method == ForwardingMethod.DR) {
+      return fullNat && !isAnnounced ? ForwardingMethod.FULLNAT : ForwardingMethod.TUN;
+    }
+    return b.method == ForwardingMethod.NAT && fullNat ? ForwardingMethod.FULLNAT : null;
+  }
+
+  private boolean isRemote(InetAddress server) {
+    return !own.tiers().owns(server) && isPlaced(server);
+  }
+
+  /** Whether the file tells if a server is in this site. */
+  boolean isPlaced(InetAddress server) {
+    return written
+        || (!own.tiers().networks().isEmpty()
+            && (own.tiers().owns(server) || others.stream().anyMatch(n -> n.contains(server))));
+  }
+
+  private boolean isAnnounced(VirtualServerBuilder b, ServiceAddresses front) {
+    if (b.head instanceof VirtualServerBuilder.Head.Address(InetAddress address, int _)) {
+      return announced.contains(address);
+    }
+    return announced.stream()
+        .anyMatch(vip ->
+            front.ranges().stream().anyMatch(range -> covers(range, vip))
+                || b.matches.stream().anyMatch(match -> covers(match, vip)));
+  }
+
+  private static boolean covers(Range range, InetAddress vip) {
+    return range.first().getClass() == vip.getClass()
+        && Arrays.compareUnsigned(range.first().getAddress(), vip.getAddress()) <= 0
+        && Arrays.compareUnsigned(vip.getAddress(), range.last().getAddress()) <= 0;
+  }
+
+  private static boolean covers(MarkMatch match, InetAddress vip) {
+    MarkMatch.Net to = match.destination();
+    return to != null && new Net(to.address(), to.bits()).contains(vip);
+  }
+}
