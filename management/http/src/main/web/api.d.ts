@@ -44,6 +44,17 @@ export type Site = {
   state: string;
   addresses: { address: string; healthy: boolean; reason: string | null }[];
   others: { name: string; drained: boolean; directors: string[] }[];
+  /** All that are known, this one first. */
+  sites: SiteLine[];
+};
+
+export type SiteLine = {
+  name: string;
+  state: string;
+  healthy: boolean | null;
+  servers_up: number | null;
+  servers: number | null;
+  directors: { name: string | null; address: string | null; here: boolean; reachable: boolean }[];
 };
 
 export type PeerState = {

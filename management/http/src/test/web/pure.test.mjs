@@ -430,27 +430,32 @@ test("a peer's card has the color of its sync state, drift and alerts", () => {
   assert.equal(ofDirector(DOWN), "bad");
 });
 
-test("directors are grouped by site, and a drained site is shown without any", () => {
-  const directors = [director("lb1", []), director("lb3", [], { state: peer({ site: "south" }) }), DOWN];
+test("directors are grouped by site, and each site has its state and its servers", () => {
+  const at = (address) => ({ ...DOWN, address });
+  const directors = [director("lb1", []), at("10.2.0.11"), at("10.3.0.11"), at("10.9.0.11")];
+  const line = (name, state, up, servers, ...all) => ({ name, state, servers_up: up, servers, directors: all });
   const site = {
     name: "north",
     state: "up",
     addresses: [{ address: "192.0.2.10", healthy: false, reason: "no quorum" }],
-    others: [
-      { name: "south", drained: false, directors: [] },
-      { name: "west", drained: true, directors: [] },
+    sites: [
+      line("north", "serving", 2, 2, { address: null, here: true }),
+      line("south", "borrowing", 0, 1, { address: "10.2.0.11", here: false }),
+      line("east", "unreachable", null, null, { address: "10.3.0.11", here: false }),
+      line("west", "drained", null, null),
     ],
   };
   assert.deepEqual(
-    bySite(directors, site).map(({ name, label, members }) => [name, label?.word, members]),
+    bySite(directors, site).map(({ name, label, servers, members }) => [name, label?.word, servers, members]),
     [
-      ["north", "degraded", [0]],
-      ["south", undefined, [1]],
-      ["west", "drained", []],
-      [null, undefined, [2]],
+      ["north", "degraded", "2 of 2 servers up", [0]],
+      ["south", "borrowing", "0 of 1 server up", [1]],
+      ["east", "unreachable", "", [2]],
+      ["west", "drained", "", []],
+      [null, undefined, "", [3]],
     ],
   );
-  assert.deepEqual(bySite(directors, null), [{ name: null, label: null, faults: [], members: [0, 1, 2] }]);
+  assert.deepEqual(bySite(directors, null), [{ name: null, label: null, servers: "", faults: [], members: [0, 1, 2, 3] }]);
 });
 
 test("every headline figure has a label and a unit, and counts what is wrong", () => {

@@ -20,9 +20,15 @@ const MOST_ALERTS = 3;
 export function Directors({ directors, entries }) {
   const site = overview.value?.site;
   return bySite(directors, site).map(
-    ({ name, label, faults, members }) =>
+    ({ name, label, servers, faults, members }) =>
       html`<div key=${name} class=${site ? "site" : ""}>
-        ${site && html`<h3>${name ? `Site ${name}` : "Site unknown"} ${label && html`<${State} ...${label} />`}</h3>`}
+        ${
+          site &&
+          html`<h3>
+            ${name ? `Site ${name}` : "Site unknown"} <span class="quiet small">${servers}</span>
+            ${label && html`<${State} ...${label} />`}
+          </h3>`
+        }
         ${faults.slice(0, MOST_ALERTS).map((text) => html`<p class="quiet">${text}</p>`)}
         ${members.length === 0 && html`<p class="quiet">None of its directors can be reached.</p>`}
         <ul>

@@ -45,13 +45,16 @@ export function ofDrift({ services, drifted }) {
 
 /** @type {Record<string, Label>} */
 const SITES = {
-  up: { word: "up", tone: "ok" },
-  backup: { word: "standby", tone: "off" },
+  serving: { word: "serving", tone: "ok" },
+  standby: { word: "standby", tone: "off" },
+  borrowing: { word: "borrowing", tone: "warn" },
   drained: { word: "drained", tone: "warn" },
+  down: { word: "down", tone: "bad" },
+  unreachable: { word: "unreachable", tone: "bad" },
 };
 
 /**
- * @typedef {{name: string | null, label: Label | null, faults: string[], members: number[]}} Site
+ * @typedef {{name: string | null, label: Label | null, servers: string, faults: string[], members: number[]}} Site
  * name: null for directors whose site is not known; members: indexes into the directors
  */
 
@@ -62,23 +65,21 @@ const SITES = {
  * @returns {Site[]}
  */
 export function bySite(directors, site) {
-  const homes = directors.map((director) => (site && (director.here ? site.name : director.state?.site)) ?? null);
-  const names = new Set([...(site ? [site.name, ...site.others.map((other) => other.name)] : []), ...homes]);
-  return [...names].map((name) => {
-    const members = homes.flatMap((home, index) => (home === name ? [index] : []));
-    if (!site || name === null) return { name, label: null, faults: [], members };
-    if (name === site.name) {
-      const faults = site.state === "drained" ? [] : site.addresses.filter((one) => !one.healthy);
-      return {
-        name,
-        label: faults.length ? { word: "degraded", tone: "warn" } : (SITES[site.state] ?? null),
-        faults: faults.map((one) => `${one.address}: ${one.reason}`),
-        members,
-      };
-    }
-    // Of another site's health, only a drain is known here.
-    const drained = site.others.some((other) => other.name === name && other.drained);
-    return { name, label: drained ? SITES.drained : null, faults: [], members };
+  const lines = site?.sites ?? [];
+  const homes = directors.map(({ here, address }) =>
+    lines.find((line) => line.directors.some((one) => (here ? one.here : !one.here && one.address === address))),
+  );
+  return [...new Set([...lines, ...homes])].map((line) => {
+    const members = homes.flatMap((home, index) => (home === line ? [index] : []));
+    if (!site || !line) return { name: null, label: null, servers: "", faults: [], members };
+    const down = line.name === site.name && line.state !== "drained" ? site.addresses.filter((one) => !one.healthy) : [];
+    return {
+      name: line.name,
+      label: down.length && line.state === "serving" ? { word: "degraded", tone: "warn" } : (SITES[line.state] ?? null),
+      servers: line.servers ? `${line.servers_up} of ${count(line.servers, "server")} up` : "",
+      faults: down.map((one) => `${one.address}: ${one.reason}`),
+      members,
+    };
   });
 }
 

@@ -83,7 +83,7 @@ public final class Director {
             now -> parts.fitness().reconcile(parts.handover().question(), now),
             this::tellVrrp,
             parts.announcements()::reconcile,
-            _ -> parts.site().reconcile(),
+            parts.site()::reconcile,
             _ ->
                 parts
                     .survey()

@@ -55,8 +55,7 @@ public final class DirectorView {
     this.stoppingSince = stoppingSince;
   }
 
-  // --- services
-  // -----------------------------------------------------------------------------------
+  // --- services ----------------------------------------------------------------------------------
 
   /** The services that are to run, but for those of ipvsadm. */
   public ServicePlan plan() {
@@ -148,6 +147,11 @@ public final class DirectorView {
     return parts.catalog().lacks(service, server);
   }
 
+  /** Whether only the site of a peer is meant to have this server of a service. */
+  public boolean isForeign(InetAddress peer, VirtualServer.Key service, RealKey server) {
+    return parts.sites().isForeign(peer, service, server);
+  }
+
   /** The servers of a service that are down, and get clients by {@code fail_open}. */
   public Set<RealKey> failedOpen(VirtualServer.Key service) {
     ServicePool pool = parts.catalog().poolOf(service);
@@ -224,8 +228,7 @@ public final class DirectorView {
     return parts.catalog().plan().rules();
   }
 
-  // --- the plane
-  // ----------------------------------------------------------------------------------
+  // --- the plane ---------------------------------------------------------------------------------
 
   /** The plane's last table. */
   public ServiceTable inForce() {
@@ -273,8 +276,7 @@ public final class DirectorView {
         .orElse(null);
   }
 
-  // --- addresses
-  // ----------------------------------------------------------------------------------
+  // --- addresses ---------------------------------------------------------------------------------
 
   /** Whether clients of this service come to this director, and why. */
   public Serving serving(VirtualServer.Key service) {
@@ -318,11 +320,10 @@ public final class DirectorView {
 
   /** The site; null: the configuration has none. */
   public @Nullable SiteReport site() {
-    return parts.site().report();
+    return parts.sites().report();
   }
 
-  // --- the director
-  // -------------------------------------------------------------------------------
+  // --- the director ------------------------------------------------------------------------------
 
   /** Whether the start is complete, so that the next director can be restarted. */
   public boolean isReady() {

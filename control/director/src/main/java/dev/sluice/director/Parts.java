@@ -40,6 +40,7 @@ import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.readiness.Waits;
 import dev.sluice.director.site.SiteHealth;
+import dev.sluice.director.site.Sites;
 import dev.sluice.sync.ChangeVersion;
 import java.util.function.Supplier;
 
@@ -73,6 +74,7 @@ record Parts(
     ReturningPeers returning,
     Announcements announcements,
     SiteHealth site,
+    Sites sites,
     OtherSites otherSites,
     SiteClients siteClients,
     OwnStanding standing,
@@ -155,6 +157,7 @@ record Parts(
         new ReturningPeers(peers, instances, out),
         announcements,
         site,
+        new Sites(running, catalog, peers, drains, site),
         new OtherSites(drains),
         siteClients,
         new OwnStanding(instances, drains, site, siteClients, peers),

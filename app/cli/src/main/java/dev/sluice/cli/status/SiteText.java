@@ -4,8 +4,11 @@ import dev.sluice.api.status.SiteReport;
 import dev.sluice.cli.text.TextTable;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The site in {@code status}. */
+/** The sites in {@code status}. */
 final class SiteText {
   private static final int MOST_ADDRESSES = 5;
 
@@ -15,17 +18,8 @@ final class SiteText {
   static String status(SiteReport site) {
     var table = new TextTable("  ");
     boolean drained = site.state().equals("drained");
-    table.row(
-        site.name(),
-        site.state().toUpperCase(Locale.ROOT),
-        drained ? "here, until 'sluice undrain site " + site.name() + "'" : "here");
-    for (SiteReport.Other other : site.others()) {
-      table.row(
-          other.name(),
-          other.drained() ? "DRAINED" : "",
-          other.directors().isEmpty()
-              ? "no director is reachable"
-              : String.join(", ", other.directors()));
+    for (SiteReport.Line one : site.sites()) {
+      table.row(one.name(), one.state().toUpperCase(Locale.ROOT), servers(one), remarks(one));
     }
     var text = new StringBuilder(table.text());
     List<SiteReport.Address> down =
@@ -37,5 +31,43 @@ final class SiteText {
       text.append("  and ").append(down.size() - MOST_ADDRESSES).append(" more\n");
     }
     return text.toString();
+  }
+
+  private static String servers(SiteReport.Line site) {
+    Integer all = site.servers();
+    if (all == null) {
+      return "";
+    }
+    return all == 0
+        ? "no servers"
+        : site.serversUp() + " of " + all + (all == 1 ? " server up" : " servers up");
+  }
+
+  private static String remarks(SiteReport.Line site) {
+    String silent = names(site, false);
+    String meaning =
+        switch (site.state()) {
+          case "drained" -> "until 'sluice undrain site " + site.name() + "'";
+          case "unknown" -> "an older sluice reports no more";
+          default -> Boolean.FALSE.equals(site.healthy()) ? "clients are sent to other sites" : "";
+        };
+    return Stream.of(names(site, true), silent.isEmpty() ? "" : "no answer from " + silent, meaning)
+        .filter(part -> !part.isEmpty())
+        .collect(Collectors.joining("; "));
+  }
+
+  private static String names(SiteReport.Line site, boolean reachable) {
+    return site.directors().stream()
+        .filter(director -> director.reachable() == reachable)
+        .map(SiteText::name)
+        .collect(Collectors.joining(", "));
+  }
+
+  private static String name(SiteReport.Director director) {
+    String name = director.name();
+    if (name == null) {
+      return Objects.requireNonNullElse(director.address(), "this director");
+    }
+    return director.here() ? name + " (here)" : name;
   }
 }

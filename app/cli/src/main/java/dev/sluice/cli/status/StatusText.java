@@ -92,7 +92,7 @@ public final class StatusText {
       section(out, "Floating addresses", FloatingText.status(report.floatingAddresses(), now));
     }
     if (report.site() != null) {
-      section(out, "Site", SiteText.status(report.site()));
+      section(out, "Sites", SiteText.status(report.site()));
     }
     if (report.kubernetes() != null) {
       section(out, "Kubernetes", KubernetesText.status(report.kubernetes(), now));

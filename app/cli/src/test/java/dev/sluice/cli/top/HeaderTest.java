@@ -19,7 +19,7 @@ class HeaderTest {
             .map(state -> new AnnounceReport.Address("", state, "", "", List.of(), List.of(), null))
             .toList();
     var report = new AnnounceReport("bird", true, null, List.of(), addresses);
-    var site = new SiteReport("north", "drained", List.of(), List.of());
+    var site = new SiteReport("north", "drained", List.of(), List.of(), List.of());
     assertThat(Line.ofParts(Header.announced(report, site), 80).text())
         .isEqualTo("site north DRAINED  Announced  2 DRAIN  1 WITHDRAWN");
   }

@@ -44,14 +44,16 @@ final class PlaneConnections implements ConnectionAccess {
    *
    * @param core the thread that owns the plane
    * @param lacks whether the configuration has no such server of a service
+   * @param foreign whether only a peer's site is meant to have it
    */
   PlaneConnections(
       ExecutorService core,
       Supplier<@Nullable Plane> plane,
-      BiPredicate<VirtualServer.Key, RealKey> lacks) {
+      BiPredicate<VirtualServer.Key, RealKey> lacks,
+      BiPredicate<InetAddress, Server> foreign) {
     this.core = core;
     this.plane = plane;
-    this.missing = new MissingServers(lacks);
+    this.missing = new MissingServers(lacks, foreign);
   }
 
   /** Sets which connections the peers get. */
@@ -152,10 +154,12 @@ final class PlaneConnections implements ConnectionAccess {
       return core.submit(
               () -> {
                 ConnectionStore store = store();
-                if (peer != null) {
-                  missing.note(peer, connections, System.nanoTime());
+                if (store == null) {
+                  return null;
                 }
-                return store == null ? null : store.enter(connections);
+                return peer == null
+                    ? store.enter(connections)
+                    : missing.enter(peer, connections, System.nanoTime(), store::enter);
               })
           .get();
     } catch (RejectedExecutionException e) {

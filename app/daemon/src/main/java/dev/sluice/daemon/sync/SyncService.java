@@ -47,7 +47,12 @@ public final class SyncService implements SyncSource, AutoCloseable {
       Supplier<@Nullable Plane> plane,
       Consumer<JournalEvent> journal) {
     this.journal = journal;
-    this.connections = new PlaneConnections(core, plane, director.view()::lacks);
+    this.connections =
+        new PlaneConnections(
+            core,
+            plane,
+            director.view()::lacks,
+            (peer, to) -> director.view().isForeign(peer, to.service(), to.real()));
     this.changed = director.whenChanged(this::peers);
   }
 

@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.peer.NoConnections;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -27,15 +31,23 @@ class PlaneConnectionsTest {
   private static final RealKey THEIRS = new RealKey(InetAddress.ofLiteral("10.0.0.12"), 80);
   private static final InetAddress PEER = InetAddress.ofLiteral("192.0.2.12");
 
+  private final Set<InetAddress> otherSite = ConcurrentHashMap.newKeySet();
   private final ExecutorService core = Executors.newSingleThreadExecutor();
   private final PlaneConnections connections =
-      new PlaneConnections(core, PlaneConnectionsTest::plane, (_, server) -> !server.equals(OURS));
+      new PlaneConnections(
+          core,
+          PlaneConnectionsTest::plane,
+          (_, server) -> !server.equals(OURS),
+          (peer, _) -> otherSite.contains(peer));
 
   /** A plane without connections. */
   private static Plane plane() {
     return (Plane)
         Proxy.newProxyInstance(
-            Plane.class.getClassLoader(), new Class<?>[] {Plane.class}, (_, _, _) -> null);
+            Plane.class.getClassLoader(),
+            new Class<?>[] {Plane.class},
+            (_, method, _) ->
+                method.getName().equals("connectionStore") ? new NoConnections() : null);
   }
 
   @AfterEach
@@ -62,6 +74,18 @@ class PlaneConnectionsTest {
   void aServerThatOnlyTheOtherOneHasIsMissingHere() {
     receive(to(OURS, false), to(THEIRS, false));
     assertThat(connections.missing()).containsExactly(new Server(WEB, THEIRS, ForwardingMethod.DR));
+  }
+
+  @Test
+  void aServerOfAnotherSiteIsNeitherMissingNorUnknown() {
+    receive(to(THEIRS, false));
+    assertThat(connections.missing()).as("before its site is known").hasSize(1);
+    otherSite.add(PEER);
+    assertThat(connections.missing()).isEmpty();
+
+    assertThat(connections.enter(PEER, List.of(to(THEIRS, false))))
+        .isEqualTo(new ConnectionStore.Entered(1, 0, 0));
+    assertThat(connections.missingServerUsedAt(PEER)).isNull();
   }
 
   @Test

@@ -27,7 +27,8 @@ public record OwnStanding(
         drainedSince() != null,
         own == null ? List.of() : own.tiers().networks(),
         site.isAtHome(),
-        clients.report());
+        clients.report(),
+        site.state());
   }
 
   /**

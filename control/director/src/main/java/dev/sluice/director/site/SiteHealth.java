@@ -11,30 +11,34 @@ import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.Effect;
+import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Hold;
 import dev.sluice.director.readiness.Purpose;
 import dev.sluice.director.readiness.Readiness;
-import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.pool.OwnServers;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.DirectorSummary;
-import dev.sluice.sync.SiteOrders;
+import dev.sluice.sync.SiteState;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The block {@code site}: how the site's own servers stand, and the health of each address. */
 public final class SiteHealth {
+  /** Counting visits every server, so each thousand of them earns a rest until the next count. */
+  private static final long REST_NANOS = Moment.SECOND / 100;
+
   private final AddressTable addresses;
   private final ServiceCatalog catalog;
   private final PlaneLoader loader;
@@ -46,6 +50,9 @@ public final class SiteHealth {
   private boolean atHome;
   private List<AddressHealth.Service> judged = List.of();
   private List<SiteReport.Address> health = List.of();
+  private @Nullable SiteState state;
+  private boolean counted;
+  private long countAt = Long.MIN_VALUE;
 
   /** The pools of which a server has passed its checks since the start. */
   private Set<VirtualServer.Key> checked = Set.of();
@@ -69,16 +76,56 @@ public final class SiteHealth {
   }
 
   /** Judges the addresses, if something has changed. */
-  public void reconcile() {
+  public void reconcile(Moment now) {
     Site site = drains.site();
     if (site == null) {
       judged = List.of();
+      state = null;
+      basis = null;
       return;
     }
     Readiness.Basis next = readiness.basis();
-    if (next.equals(basis)) {
-      return;
+    if (!next.equals(basis)) {
+      update(site, next);
+      counted = false;
     }
+    if (!counted && now.nanos() >= countAt) {
+      counted = true;
+      count(site, now);
+    }
+  }
+
+  private void count(Site site, Moment now) {
+    Map<InetAddress, Boolean> servers = new HashMap<>();
+    long visited = 0;
+    for (ServicePool pool : catalog.all()) {
+      pool.ownServing()
+          .forEach((server, up) -> servers.merge(server.address(), up, Boolean::logicalAnd));
+      visited += pool.config().realServers().size();
+    }
+    countAt = now.nanos() + visited / 1_000 * REST_NANOS;
+    state =
+        new SiteState(
+            judged.stream().anyMatch(s -> !addresses.isElsewhere(s.key())),
+            site.backup(),
+            // Borrowing dead servers helps nobody.
+            judged.stream()
+                .anyMatch(s -> s.own().borrows() && !readiness.of(s.key()).contains(Hold.QUORUM)),
+            isHealthy(),
+            (int) servers.values().stream().filter(up -> up).count(),
+            servers.size());
+  }
+
+  /** Services of firewall marks have no address. */
+  private boolean isHealthy() {
+    return health.isEmpty()
+        ? judged.isEmpty()
+            || judged.stream()
+                .anyMatch(s -> s.holds().stream().noneMatch(h -> h.counts(Purpose.SITE_HEALTH)))
+        : health.stream().anyMatch(SiteReport.Address::healthy);
+  }
+
+  private void update(Site site, Readiness.Basis next) {
     basis = next;
     judged = judge();
     atHome = site.tiers().networks().stream().anyMatch(addresses::hasOwnAddressIn);
@@ -166,32 +213,14 @@ public final class SiteHealth {
     return atHome;
   }
 
-  /** The status's part; null: there is no site. */
-  public @Nullable SiteReport report() {
-    Site own = drains.site();
-    if (own == null) {
-      return null;
-    }
-    SiteOrders known = drains.orders();
-    Map<String, List<String>> others = new TreeMap<>();
-    known.bySite().keySet().stream()
-        .filter(known::drained)
-        .forEach(name -> others.put(name, new ArrayList<>()));
-    for (Peer peer : peers.all()) {
-      if (peer.summary() != null && peer.summary().site() != null) {
-        others
-            .computeIfAbsent(peer.summary().site(), _ -> new ArrayList<>())
-            .add(Addresses.text(peer.address()));
-      }
-    }
-    others.remove(own.name());
-    return new SiteReport(
-        own.name(),
-        drains.isSiteDrained() ? "drained" : own.backup() ? "backup" : "up",
-        health,
-        others.entrySet().stream()
-            .map(e -> new SiteReport.Other(e.getKey(), known.drained(e.getKey()), e.getValue()))
-            .toList());
+  /** The health of each address. */
+  List<SiteReport.Address> addresses() {
+    return health;
+  }
+
+  /** How the site stands, a second ago at most; null: there is no site. */
+  public @Nullable SiteState state() {
+    return state;
   }
 
   /** The problems of this site. */

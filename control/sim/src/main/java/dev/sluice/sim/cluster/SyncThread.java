@@ -63,7 +63,9 @@ final class SyncThread implements LinkHost {
     this.thread = new SimulatedThread(machine.cluster, machine.random.split(), () -> {});
     this.hello = Greeting.of(machine.random.nextLong() | 1);
     this.missing =
-        new MissingServers((service, server) -> daemon.director.view().lacks(service, server));
+        new MissingServers(
+            (service, server) -> daemon.director.view().lacks(service, server),
+            (peer, to) -> daemon.director.view().isForeign(peer, to.service(), to.real()));
     this.scanner = thread.timer(this::scan);
     this.phase = machine.random.nextLong(BETWEEN_SCANS);
   }
@@ -146,8 +148,11 @@ final class SyncThread implements LinkHost {
     if (store == null) {
       return null;
     }
-    missing.note(peer, connections, nanos());
-    return machine.refusesCopies ? new Entered(0, 0, connections.size()) : store.enter(connections);
+    return missing.enter(
+        peer,
+        connections,
+        nanos(),
+        ours -> machine.refusesCopies ? new Entered(0, 0, ours.size()) : store.enter(ours));
   }
 
   /** Returns whether a plane has taken it. On the director's thread. */

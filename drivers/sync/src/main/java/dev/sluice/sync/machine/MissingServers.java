@@ -2,6 +2,7 @@ package dev.sluice.sync.machine;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionStore.Entered;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import java.net.InetAddress;
@@ -13,10 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Servers that the peers' connections use and that are not configured here. Only {@link #note} and
+ * Servers that the peers' connections use and that are not configured here. Only {@link #enter} and
  * {@link #list} read the configuration, and belong to its thread.
  */
 public final class MissingServers {
@@ -27,28 +29,52 @@ public final class MissingServers {
   private static final int MOST = 1_000;
 
   private final BiPredicate<VirtualServer.Key, RealKey> lacks;
+  private final BiPredicate<InetAddress, Server> foreign;
   private final Map<InetAddress, Map<Server, Long>> byPeer = new HashMap<>();
 
-  /** None is missing yet; {@code lacks} says whether a service has no such server here. */
-  public MissingServers(BiPredicate<VirtualServer.Key, RealKey> lacks) {
+  /**
+   * None is missing yet.
+   *
+   * @param lacks whether a service has no such server here
+   * @param foreign whether only a peer's site is meant to have it
+   */
+  public MissingServers(
+      BiPredicate<VirtualServer.Key, RealKey> lacks, BiPredicate<InetAddress, Server> foreign) {
     this.lacks = lacks;
+    this.foreign = foreign;
   }
 
   /**
-   * Notes the servers of a peer's connections. One that both directors have removed is no
-   * difference, and only has its last connections.
+   * Notes the servers of a peer's connections, and has the connections entered. Those to foreign
+   * servers are left out and count as taken, since nobody expects them to continue here.
    */
-  public synchronized void note(
-      InetAddress peer, List<SharedConnection> connections, long nowNanos) {
-    Map<Server, Long> lastUsed = lastUsed(peer);
-    Set<Server> servers = new HashSet<>();
+  public Entered enter(
+      InetAddress peer,
+      List<SharedConnection> connections,
+      long nowNanos,
+      Function<List<SharedConnection>, Entered> store) {
     // A link names a server by the same object again and again, which spares hashing its addresses.
-    Set<Server> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-    for (SharedConnection c : connections) {
-      if (seen.add(c.server())) {
-        servers.add(c.server());
-      }
-    }
+    var isForeign = new IdentityHashMap<Server, Boolean>();
+    Function<Server, Boolean> test = server -> foreign.test(peer, server);
+    List<SharedConnection> ours =
+        connections.stream().filter(c -> !isForeign.computeIfAbsent(c.server(), test)).toList();
+    isForeign.values().removeIf(is -> is);
+    note(peer, Set.copyOf(isForeign.keySet()), nowNanos);
+    Entered result = store.apply(ours);
+    return new Entered(
+        result.taken() + connections.size() - ours.size(),
+        result.unknown(),
+        result.homeless(),
+        result.clashed(),
+        result.recycled());
+  }
+
+  /**
+   * A server that both directors have removed is no difference, and only has its last connections.
+   */
+  private synchronized void note(InetAddress peer, Set<Server> servers, long nowNanos) {
+    Map<Server, Long> lastUsed = lastUsed(peer);
+
     for (Server s : servers) {
       if (s.removed()) {
         forget(peer, s);
@@ -81,11 +107,13 @@ public final class MissingServers {
   /** Those that are still missing, in no order. */
   public synchronized List<Server> list(long nowNanos) {
     Set<Server> all = new HashSet<>();
-    for (Map<Server, Long> lastUsed : byPeer.values()) {
+    for (var peer : byPeer.entrySet()) {
+      Map<Server, Long> lastUsed = peer.getValue();
       lastUsed
           .entrySet()
           .removeIf(e ->
               nowNanos - e.getValue() > REMEMBERED_NANOS
+                  || foreign.test(peer.getKey(), e.getKey())
                   || !lacks.test(e.getKey().service(), e.getKey().real()));
       all.addAll(lastUsed.keySet());
     }

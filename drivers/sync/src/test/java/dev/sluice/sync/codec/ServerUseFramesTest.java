@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStanding;
 import dev.sluice.sync.ServerUse;
+import dev.sluice.sync.SiteState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -61,9 +62,17 @@ class ServerUseFramesTest {
             new Net(InetAddress.ofLiteral("2001:db8::1"), 128));
     for (DrainStanding standing :
         List.of(
-            new DrainStanding(true, List.of(), false, null),
+            new DrainStanding(true, List.of(), false, null, null),
             new DrainStanding(
-                false, networks, true, new DrainStanding.Clients(ServerUse.Traffic.IDLE, 9)))) {
+                false, List.of(), true, null, new SiteState(true, false, true, false, 1, 70_000)),
+            new DrainStanding(
+                false, List.of(), true, null, new SiteState(true, true, false, false, 0, 0)),
+            new DrainStanding(
+                false,
+                networks,
+                true,
+                new DrainStanding.Clients(ServerUse.Traffic.IDLE, 9),
+                new SiteState(false, false, false, true, 2, 2)))) {
       assertThat(sent(out -> DrainStandingFrames.write(standing, out)).standing())
           .isEqualTo(standing);
     }

@@ -4,7 +4,10 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +67,16 @@ public record OwnServers(int serving, int all, boolean quorate, boolean borrows,
         serving >= tiers.quorum().of(all),
         borrows,
         needsDrained ? List.of() : drained);
+  }
+
+  /** Each of them, and whether it counts as {@link #serving}. */
+  static Map<RealKey, Boolean> serving(VirtualServer config, List<Member> members) {
+    Site.Tiers tiers = tiers(config);
+    return members.stream()
+        .filter(m -> tiers != null && tiers.owns(m.key().address()))
+        .collect(
+            Collectors.toMap(
+                Member::key, m -> m.alive() && m.effectiveWeight() > 0, Boolean::logicalAnd));
   }
 
   /** Whether a server is another site's, and gets no new clients now. */

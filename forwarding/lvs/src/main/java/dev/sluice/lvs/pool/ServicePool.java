@@ -175,6 +175,11 @@ public final class ServicePool {
     return quorum.own();
   }
 
+  /** The servers of the director's own site, and whether each is alive and has a weight. */
+  public Map<RealKey, Boolean> ownServing() {
+    return OwnServers.serving(config, members);
+  }
+
   /** The servers, alive or not, in the order of {@link #status}. */
   public List<RealKey> servers() {
     var keys = new ArrayList<RealKey>(members.size());

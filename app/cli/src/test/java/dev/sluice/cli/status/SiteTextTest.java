@@ -1,0 +1,59 @@
+package dev.sluice.cli.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.api.Api;
+import dev.sluice.api.status.SiteReport;
+import dev.sluice.api.status.SiteReport.Director;
+import dev.sluice.api.status.SiteReport.Line;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SiteTextTest {
+  private static Director peer(String name, boolean reachable) {
+    return new Director(name, "192.0.2.1", false, reachable);
+  }
+
+  @Test
+  void eachSiteHasOneLine() {
+    List<Line> sites =
+        List.of(
+            new Line(
+                "north",
+                "serving",
+                true,
+                2,
+                2,
+                List.of(new Director("n1", null, true, true), peer("n2", true))),
+            new Line(
+                "south",
+                "unreachable",
+                null,
+                null,
+                null,
+                List.of(peer("s1", false), peer("s2", false))),
+            new Line("east", "borrowing", false, 0, 1, List.of(peer("e1", true))),
+            new Line("west", "drained", false, 3, 3, List.of(peer("w1", true), peer("w2", false))));
+
+    assertThat(SiteText.status(new SiteReport("north", "up", List.of(), List.of(), sites)).lines())
+        .containsExactly(
+            "  north  SERVING      2 of 2 servers up  n1 (here), n2",
+            "  south  UNREACHABLE                     no answer from s1, s2",
+            "  east   BORROWING    0 of 1 server up   e1; clients are sent to other sites",
+            "  west   DRAINED      3 of 3 servers up  w1; no answer from w2; until 'sluice undrain site west'");
+  }
+
+  @Test
+  void anOlderDaemonHasNoLines() {
+    String json =
+        """
+        {"name":"north","state":"drained","addresses":[],
+         "others":[{"name":"south","drained":false,"directors":["10.2.0.11"]}]}
+        """;
+
+    assertThat(SiteText.status(Api.from(SiteReport.class, json)).lines())
+        .containsExactly(
+            "  north  DRAINED    until 'sluice undrain site north'",
+            "  south  UNKNOWN    10.2.0.11; an older sluice reports no more");
+  }
+}
