@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.rollout.Inspection.VipUse;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport.Real;
 import dev.sluice.api.status.StatusReport.Service;
 import dev.sluice.linux.Addresses;
@@ -73,6 +74,21 @@ final class Baseline {
     return here != null
         ? here
         : names.stream().anyMatch(name -> failing.getOrDefault(name, elsewhere.contains(name)));
+  }
+
+  /**
+   * The addresses that the site reported as healthy before, and no longer does; a sentence each.
+   */
+  List<String> lostAddresses(Health now) {
+    Set<String> healthy =
+        before.site().stream()
+            .filter(SiteReport.Address::healthy)
+            .map(SiteReport.Address::address)
+            .collect(Collectors.toSet());
+    return now.site().stream()
+        .filter(one -> !one.healthy() && healthy.contains(one.address()))
+        .map(one -> one.address() + " is reported as down to DNS and routers: " + one.reason())
+        .toList();
   }
 
   /** Whether the service ran without any server. */

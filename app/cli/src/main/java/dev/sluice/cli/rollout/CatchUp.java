@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  *
  * @param options also skip the further directors that cannot be reached
  */
-record CatchUp(Goal.Apply goal, List<Member> members, RolloutOptions options) {
+record CatchUp(Goal.Apply goal, List<Member> members, SiteMap sites, RolloutOptions options) {
   /** Fetches the files. The sessions end, so that the change can lock in its own order. */
   static CatchUp from(
       String word,
@@ -38,7 +38,9 @@ record CatchUp(Goal.Apply goal, List<Member> members, RolloutOptions options) {
                             word,
                             peers.stream().map(Member::name).collect(Collectors.joining(", ")))));
     try (var directors = new Directors(connect)) {
-      List<Member> members = directors.look(peer).running().members();
+      RunningFiles running = directors.look(peer).running();
+      List<Member> members = running.members();
+      SiteMap sites = SiteMap.of(members, running.sites());
       FileSet files =
           directors
               .askIfKnown(peer, Step.Plain.READ_FILES, FileSet.class)
@@ -53,13 +55,17 @@ record CatchUp(Goal.Apply goal, List<Member> members, RolloutOptions options) {
                           .formatted(peer.name(), local.name())));
       List<String> skipped = new ArrayList<>(options.skipped());
       members.stream()
-          .filter(m -> !m.equals(self) && !m.address().equals(peer.address()) && !options.skips(m))
+          .filter(m ->
+              !m.equals(self)
+                  && !m.address().equals(peer.address())
+                  && !options.with(sites).skips(m))
           .filter(m -> !isReachable(m, directors))
           .forEach(m -> skipped.add(m.name()));
       var origin = new Origin(self.name(), peer.name(), Long.MAX_VALUE);
       return new CatchUp(
           new Goal.Apply("the file of " + peer.name(), files, Map.of(), null, origin),
           members,
+          sites,
           new RolloutOptions(options.force(), skipped, options.dryRun()));
     }
   }

@@ -11,9 +11,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Who is master of one virtual router while some directors run the new files and others not. */
+/** Who is master of one virtual router of a site while only some directors run the new files. */
 final class Election {
   private final List<Participant> all;
+  private final SiteMap sites;
+  private final String site;
   private final Router identity;
 
   /** The master now and after the change; null: none. */
@@ -43,8 +45,10 @@ final class Election {
     }
   }
 
-  private Election(List<Participant> all, Router identity) {
+  private Election(List<Participant> all, SiteMap sites, String site, Router identity) {
     this.all = all;
+    this.sites = sites;
+    this.site = site;
     this.identity = identity;
     List<Candidate> now = candidates(Set.of());
     List<Candidate> masters =
@@ -55,18 +59,35 @@ final class Election {
     last = name(afterPreemption(named(first, then).or(() -> best(then.stream())), then));
   }
 
-  /** One for each virtual router. All directors must have told their links. */
-  static List<Election> of(List<Participant> all) {
+  /** One for each site and virtual router. All directors must have told their links. */
+  static List<Election> of(List<Participant> all, SiteMap sites) {
+    return all.stream()
+        .flatMap(p -> Stream.of(sites.formerSiteOf(p), sites.siteOf(p)))
+        .distinct()
+        .flatMap(site -> of(all, sites, site))
+        .toList();
+  }
+
+  private static Stream<Election> of(List<Participant> all, SiteMap sites, String site) {
     List<Router> distinct = new ArrayList<>();
     Stream.concat(
-            all.stream().flatMap(p -> links(p).before().stream()),
-            all.stream().flatMap(p -> links(p).after().stream()))
+            all.stream().flatMap(p -> routers(p, false, sites, site)),
+            all.stream().flatMap(p -> routers(p, true, sites, site)))
         .forEachOrdered(router -> {
           if (distinct.stream().noneMatch(router::isSame)) {
             distinct.add(router);
           }
         });
-    return distinct.stream().map(router -> new Election(all, router)).toList();
+    return distinct.stream().map(router -> new Election(all, sites, site, router));
+  }
+
+  /** The instances that a director has in a site, with the new files or the old ones. */
+  private static Stream<Router> routers(
+      Participant of, boolean changed, SiteMap sites, String site) {
+    if (!site.equals(changed ? sites.siteOf(of) : sites.formerSiteOf(of))) {
+      return Stream.empty();
+    }
+    return (changed ? links(of).after() : links(of).before()).stream();
   }
 
   String name() {
@@ -114,8 +135,10 @@ final class Election {
   private List<Candidate> candidates(Set<String> changed) {
     return all.stream()
         .flatMap(p ->
-            (changed.contains(p.name()) ? links(p).after() : links(p).before())
-                .stream().filter(identity::isSame).limit(1).map(r -> new Candidate(p.name(), r)))
+            routers(p, changed.contains(p.name()), sites, site)
+                .filter(identity::isSame)
+                .limit(1)
+                .map(r -> new Candidate(p.name(), r)))
         .toList();
   }
 

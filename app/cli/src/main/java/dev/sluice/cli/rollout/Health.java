@@ -4,6 +4,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Problems;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import java.util.List;
@@ -13,13 +14,27 @@ import java.util.stream.Stream;
  * The part of a director's status that decides on a trial.
  *
  * @param overridden whether an operator may have removed servers at runtime
+ * @param site what its site tells DNS and routers of each address; empty: it has none, or is
+ *     drained
  */
 record Health(
     boolean serves,
     List<String> livePeers,
     List<StatusReport.Service> services,
     List<Problem> problems,
-    boolean overridden) {
+    boolean overridden,
+    List<SiteReport.Address> site) {
+
+  /** Of a director without a site. */
+  Health(
+      boolean serves,
+      List<String> livePeers,
+      List<StatusReport.Service> services,
+      List<Problem> problems,
+      boolean overridden) {
+    this(serves, livePeers, services, problems, overridden, List.of());
+  }
+
   static Health of(StatusReport status) {
     return new Health(
         status.vrrp().stream().anyMatch(instance -> instance.state().equals("MASTER"))
@@ -33,7 +48,10 @@ record Health(
             Stream.of(status.problems().stream(), unreachable(status), undecided(status))
                 .flatMap(problems -> problems)
                 .toList()),
-        !status.overrides().isEmpty());
+        !status.overrides().isEmpty(),
+        status.site() == null || status.site().state().equals("drained")
+            ? List.of()
+            : status.site().addresses());
   }
 
   /** A service as {@code ChangePreview} names it. */

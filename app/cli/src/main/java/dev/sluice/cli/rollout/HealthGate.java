@@ -75,9 +75,12 @@ final class HealthGate {
                         || p.is(ProblemCode.SERVICE_BELOW_QUORUM))))) {
       lastHarmless = now;
     }
-    if (!problems.isEmpty()) {
+    // A site that borrows servers shows no critical problem, yet it must not send its clients away.
+    List<String> lost = before.lostAddresses(health);
+    if (!problems.isEmpty() || !lost.isEmpty()) {
       lastTrouble = now;
       problems.forEach(problem -> open.add(problem.sentence()));
+      open.addAll(lost);
     }
     if (open.isEmpty()) {
       return now.isBefore(lastTrouble.plus(SETTLING))

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -25,11 +26,13 @@ final class Inspections {
   private static final int MOST_SHOWN = 10;
 
   private final Goal goal;
+  private final SiteMap sites;
   private final Map<Participant, Inspection> found = new LinkedHashMap<>();
   private final List<String> older = new ArrayList<>();
 
-  Inspections(Goal goal, List<Participant> all) {
+  Inspections(Goal goal, List<Participant> all, SiteMap sites) {
     this.goal = goal;
+    this.sites = sites;
     for (Participant director : all) {
       Inspection its = director.preview().inspection();
       if (its != null) {
@@ -55,7 +58,11 @@ final class Inspections {
     found
         .keySet()
         .forEach(p -> answers.put(p, directors.ask(p.member(), question, Step.Inspected.class)));
-    limited(Stream.concat(differences(answers), stillMissing()).toList()).forEach(notes);
+    // As in status, a site may have certificates and lists of its own.
+    Stream<String> differences =
+        sites.split(List.copyOf(answers.keySet())).stream()
+            .flatMap(site -> differences(site, answers));
+    limited(Stream.concat(differences, stillMissing()).toList()).forEach(notes);
     if (!older.isEmpty()) {
       notes.accept(
           String.join(", ", older)
@@ -134,10 +141,11 @@ final class Inspections {
     return director.preview().remarks().stream().anyMatch(line -> line.startsWith(fault.text()));
   }
 
-  private static Stream<String> differences(Map<Participant, Step.Inspected> answers) {
+  private static Stream<String> differences(
+      List<Participant> site, Map<Participant, Step.Inspected> answers) {
     Map<String, Map<String, List<String>>> versions = new TreeMap<>();
-    answers.forEach((director, answer) ->
-        answer
+    site.forEach(director ->
+        Objects.requireNonNull(answers.get(director))
             .fingerprints()
             .forEach((path, fingerprint) ->
                 versions

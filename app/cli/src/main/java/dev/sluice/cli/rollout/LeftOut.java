@@ -7,20 +7,19 @@ import java.util.List;
 import java.util.Optional;
 
 /** A skipped director may still run, and then keeps its old view of VRRP. */
-record LeftOut(List<Participant> all, Directors directors) {
+record LeftOut(List<Participant> all, SiteMap sites, Directors directors) {
   /** Why it must not keep running with its old file; empty: it may, or it does not run. */
   List<String> secondMasters(Member skipped) {
     boolean inSync = all.stream().anyMatch(p -> p.state().livePeers().contains(skipped.address()));
+    List<Participant> rivals = sites.beside(skipped, all);
     // RolloutRules.splitBrain covers these for a director that connection sync knows to be alive.
     boolean parts =
         !inSync
-            && all.stream()
-                .map(Participant::preview)
-                .anyMatch(preview ->
-                    !preview.disagreements().isEmpty()
-                        || preview.droppedPeers().contains(skipped.address()));
+            && (rivals.stream().anyMatch(p -> !p.preview().disagreements().isEmpty())
+                || all.stream()
+                    .anyMatch(p -> p.preview().droppedPeers().contains(skipped.address())));
     List<Participant> newcomers =
-        all.stream()
+        rivals.stream()
             .filter(p -> p.preview().advertises() && !p.state().running().advertises())
             .toList();
     if (!parts && newcomers.isEmpty()) {
@@ -37,7 +36,7 @@ record LeftOut(List<Participant> all, Directors directors) {
     List<RunningFiles> views =
         running.isPresent() || !inSync
             ? running.stream().toList()
-            : all.stream().map(p -> p.state().running()).toList();
+            : rivals.stream().map(p -> p.state().running()).toList();
     return newcomers.stream()
         .filter(newcomer -> views.stream().anyMatch(view -> omits(view, newcomer.member())))
         .map(newcomer ->

@@ -49,6 +49,16 @@ record Participant(Member member, Step.State state, Step.Offered offered, boolea
         .findFirst();
   }
 
+  /** False: each of them runs the file of a cluster without the other, as separate sites do. */
+  boolean sharesClusterWith(Participant other) {
+    return names(other) || other.names(this);
+  }
+
+  private boolean names(Participant other) {
+    return state.running().members().stream()
+        .anyMatch(m -> m.name().equals(other.name()) || m.address().equals(other.member.address()));
+  }
+
   /** Where it has the file with this name. */
   String path(String file) {
     return state.running().path(file);

@@ -27,6 +27,7 @@ final class Preflight {
 
   private final Goal goal;
   private final List<Member> members;
+  private final SiteMap sites;
   private final Directors directors;
   private final Objections objections;
   private final RolloutOptions options;
@@ -44,6 +45,7 @@ final class Preflight {
   Preflight(
       Goal goal,
       List<Member> members,
+      SiteMap sites,
       Directors directors,
       Objections objections,
       RolloutOptions options) {
@@ -51,7 +53,8 @@ final class Preflight {
     this.members = members;
     this.directors = directors;
     this.objections = objections;
-    this.options = options;
+    this.sites = sites;
+    this.options = options.with(sites);
   }
 
   Result run() {
@@ -65,25 +68,38 @@ final class Preflight {
                     .noneMatch(
                         m -> m.name().equals(old.name()) || m.address().equals(old.address())))
             .toList();
-    checkSkippedNames(Stream.concat(members.stream(), removed.stream()).toList());
+    Map<String, String> running = new LinkedHashMap<>();
+    states.values().forEach(state -> running.putAll(state.running().sites()));
+    checkSkippedNames(
+        Stream.concat(members.stream(), removed.stream()).toList(),
+        SiteMap.of(removed, running).names());
     offer(states);
-    removed.forEach(this::demandStopped);
-    var leftOut = new LeftOut(all, directors);
+    // A site that is removed as a whole goes on with its own election.
+    List<String> staying = members.stream().map(Member::name).toList();
+    removed.stream()
+        .filter(member -> !new SiteMap(running).isApart(member, staying))
+        .forEach(this::demandStopped);
+    var leftOut = new LeftOut(all, sites, directors);
     members.stream()
         .filter(options::skips)
         .forEach(member -> objections.refuseIfAny(leftOut.secondMasters(member)));
     return new Result(all, left, untouched, Goal.lastNumber(states) + 1);
   }
 
-  private void checkSkippedNames(List<Member> known) {
+  private void checkSkippedNames(List<Member> known, List<String> removedSites) {
     for (String word : options.skipped()) {
-      if (known.stream().noneMatch(member -> RolloutOptions.names(word, member))) {
+      if (!removedSites.contains(word)
+          && known.stream().noneMatch(member -> RolloutOptions.names(word, member))) {
         objections.refuseIfAny(
             List.of(
                 "--skip "
                     + word
-                    + ": there is no such director; the block names "
-                    + members.stream().map(Member::name).collect(Collectors.joining(", "))));
+                    + (sites.names().isEmpty()
+                        ? ": there is no such director"
+                        : ": there is no such site or director")
+                    + "; the block names "
+                    + Stream.concat(sites.names().stream(), members.stream().map(Member::name))
+                        .collect(Collectors.joining(", "))));
       }
     }
   }
@@ -124,8 +140,9 @@ final class Preflight {
         : directors.ask(member, Step.Plain.OPEN, Step.State.class);
   }
 
-  private static String onlyTheOthers(Map<String, String> reasonsByName) {
-    return "change only the others with " + RolloutOptions.skipping(reasonsByName.keySet());
+  private String onlyTheOthers(Map<String, String> reasonsByName) {
+    return "change only the others with "
+        + RolloutOptions.skipping(sites.shorten(reasonsByName.keySet()));
   }
 
   private void offer(Map<Member, Step.State> states) {

@@ -59,7 +59,7 @@ final class RevisionRules {
     List<Participant> bases = bases();
     Optional<OfDirector> undone =
         known.stream()
-            .filter(other -> bases.stream().allMatch(p -> revision(p).lacks(other.revision())))
+            .filter(other -> bases.stream().allMatch(p -> lacks(p, other)))
             .max(
                 Comparator.comparing(this::takesPart)
                     .thenComparingLong(other -> other.revision().millis()));
@@ -86,7 +86,15 @@ final class RevisionRules {
   }
 
   private boolean isBehind(Participant director) {
-    return known.stream().anyMatch(other -> revision(director).lacks(other.revision()));
+    return known.stream().anyMatch(other -> lacks(director, other));
+  }
+
+  /** Clusters that the change joins have counted their revisions apart. */
+  private boolean lacks(Participant director, OfDirector other) {
+    return revision(director).lacks(other.revision())
+        && judged.stream()
+            .filter(p -> p.member().equals(other.director()))
+            .allMatch(director::sharesClusterWith);
   }
 
   private boolean runsTheFiles(Participant director) {

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * One change of all directors: lock, check, try one after the other, confirm.
+ * One change of all directors: lock, check, try one after the other and site by site, confirm.
  *
  * <p>It may be killed anywhere. Until the first confirmation no file is replaced, the way back is
  * as it was, and the trials end with the sessions. From then until the last one, every director has
@@ -30,6 +30,7 @@ final class Rollout {
 
   private final Goal goal;
   private final List<Member> members;
+  private final SiteMap sites;
   private final RolloutOptions options;
   private final Objections objections;
   private final Consumer<String> difference;
@@ -41,6 +42,7 @@ final class Rollout {
   private final List<RolloutAnswer.Director> differences = new ArrayList<>();
   private final List<String> active = new ArrayList<>();
   private final Set<String> tried = new HashSet<>();
+  private final Set<String> passedSites = new HashSet<>();
 
   /** How a change ends. */
   enum Result {
@@ -63,12 +65,14 @@ final class Rollout {
   Rollout(
       Goal goal,
       List<Member> members,
+      SiteMap sites,
       Function<Member, Session> connect,
       RolloutOptions options,
       Consumer<String> difference,
       Consumer<String> progress) {
     this.goal = goal;
     this.members = members;
+    this.sites = sites;
     this.directors = new Directors(connect);
     this.options = options;
     this.objections = new Objections(options.force());
@@ -78,20 +82,24 @@ final class Rollout {
 
   Outcome run() {
     try (directors) {
-      Preflight.Result checked = new Preflight(goal, members, directors, objections, options).run();
+      Preflight.Result checked =
+          new Preflight(goal, members, sites, directors, objections, options).run();
       var keys = new KeyPlan(checked.all(), goal, directors);
       all.addAll(keys.check(objections));
       left.addAll(checked.left());
       untouched.addAll(checked.untouched());
       all.forEach(director -> differences.add(Differences.of(director)));
       Differences.print(differences, options.dryRun(), difference);
-      var rules = new RolloutRules(all);
+      var rules = new RolloutRules(all, members, sites);
       check(rules);
       List<Participant> order =
           TrialOrder.choose(
-              all, rules.order(), goal instanceof Goal.Rollback, objections, difference);
+              all, rules.order(), sites, goal instanceof Goal.Rollback, objections, difference);
       if (!objections.refusals().isEmpty()) {
         return outcome(Result.REFUSED, objections.refusals());
+      }
+      if (!sites.names().isEmpty() && !order.isEmpty()) {
+        difference.accept("site by site: " + sites.words(order));
       }
       if (options.dryRun()) {
         all.stream().filter(p -> !p.changes()).forEach(p -> active.add(p.name()));
@@ -109,7 +117,7 @@ final class Rollout {
 
   /** Collects what speaks against the change. A dry run does this too, so it changes nothing. */
   private void check(RolloutRules rules) {
-    new Inspections(goal, all).check(directors, objections, difference);
+    new Inspections(goal, all, sites).check(directors, objections, difference);
     objections.refuseIfAny(rules.splitBrain(goal.command()));
     new NewAddresses(all, members, directors).check(objections, difference);
     if (goal instanceof Goal.Apply) {
@@ -131,20 +139,15 @@ final class Rollout {
             .sum();
     try {
       List<Participant> passed = new ArrayList<>();
-      for (Participant director : order) {
-        Optional<Step> key = keys.stepFor(director);
-        if (key.isPresent()) {
-          store(director, key.get());
-          progress.accept(director.name() + ": received the key " + director.preview().keyFile());
+      for (List<Participant> site : sites.split(order)) {
+        for (Participant director : site) {
+          beginTrial(director, keys, seconds);
+          if (verify(director, progress)) {
+            passed.add(director);
+          }
         }
-        tried.add(director.name());
-        tell(director, new Step.Try(seconds));
-        progress.accept(
-            director.name()
-                + ": on trial"
-                + (director.state().serves() ? ", serving clients" : ""));
-        if (verify(director, progress)) {
-          passed.add(director);
+        if (!site.contains(order.getLast())) {
+          verifySite(site.getFirst().member(), passed);
         }
       }
       if (goal instanceof Goal.Apply && !order.isEmpty()) {
@@ -160,6 +163,27 @@ final class Rollout {
     } catch (CommandException e) {
       return reason(e).lines().toList();
     }
+  }
+
+  private void beginTrial(Participant director, KeyPlan keys, int seconds) {
+    Optional<Step> key = keys.stepFor(director);
+    if (key.isPresent()) {
+      store(director, key.get());
+      progress.accept(director.name() + ": received the key " + director.preview().keyFile());
+    }
+    tried.add(director.name());
+    tell(director, new Step.Try(seconds));
+    progress.accept(
+        director.name() + ": on trial" + (director.state().serves() ? ", serving clients" : ""));
+  }
+
+  /** What shows only when a whole site runs the file must show before the next site gets it. */
+  private void verifySite(Member of, List<Participant> passed) {
+    if (goal instanceof Goal.Apply) {
+      new SyncRules(all, members).verifyAmong(sites.beside(of, all), directors, objections);
+    }
+    passed.forEach(director -> verify(director, _ -> {}));
+    passedSites.add(sites.siteOf(of));
   }
 
   /** A step that fails because of the director's disk or connection, whatever the file says. */
@@ -227,9 +251,18 @@ final class Rollout {
             director.name() + ": a trial ends by itself; verify with 'sluice status' there");
       }
     }
-    order.stream()
-        .filter(p -> p.state().serves() && !tried.contains(p.name()))
-        .forEach(p -> reasons.add(p.name() + " serves clients, and never ran the file"));
+    for (List<Participant> site : sites.split(order)) {
+      String name = sites.siteOf(site.getFirst());
+      if (passedSites.contains(name)) {
+        reasons.add("site " + name + " had passed, and is rolled back too");
+      } else if (!name.isEmpty() && site.stream().noneMatch(p -> tried.contains(p.name()))) {
+        reasons.add("site " + name + " never ran the file");
+      } else {
+        site.stream()
+            .filter(p -> p.state().serves() && !tried.contains(p.name()))
+            .forEach(p -> reasons.add(p.name() + " serves clients, and never ran the file"));
+      }
+    }
     return outcome(Result.ROLLED_BACK, reasons.stream().distinct().toList());
   }
 

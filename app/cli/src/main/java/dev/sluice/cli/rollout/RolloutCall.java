@@ -59,8 +59,8 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
             .type(List.class)
             .auxiliaryTypes(String.class)
             .description(
-                "with --all: leave out a director that is unreachable, stopped or has a full disk,"
-                    + " and keep every other safeguard; may be repeated")
+                "with --all: leave out a site, or a director that is unreachable, stopped or has a full"
+                    + " disk, and keep every other safeguard; may be repeated")
             .build());
     spec.addOption(
         OptionSpec.builder("--dry-run")
@@ -96,7 +96,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     String local =
         source.members().stream().filter(this::isLocal).map(Member::name).findFirst().orElse(null);
     Goal goal = source.goal().from(Origin.ofFiles(local, file, source.goal().files()));
-    return run(goal, source.members(), options());
+    return run(goal, source.members(), source.sites(), options());
   }
 
   /** Gives this director the files that a peer runs; returns the exit status. */
@@ -113,7 +113,7 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
                         + peer
                         + ", with its own file"));
     var plan = CatchUp.from(peer, self, block, this::connect, options());
-    return run(plan.goal(), plan.members(), plan.options());
+    return run(plan.goal(), plan.members(), plan.sites(), plan.options());
   }
 
   /**
@@ -122,10 +122,19 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
    * @param file names the directors; null: this director knows them
    */
   public int rollback(@Nullable Path file) {
+    if (file != null) {
+      var source = SourceFile.read(file);
+      return run(new Goal.Rollback(), source.members(), source.sites(), options());
+    }
+    String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
+    Step.State state = ownState(hint);
+    List<Member> members =
+        state.last() == null ? state.running().members() : state.last().members();
+    if (members.isEmpty()) {
+      throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
+    }
     return run(
-        new Goal.Rollback(),
-        file == null ? ownMembers() : SourceFile.read(file).members(),
-        options());
+        new Goal.Rollback(), members, SiteMap.of(members, state.running().sites()), options());
   }
 
   private RolloutOptions options() {
@@ -145,23 +154,13 @@ public record RolloutCall(ParseResult line, Verb.Context context) {
     }
   }
 
-  private List<Member> ownMembers() {
-    String hint = "; 'sluice rollback --all FILE' takes the directors from a file";
-    Step.State state = ownState(hint);
-    List<Member> members =
-        state.last() == null ? state.running().members() : state.last().members();
-    if (members.isEmpty()) {
-      throw CommandException.failed(state.running().configFile() + " has no cluster block" + hint);
-    }
-    return members;
-  }
-
-  private int run(Goal goal, List<Member> members, RolloutOptions options) {
+  private int run(Goal goal, List<Member> members, SiteMap sites, RolloutOptions options) {
     Terminal terminal = context.terminal();
     boolean json = Output.of(line) == Output.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
     Rollout.Outcome outcome =
-        new Rollout(goal, members, this::connect, options, out::println, terminal.err()::println)
+        new Rollout(
+                goal, members, sites, this::connect, options, out::println, terminal.err()::println)
             .run();
     String summary = summary(goal, outcome);
     if (json) {

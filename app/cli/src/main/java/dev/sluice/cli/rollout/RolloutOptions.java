@@ -8,11 +8,16 @@ import java.util.stream.Collectors;
 /**
  * What the operator has decided beforehand.
  *
- * @param skipped the names or addresses of directors to leave out
+ * @param skipped the names or addresses of directors to leave out, or the names of sites
  * @param dryRun whether to stop after the checks
  */
 record RolloutOptions(boolean force, List<String> skipped, boolean dryRun) {
   static final RolloutOptions NONE = new RolloutOptions(false, List.of(), false);
+
+  /** The same with the directors of these sites, where a site is named. */
+  RolloutOptions with(SiteMap sites) {
+    return new RolloutOptions(force, sites.expand(skipped), dryRun);
+  }
 
   boolean skips(Member director) {
     return skipped.stream().anyMatch(word -> names(word, director));

@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.Member;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -12,15 +13,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What forbids a change of these directors, and the order in which it is safe. */
-record RolloutRules(List<Participant> all) {
+record RolloutRules(List<Participant> all, List<Member> members, SiteMap sites) {
   /**
-   * The directors that change, with those that clients depend on as late as possible. {@link
-   * TrialOrder} improves on it where all can tell their priorities.
+   * The directors that change, site by site, with those that clients depend on as late as possible.
+   * {@link TrialOrder} improves on it where all can tell their priorities.
    */
   List<Participant> order() {
     return all.stream()
         .filter(Participant::changes)
-        .sorted(Comparator.comparing(this::turn))
+        .sorted(
+            Comparator.<Participant>comparingInt(p -> sites.names().indexOf(sites.siteOf(p)))
+                .thenComparing(this::turn))
         .toList();
   }
 
@@ -33,13 +36,14 @@ record RolloutRules(List<Participant> all) {
 
   /** A router that gets no adverts becomes master, so it runs only while the others name it. */
   private Turn turn(Participant director) {
+    List<Participant> rivals = sites.beside(director.member(), all);
     if (director.state().serves()) {
-      return leaves(director) && all.stream().anyMatch(p -> p.preview().advertises())
+      return leaves(director) && rivals.stream().anyMatch(p -> p.preview().advertises())
           ? Turn.LEAVES
           : Turn.SERVES;
     }
     boolean unknown =
-        all.stream()
+        rivals.stream()
             .map(p -> p.state().running().unicastPeers())
             .anyMatch(peers -> !peers.isEmpty() && !peers.contains(director.member().address()));
     boolean moves = director.formerAddressOf(director.member()).isPresent();
@@ -89,6 +93,7 @@ record RolloutRules(List<Participant> all) {
           }
           if (common
               || managed.stream()
+                  .filter(p -> !managed.contains(director) || director.sharesClusterWith(p))
                   .anyMatch(
                       p -> !Objects.equals(checksum, p.state().running().checksums().get(file)))) {
             found.add(
@@ -122,8 +127,6 @@ record RolloutRules(List<Participant> all) {
 
   /** Why there would be two masters, and what to do instead; empty: there would not. */
   List<String> splitBrain(String command) {
-    List<Participant> disagreeing =
-        all.stream().filter(p -> !p.preview().disagreements().isEmpty()).toList();
     Set<String> outsiders = new TreeSet<>();
     all.forEach(p -> outsiders.addAll(p.state().livePeers()));
     all.forEach(p -> outsiders.remove(p.member().address()));
@@ -133,22 +136,35 @@ record RolloutRules(List<Participant> all) {
           .flatMap(p -> Stream.ofNullable(p.preview().links()))
           .forEach(links -> links.addresses().forEach(outsiders::remove));
     }
-    // A single director may change: it is alone, or comes to agree with the others.
-    if (!disagreeing.isEmpty() && (order().size() > 1 || !outsiders.isEmpty())) {
-      Participant master =
-          disagreeing.stream()
-              .filter(p -> p.state().serves())
-              .findFirst()
-              .orElse(disagreeing.getFirst());
-      List<String> names =
-          Stream.concat(
-                  all.stream().map(Participant::name).filter(name -> !name.equals(master.name())),
-                  outsiders.stream())
-              .toList();
+    List<Participant> masters = new ArrayList<>();
+    List<String> names = new ArrayList<>();
+    for (List<Participant> site : sites.split(all)) {
+      List<String> near = outsiders.stream().filter(address -> mayElect(address, site)).toList();
+      // A single director may change: it is alone, or comes to agree with the others.
+      if (site.stream().filter(Participant::changes).count() > 1 || !near.isEmpty()) {
+        site.stream()
+            .filter(p -> !p.preview().disagreements().isEmpty())
+            .min(Comparator.comparing(p -> !p.state().serves()))
+            .ifPresent(master -> {
+              masters.add(master);
+              site.stream()
+                  .map(Participant::name)
+                  .filter(name -> !name.equals(master.name()))
+                  .forEach(names::add);
+              near.stream().filter(address -> !names.contains(address)).forEach(names::add);
+            });
+      }
+    }
+    if (!masters.isEmpty()) {
+      Participant master = masters.getFirst();
       String others = String.join(", ", names);
       return List.of(
-          "all directors must agree on "
-              + String.join(", ", master.preview().disagreements())
+          (sites.names().isEmpty() ? "all directors" : "the directors of a site")
+              + " must agree on "
+              + masters.stream()
+                  .flatMap(p -> p.preview().disagreements().stream())
+                  .distinct()
+                  .collect(Collectors.joining(", "))
               + ", so changing one after the other would make two masters. Instead, in a quiet hour:",
           "1. on " + others + ": systemctl stop sluice",
           "2. " + command + " " + RolloutOptions.skipping(names),
@@ -167,6 +183,15 @@ record RolloutRules(List<Participant> all) {
         .distinct()
         .map(address -> stopFirst(address) + orRemove(address))
         .toList();
+  }
+
+  /**
+   * Whether a peer that takes no part may be in this site's elections: one outside the block may.
+   */
+  private boolean mayElect(String address, List<Participant> site) {
+    return members.stream()
+        .filter(member -> member.address().equals(address))
+        .allMatch(member -> sites.siteOf(member).equals(sites.siteOf(site.getFirst())));
   }
 
   private String orRemove(String address) {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The operator's file with all that any director includes, read on the operator's machine. */
-record SourceFile(Goal.Apply goal, List<Member> members) {
+record SourceFile(Goal.Apply goal, List<Member> members, SiteMap sites) {
   static SourceFile read(Path file) {
     List<FileText> texts = new ArrayList<>(List.of(LocalMachine.readFile(FileText.MAIN, file)));
     Reading reading = Reading.of(file);
@@ -50,9 +50,11 @@ record SourceFile(Goal.Apply goal, List<Member> members) {
     texts.addAll(reading.includedTexts());
     FileText key =
         Files.isReadable(cluster.key()) ? LocalMachine.readFile("key", cluster.key()) : null;
+    List<Member> members = RolloutPreview.members(cluster);
     return new SourceFile(
         new Goal.Apply(file.toString(), new FileSet(texts), reading.fileCounts(), key),
-        RolloutPreview.members(cluster));
+        members,
+        SiteMap.of(members, RolloutPreview.sites(cluster)));
   }
 
   /** All its includes, if it has a cluster block and looks for some beside itself; else empty. */

@@ -7,6 +7,7 @@ import dev.sluice.cli.command.CommandException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -41,14 +42,27 @@ record SyncRules(List<Participant> all, List<Member> members) {
 
   /** Waits until the directors on trial have their peers back, and fails if they have not. */
   void verify(Directors directors, Objections objections) {
+    verify(all, _ -> true, directors, objections);
+  }
+
+  /** The same within one site: the others may have to get the file first, as for a new port. */
+  void verifyAmong(List<Participant> site, Directors directors, Objections objections) {
+    Predicate<String> within =
+        address -> site.stream().anyMatch(p -> addresses(p.member()).contains(address));
+    verify(site, within, directors, objections);
+  }
+
+  private void verify(
+      List<Participant> some, Predicate<String> peers, Directors directors, Objections objections) {
     List<String> reasons = new ArrayList<>();
-    for (Participant director : all) {
+    for (Participant director : some) {
       Links links = director.preview().links();
       if (links == null || !reasons.isEmpty()) {
         continue;
       }
       List<String> expected =
           livePeers(director)
+              .filter(peers)
               .flatMap(address ->
                   Stream.concat(
                           Stream.of(address),

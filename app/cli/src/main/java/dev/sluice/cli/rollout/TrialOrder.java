@@ -15,13 +15,15 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the order of the trials. After each one, every backup must get its master's adverts, and
- * every VIP must be where it was or where the finished change puts it.
+ * every VIP must be where it was or where the finished change puts it. A site is completed before
+ * the next one begins.
  */
 final class TrialOrder {
   /** Ends a hopeless search among many directors. */
   private static final int MOST_DEAD_ENDS = 20_000;
 
   private final List<Participant> usual;
+  private final SiteMap sites;
   private final List<Election> elections;
 
   /** The directors that run the new files, and the outcome of each election. */
@@ -30,9 +32,10 @@ final class TrialOrder {
   /** A turn that must not happen, and on whose trial. */
   private record Fault(Election election, Turn turn, Participant on) {}
 
-  private TrialOrder(List<Participant> all, List<Participant> usual) {
+  private TrialOrder(List<Participant> all, List<Participant> usual, SiteMap sites) {
     this.usual = usual;
-    this.elections = Election.of(all);
+    this.sites = sites;
+    this.elections = Election.of(all, sites);
   }
 
   /**
@@ -43,6 +46,7 @@ final class TrialOrder {
   static List<Participant> choose(
       List<Participant> all,
       List<Participant> usual,
+      SiteMap sites,
       boolean mayMove,
       Objections objections,
       Consumer<String> notes) {
@@ -52,7 +56,7 @@ final class TrialOrder {
             .map(Participant::name)
             .collect(Collectors.joining(", "));
     if (older.isEmpty()) {
-      return new TrialOrder(all, usual).choose(mayMove, objections, notes);
+      return new TrialOrder(all, usual, sites).choose(mayMove, objections, notes);
     }
     if (!usual.isEmpty()) {
       notes.accept("not verified: that VIPs and sync stay as they are; upgrade " + older);
@@ -152,14 +156,15 @@ final class TrialOrder {
         || deadEnds.size() > MOST_DEAD_ENDS) {
       return false;
     }
-    for (Participant director : usual) {
-      if (!stage.changed.contains(director.name())) {
-        order.add(director);
-        if (extend(order, next(stage, director), good, deadEnds)) {
-          return true;
-        }
-        order.removeLast();
+    List<Participant> open = usual.stream().filter(p -> !stage.changed.contains(p.name())).toList();
+    List<Participant> begun =
+        order.isEmpty() ? List.of() : sites.beside(order.getLast().member(), open);
+    for (Participant director : begun.isEmpty() ? open : begun) {
+      order.add(director);
+      if (extend(order, next(stage, director), good, deadEnds)) {
+        return true;
       }
+      order.removeLast();
     }
     deadEnds.add(stage);
     return order.size() == usual.size();

@@ -15,6 +15,7 @@ import dev.sluice.api.rollout.Revision;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -30,7 +31,8 @@ import java.util.stream.Collectors;
 
 /**
  * A director in memory. Its main file includes every other file but the key. Words in the files
- * stand for what the daemon finds: {@code broken}, {@code dead}, {@code vrid}, {@code plain}.
+ * stand for what the daemon finds: {@code broken}, {@code dead}, {@code vrid}, {@code plain},
+ * {@code quorum}, {@code fails on NAME}, {@code isolates NAME}.
  */
 final class FakeMachine implements Machine {
   static final String KEY = "/key";
@@ -43,6 +45,7 @@ final class FakeMachine implements Machine {
   final Map<String, String> disk = new TreeMap<>();
   Map<String, String> active;
   List<Member> members = List.of();
+  Map<String, String> sites = Map.of();
   List<String> peers = List.of();
   List<String> livePeers = List.of();
   List<String> dropped = List.of();
@@ -132,14 +135,21 @@ final class FakeMachine implements Machine {
         empty || has(active, "plain") ? List.of() : members,
         !empty,
         peers,
-        empty ? null : KEY);
+        empty ? null : KEY,
+        sites);
   }
 
   @Override
   public Health health() {
     Problem down = ProblemCode.SERVICE_DOWN.of(Subject.DIRECTOR, "web is down").criticalIf(master);
+    boolean dead = has(active, "dead") || has(active, "fails on " + member.name());
     return new Health(
-        master, livePeers, List.of(), has(active, "dead") ? List.of(down) : List.of(), false);
+        master,
+        has(active, "isolates " + member.name()) ? List.of() : livePeers,
+        List.of(),
+        dead ? List.of(down) : List.of(),
+        false,
+        List.of(new SiteReport.Address("192.0.2.10", !has(active, "quorum"), "below its quorum")));
   }
 
   @Override

@@ -87,7 +87,13 @@ class ReleasedRolloutTest extends RolloutRig {
     var goal = new Goal.Apply("new.conf", stored.after(), Map.of(), null);
     var options = new RolloutOptions(force, skipped, dryRun);
     return new Rollout(
-            goal, stored.members(), m -> releasedAgent(m, edit), options, printed::add, _ -> {})
+            goal,
+            stored.members(),
+            new SiteMap(Map.of()),
+            m -> releasedAgent(m, edit),
+            options,
+            printed::add,
+            _ -> {})
         .run();
   }
 

@@ -40,7 +40,14 @@ class RevisionRulesTest extends RolloutRig {
 
   private Outcome catchUp(int local, String peer) {
     var plan = CatchUp.from(peer, lb(local).member, MEMBERS, this::connect, RolloutOptions.NONE);
-    return new Rollout(plan.goal(), plan.members(), this::connect, plan.options(), _ -> {}, _ -> {})
+    return new Rollout(
+            plan.goal(),
+            plan.members(),
+            plan.sites(),
+            this::connect,
+            plan.options(),
+            _ -> {},
+            _ -> {})
         .run();
   }
 

@@ -35,6 +35,7 @@ abstract class RolloutRig {
   boolean force;
   boolean dryRun;
   List<String> skipped = List.of();
+  Map<String, String> sites = Map.of();
 
   /** The difference that the commands have printed. */
   final List<String> printed = new ArrayList<>();
@@ -80,7 +81,10 @@ abstract class RolloutRig {
 
   Session connect(Member member) {
     FakeMachine machine =
-        machines.get(MEMBERS.stream().map(Member::name).toList().indexOf(member.name()));
+        machines.stream()
+            .filter(m -> m.member.name().equals(member.name()))
+            .findAny()
+            .orElseThrow();
     var agent = new Agent(machine);
     return new Session() {
       private boolean holdsLock;
@@ -111,7 +115,15 @@ abstract class RolloutRig {
 
   Outcome run(Goal goal, List<Member> members) {
     var options = new RolloutOptions(force, skipped, dryRun);
-    return new Rollout(goal, members, this::connect, options, printed::add, _ -> {}).run();
+    return new Rollout(
+            goal,
+            members,
+            SiteMap.of(members, sites),
+            this::connect,
+            options,
+            printed::add,
+            _ -> {})
+        .run();
   }
 
   static Goal goal(Map<String, String> files) {

@@ -24,8 +24,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tells {@code apply --all} what runs here, and what its files would change. Changes nothing. */
@@ -72,7 +74,8 @@ public final class RolloutPreview {
             cluster == null ? List.of() : members(cluster),
             !running.vrrpInstances().isEmpty(),
             unicastPeers(running),
-            keyFile(running)));
+            keyFile(running),
+            cluster == null ? Map.of() : sites(cluster)));
   }
 
   /** The directors of a block, in its order. */
@@ -80,6 +83,17 @@ public final class RolloutPreview {
     return cluster.directors().stream()
         .map(d -> new Member(d.name(), Addresses.text(d.address())))
         .toList();
+  }
+
+  /** The site of each director of a block, by its name; empty: it has none. */
+  public static Map<String, String> sites(Cluster cluster) {
+    Map<String, String> sites = new TreeMap<>();
+    for (Cluster.Director director : cluster.directors()) {
+      if (director.site() != null) {
+        sites.put(director.name(), director.site());
+      }
+    }
+    return sites;
   }
 
   /** The {@link ChangePreview} of an offered file. */

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param advertises whether there is a VRRP instance
  * @param unicastPeers who gets the adverts; empty: everybody
  * @param keyFile null: no connections are shared
+ * @param sites the site of each member, by its name; empty: the block has none
  */
 @Json
 public record RunningFiles(
@@ -25,7 +26,14 @@ public record RunningFiles(
     List<Member> members,
     boolean advertises,
     List<String> unicastPeers,
-    @Nullable String keyFile) {
+    @Nullable String keyFile,
+    Map<String, String> sites) {
+
+  public RunningFiles {
+    // A daemon or an agent may be older than the command.
+    sites = sites == null ? Map.of() : sites;
+  }
+
   /** A file by its {@link FileText#name}, as it was read. */
   @Json
   public record File(String name, String checksum) {}
