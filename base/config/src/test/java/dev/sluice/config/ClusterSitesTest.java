@@ -357,6 +357,15 @@ final class ClusterSitesTest {
   }
 
   @Test
+  void aVipWithoutItsSitesPrefixIsNamed() {
+    String text = DNS.replace("@north 10.1.0.10/24", "10.1.0.10/24");
+    assertThat(codes(load(text, N1))).isEmpty();
+    assertThat(load(text, S2).diagnostics())
+        .singleElement()
+        .satisfies(d -> assertThat(d.remedy()).endsWith("@north 10.1.0.10/24"));
+  }
+
+  @Test
   void aMistypedSiteIsAnError() {
     assertThat(load(with(DNS, "instance", "@nort nopreempt"), N1).losses())
         .singleElement()

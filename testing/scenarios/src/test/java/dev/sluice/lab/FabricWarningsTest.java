@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What {@code check} and {@code doctor} say: docs/how-to/active-active.md#full-nat. */
+/** What {@code check} and {@code doctor} say: docs/reference/announce.md#full-nat. */
 @Tag("netns")
 @ExtendWith(LabExtension.class)
 @Tag("rest")

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A director with BIRD and one with FRR behind a router: docs/how-to/active-active.md#ospf. */
+/** A director with BIRD and one with FRR behind a router: docs/reference/announce.md#ospf. */
 @Tag("netns")
 @Tag("xdp")
 @Tag("long")

@@ -37,7 +37,7 @@ public final class SimulateVerb implements Verb {
             "",
             "Each TCP service gets 10 clients, which send once a second and reconnect every 20 seconds. All files with connection_sync are peers of each other.",
             "",
-            "One file with a cluster block stands for all its directors. Otherwise each router is named after its file (a.conf is a), or after its directory if"
+            "One file with a cluster block stands for all its directors, of all sites. --kill, --stop, --start, --freeze and --partition also accept a site's name. With several files, each router is named after its file (a.conf is a), or after its directory if"
                 + " the file names are equal. Instances with the same virtual_router_id and"
                 + " address family form a group; if a router has several, the interface decides."
                 + " Tracked scripts and processes count as healthy. All routers start at 0s"
@@ -45,8 +45,7 @@ public final class SimulateVerb implements Verb {
             "",
             "With --announced, or if the files have an announce block and no"
                 + " vrrp_instance, it simulates announced addresses: checks, route classes, and"
-                + " ECMP routers. Then --kill, --stop, --start, --freeze and --partition also"
-                + " accept a site's name; --kill, --start and --partition accept a server's"
+                + " ECMP routers. Then --kill, --start and --partition also accept a server's"
                 + " address or name; and every fault may have an end: --kill north@30s..60s. --one-way,"
                 + " --fault, --priority, --address, --loss and --delay are for VRRP only.")
         .footer(

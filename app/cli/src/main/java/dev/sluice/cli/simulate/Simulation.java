@@ -91,12 +91,18 @@ public final class Simulation {
     int place = 0;
     for (Configuration file : files.values()) {
       Path path = request.files().get(request.files().size() == 1 ? 0 : place++);
+      String source =
+          path
+              + file.directorName()
+                  .filter(_ -> file.site() != null)
+                  .map(" for "::concat)
+                  .orElse("");
       if (announced && file.announce() == null) {
         throw CommandException.failed(
-            "announced addresses are simulated, and there is no block announce in " + path);
+            "announced addresses are simulated, and there is no block announce in " + source);
       }
       if (!announced && file.vrrpInstances().isEmpty()) {
-        throw CommandException.failed("there is no vrrp_instance in " + path);
+        throw CommandException.failed("there is no vrrp_instance in " + source);
       }
     }
     return announced ? FabricSimulation.run(files, request, out) : vrrp(files, request, out);

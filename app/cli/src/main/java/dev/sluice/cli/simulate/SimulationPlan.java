@@ -43,18 +43,21 @@ final class SimulationPlan {
 
   void kill(String text) {
     TimedItem item = TimedItem.moment("--kill", text);
-    add(item.from(), new PlannedEvent.Kill(router(item, item.what())));
+    routers(item, item.what()).forEach(r -> add(item.from(), new PlannedEvent.Kill(r)));
   }
 
   void stop(String text) {
     TimedItem item = TimedItem.moment("--stop", text);
-    add(item.from(), new PlannedEvent.Stop(router(item, item.what())));
+    routers(item, item.what()).forEach(r -> add(item.from(), new PlannedEvent.Stop(r)));
+  }
+
+  void start(String text) {
+    TimedItem item = TimedItem.moment("--start", text);
+    routers(item, item.what()).forEach(router -> start(item, router));
   }
 
   /** A router whose first word is its start is off until then. */
-  void start(String text) {
-    TimedItem item = TimedItem.moment("--start", text);
-    int router = router(item, item.what());
+  private void start(TimedItem item, int router) {
     boolean ended =
         planned.stream()
             .anyMatch(p ->
@@ -69,10 +72,11 @@ final class SimulationPlan {
 
   void freeze(String text) {
     TimedItem item = TimedItem.of("--freeze", text);
-    int router = router(item, item.what());
-    add(item.from(), new PlannedEvent.Freeze(router, true));
-    if (item.until() >= 0) {
-      add(item.until(), new PlannedEvent.Freeze(router, false));
+    for (int router : routers(item, item.what())) {
+      add(item.from(), new PlannedEvent.Freeze(router, true));
+      if (item.until() >= 0) {
+        add(item.until(), new PlannedEvent.Freeze(router, false));
+      }
     }
   }
 
@@ -85,11 +89,12 @@ final class SimulationPlan {
     for (String side : item.what().split(each ? "," : "/", -1)) {
       List<Integer> routers = new ArrayList<>();
       for (String name : side.split(",", -1)) {
-        int router = router(item, name);
-        if (!all.add(router)) {
-          throw item.bad(name + " is listed twice");
+        for (int router : routers(item, name)) {
+          if (!all.add(router)) {
+            throw item.bad(group.name(router) + " is listed twice");
+          }
+          routers.add(router);
         }
-        routers.add(router);
       }
       sides.add(routers);
     }
@@ -179,6 +184,12 @@ final class SimulationPlan {
 
   private void add(long at, PlannedEvent event) {
     planned.add(new Planned(at, event));
+  }
+
+  /** One router, or all of a site. */
+  private List<Integer> routers(TimedItem item, String name) {
+    List<Integer> named = group.routersOf(name);
+    return named.isEmpty() ? List.of(router(item, name)) : named;
   }
 
   private int router(TimedItem item, String name) {

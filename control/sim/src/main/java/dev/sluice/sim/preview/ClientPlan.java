@@ -2,6 +2,7 @@ package dev.sluice.sim.preview;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sim.story.Installation.Target;
 import java.net.InetAddress;
@@ -62,7 +63,12 @@ public record ClientPlan(List<Target> targets, List<String> omitted) {
     if (pool.realServers().isEmpty()) {
       return "services without a real_server have no clients";
     }
+    // No server fails in a run with VRRP, so those of other sites get no clients.
+    Site site = file.configuration().vrrpInstances().isEmpty() ? null : file.configuration().site();
+    boolean hasOwn =
+        site != null && pool.realServers().stream().anyMatch(r -> site.tiers().owns(r.address()));
     return pool.realServers().stream()
+            .filter(r -> site == null || !hasOwn || site.tiers().owns(r.address()))
             .anyMatch(r -> r.forwarding().method() == ForwardingMethod.FULLNAT)
         ? "connections are not simulated with lb_kind FNAT"
         : null;

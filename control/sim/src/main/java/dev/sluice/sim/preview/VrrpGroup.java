@@ -3,6 +3,7 @@ package dev.sluice.sim.preview;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.global.ConnectionSync;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.sim.cluster.MachineSpec;
@@ -25,6 +26,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -32,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * The routers of a simulation, and which of their instances belong together.
  *
  * <p>Instances of one family and virtual router id are one virtual router; only where a router has
- * several such, the interface's name decides. An instance's address is, in this order: the given
- * one, its {@code unicast_src_ip} or {@code mcast_src_ip}, the one that the others list as their
- * peer, else 192.0.2.N or fe80::N for the N-th router.
+ * several such, the interface's name decides. Each site elects on a link of its own. An instance's
+ * address is, in this order: the given one, its {@code unicast_src_ip} or {@code mcast_src_ip}, the
+ * one that the others list as their peer, else 192.0.2.N or fe80::N for the N-th router.
  */
 public final class VrrpGroup {
   private static final String NO_LINK = "the network";
@@ -98,7 +101,7 @@ public final class VrrpGroup {
       SequencedMap<String, Configuration> named, Map<String, List<InetAddress>> given) {
     configurations = List.copyOf(named.values());
     Set<Id> ambiguous = ambiguous();
-    Map<Id, String> links = new HashMap<>();
+    Map<Key, String> links = new HashMap<>();
     Map<Key, List<Instance>> together = new LinkedHashMap<>();
     named.forEach((name, file) -> {
       int router = instances.size();
@@ -106,7 +109,10 @@ public final class VrrpGroup {
       for (VrrpInstance config : file.vrrpInstances()) {
         Id id = Id.of(config);
         String own = Objects.requireNonNullElse(config.interfaceName(), NO_LINK);
-        String link = ambiguous.contains(id) ? own : links.computeIfAbsent(id, _ -> own);
+        String site = siteApart(file);
+        String link =
+            (ambiguous.contains(id) ? own : links.computeIfAbsent(new Key(id, site), _ -> own))
+                + (site.isEmpty() ? "" : " in " + site);
         Instance instance =
             instance(
                 router, config, link, address(router, config, given.getOrDefault(name, List.of())));
@@ -119,6 +125,47 @@ public final class VrrpGroup {
             new VirtualRouter(
                 its.getFirst().name(), key.id.family, key.id.virtualRouterId, key.link, its)));
     files = DirectorFile.of(named, router -> instances(router).iterator().next().address());
+  }
+
+  /**
+   * The site within which a router elects; empty: it elects with all. Without a cluster block that
+   * says so, sites that share a VIP are taken to share a network.
+   */
+  private String siteApart(Configuration file) {
+    Site site = file.site();
+    if (site == null) {
+      return "";
+    }
+    List<Configuration> others =
+        configurations.stream()
+            .filter(other -> other.site() != null && !other.site().name().equals(site.name()))
+            .toList();
+    boolean declared = file.cluster() != null && !file.cluster().sites().isEmpty();
+    Set<InetAddress> own = vips(file).collect(Collectors.toSet());
+    return !others.isEmpty()
+            && (declared || others.stream().flatMap(VrrpGroup::vips).noneMatch(own::contains))
+        ? site.name()
+        : "";
+  }
+
+  private static Stream<InetAddress> vips(Configuration file) {
+    return file.vrrpInstances().stream()
+        .flatMap(instance -> instance.held().addresses().stream())
+        .map(VirtualAddress::address);
+  }
+
+  /** The router of this name, else those of the site; empty: there is neither. */
+  public List<Integer> routersOf(String name) {
+    List<Integer> named =
+        IntStream.range(0, size()).filter(r -> name(r).equals(name)).boxed().toList();
+    return !named.isEmpty()
+        ? named
+        : IntStream.range(0, size()).filter(r -> isInSite(r, name)).boxed().toList();
+  }
+
+  private boolean isInSite(int router, String name) {
+    Site site = configurations.get(router).site();
+    return site != null && site.name().equals(name);
   }
 
   private Instance instance(int router, VrrpInstance config, String link, InetAddress address) {

@@ -40,6 +40,7 @@ final class DirectorNetworkLint {
       if (builder == null || !builder.onDirectorInterface || isExplained(instance, in)) {
         continue;
       }
+      lintForeignVip(instance, builder, cluster, self, context);
       List<Director> peers = peers(instance, cluster, self);
       Net network = network(instance, self, peers, context);
       List<Director> apart =
@@ -60,6 +61,32 @@ final class DirectorNetworkLint {
                 "after a failover to another network, clients do not reach the VIP",
                 "give each network its own site: 'director NAME ADDRESS site SITE'; if a provider"
                     + " routes the VIP, add a floating_address");
+      }
+    }
+  }
+
+  /** A VIP that lacks its site's prefix gets a master in every site. */
+  private static void lintForeignVip(
+      VrrpInstance instance,
+      InstanceBuilder builder,
+      Cluster cluster,
+      Director self,
+      Context context) {
+    for (VirtualAddress vip : instance.held().addresses()) {
+      var subnet = new Net(vip.address(), vip.prefixLength());
+      List<Director> neighbours =
+          cluster.directors().stream().filter(d -> subnet.contains(d.address())).toList();
+      if (!neighbours.isEmpty() && neighbours.stream().noneMatch(cluster.election()::contains)) {
+        String site = neighbours.getFirst().site();
+        context
+            .diagnostics()
+            .lint(
+                builder.at,
+                "vip-of-other-site",
+                "%s is in the network of site %s, but site %s elects a master for it"
+                    .formatted(subnet, site, self.site()),
+                "clients do not reach it in site " + self.site(),
+                "give each site its own VIP, with a prefix: @" + site + " " + subnet);
       }
     }
   }

@@ -121,7 +121,7 @@ public final class HookPolicy {
         .orElse(null);
   }
 
-  /** The daemon's own devices, one for each class (docs/how-to/active-active.md#route-classes). */
+  /** The daemon's own devices, one for each class (docs/reference/announce.md#route-classes). */
   static boolean holdsAnnounced(Link link) {
     return link.name().matches("sluice-(up|backup|drain|last)");
   }

@@ -1,0 +1,117 @@
+package dev.sluice.cli.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.cli.CommandLine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code check} and {@code simulate} with one file for two sites. */
+class ClusterSitesVerbsTest {
+  private static final List<String> DIRECTORS = List.of("n1", "n2", "s1", "s2");
+  private static final String COMMON =
+      """
+      cluster {
+        director n1 10.1.0.11 site north
+        director n2 10.1.0.12 site north
+        director s1 10.2.0.11 site south
+        director s2 10.2.0.12 site south
+      }
+      virtual_server $VIP 80 {
+        lb_kind DR
+        real_server 10.1.0.21 80 { }
+        real_server 10.2.0.21 80 { }
+      }
+      """;
+  private static final String DNS =
+      """
+      @north $VIP=10.1.0.10
+      @south $VIP=10.2.0.10
+      vrrp_instance web {
+        virtual_router_id 51
+        virtual_ipaddress {
+          ${VIP}/24
+        }
+      }
+      """
+          + COMMON;
+  private static final String ANYCAST =
+      "$VIP=198.51.100.10\nannounce {\nvirtual_ipaddress {\n$VIP\n}\n}\n" + COMMON;
+
+  @TempDir Path folder;
+
+  private String write(String name, String text) throws IOException {
+    return Files.writeString(folder.resolve(name), text).toString();
+  }
+
+  @Test
+  void bothFilesPassTheStrictCheck() throws IOException {
+    for (String text : List.of(DNS, ANYCAST)) {
+      String file = write("sluice.conf", text);
+      for (String director : DIRECTORS) {
+        CommandLine run = CommandLine.run("check", "--strict", "--director", director, file);
+        assertThat(run.out()).isEmpty();
+        assertThat(run.exitCode()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void aWeightIsComparedWithinTheSite() throws IOException {
+    String tracked =
+        "vrrp_track_process nginx {\nprocess nginx\nweight -5\n}\n"
+            + DNS.replace("id 51", "id 51\ntrack_process { nginx }");
+    assertThat(CommandLine.run("check", "--director", "s1", write("a.conf", tracked)).out())
+        .contains("on s1 from 150 to 145, and s2 has 140");
+  }
+
+  @Test
+  void eachSiteElectsItsOwnMasterWithTheFileAndWithItsExpansions() throws IOException {
+    String file = write("sluice.conf", DNS);
+    CommandLine whole = CommandLine.run("simulate", file, "--kill", "n1@15s");
+    assertThat(whole.exitCode()).as(whole.out() + whole.err()).isZero();
+    assertThat(whole.out())
+        .contains("(vrid 51, eth0 in north)", "(vrid 51, eth0 in south)", "no warnings")
+        .contains("n2 BACKUP -> MASTER", "s1 BACKUP -> MASTER")
+        .doesNotContain("s2 BACKUP -> MASTER")
+        .containsPattern(
+            "10.1.0.10: \\d+ kept \\(10 through a change of director\\), 0 reset, 0 lost")
+        .containsPattern("10.2.0.10: \\d+ kept, 0 reset, 0 lost");
+    List<String> words = new ArrayList<>(List.of("simulate", "--kill", "n1@15s"));
+    for (String director : DIRECTORS) {
+      String text = CommandLine.run("check", "--director", director, "--expand", file).out();
+      words.add(write(director + ".conf", text));
+    }
+    assertThat(CommandLine.run(words.toArray(String[]::new))).isEqualTo(whole);
+  }
+
+  @Test
+  void aSitesNameStandsForItsDirectors() throws IOException {
+    String file = write("sluice.conf", DNS);
+    CommandLine dark = CommandLine.run("simulate", file, "--kill", "north@15s");
+    assertThat(dark.out()).contains("n1 is killed", "n2 is killed").doesNotContain("s1 is killed");
+    assertThat(dark.exitCode()).isEqualTo(3);
+    assertThat(
+            CommandLine.run("simulate", file, "--kill", "north@15s", "--start", "north@20s")
+                .exitCode())
+        .isZero();
+    CommandLine apart = CommandLine.run("simulate", file, "--partition", "north,south@15s..25s");
+    assertThat(apart.out())
+        .contains("s2 no longer receives from n1", "no warnings")
+        .doesNotContain("n2 no longer receives from n1");
+  }
+
+  @Test
+  void anAnycastSiteIsDrainedWithoutBreakingAConnection() throws IOException {
+    String file = write("sluice.conf", ANYCAST);
+    CommandLine drained = CommandLine.run("simulate", file, "--drain", "north@30s..60s");
+    assertThat(drained.exitCode()).as(drained.out() + drained.err()).isZero();
+    assertThat(drained.out()).contains("through a change of director), 0 reset, 0 lost");
+    assertThat(CommandLine.run("simulate", file, "--kill", "north@30s").exitCode()).isZero();
+  }
+}
