@@ -108,7 +108,7 @@ public final class Demo {
         lab,
         output,
         () -> {
-          var demo = new ProxyDemo(lab, new Director.Program.Sluice(launcher), output);
+          var demo = new ProxyDemo(lab, launcher, output);
           return hold ? hold(output, demo.build()) : demo.run();
         });
   }
@@ -183,9 +183,6 @@ public final class Demo {
     }
     if (nginx && !Nginx.installed()) {
       return "this picture needs a real nginx: apt-get install nginx-light";
-    }
-    if (nginx && Command.find("curl").isEmpty()) {
-      return "here curl asks nginx whether it answers: apt-get install curl";
     }
     return "";
   }

@@ -35,14 +35,6 @@ public final class Nginx {
    * address it was asked at, and the request.
    */
   public static Nginx start(Host host, String address, int port, String http) {
-    return start(host, "nginx", address, port, http);
-  }
-
-  /**
-   * Starts nginx under another name: the processes of all hosts are in one list, where a daemon
-   * that looks for its own has to find it.
-   */
-  static Nginx start(Host host, String name, String address, int port, String http) {
     Path folder = host.lab().folder(host.name() + "-nginx");
     String configuration =
         """
@@ -63,7 +55,7 @@ public final class Nginx {
         %2$s}
         """
             .formatted(folder, http.indent(2));
-    Path program = folder.resolve(name);
+    Path program = folder.resolve("nginx");
     try {
       Files.writeString(folder.resolve("nginx.conf"), configuration);
       if (!Files.exists(program)) {

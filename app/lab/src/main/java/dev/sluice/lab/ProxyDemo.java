@@ -1,17 +1,20 @@
 package dev.sluice.lab;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The other classic picture: a VIP in front of two real nginx proxies, web01-03 behind them.
- * Nothing is forwarded by sluice. The VIP follows a living nginx: {@code track_process} notices
- * that it is dead, a {@code vrrp_script} that it does not answer.
+ * Nothing is forwarded by sluice. The VIP follows a living nginx, by the file that {@code sluice
+ * init --program} writes.
  */
 final class ProxyDemo {
   private static final String VIP = DemoNetwork.VIP;
-  private static final int STEPS = 5;
+  private static final int STEPS = 6;
 
   /** Between two requests of the client, and until it gives one up. */
   private static final int PACE_MILLIS = 20;
@@ -24,19 +27,15 @@ final class ProxyDemo {
   private final DemoNetwork network;
   private final Director director1;
   private final Director director2;
-  private @Nullable Nginx nginx1;
+  private final List<Nginx> proxies = new ArrayList<>();
 
-  ProxyDemo(Lab lab, Director.Program program, DemoOutput output) {
+  ProxyDemo(Lab lab, Path launcher, DemoOutput output) {
     this.lab = lab;
     this.output = output;
     output.say("sluice demo nginx: a VIP in front of two nginx proxies, out of network namespaces");
     this.network = new DemoNetwork(lab);
-    this.director1 =
-        Director.of(
-            network.director1, program, configuration("nginx1", 150, DemoNetwork.DIRECTOR2));
-    this.director2 =
-        Director.of(
-            network.director2, program, configuration("nginx2", 100, DemoNetwork.DIRECTOR1));
+    this.director1 = Director.sluice(network.director1, launcher, "");
+    this.director2 = Director.sluice(network.director2, launcher, "");
   }
 
   /** Builds the network and starts everything but the client. */
@@ -53,19 +52,38 @@ final class ProxyDemo {
                nginx           nginx
                    '-- VIP .222 ---'
 
-        director1's keepalived.conf, to copy. On director2 the priority is 100, and the peer .224.
-        docs/how-to/proxies.md says what moves the address, and when.
-        Both machines of the demo have one list of processes, so their nginx are called nginx1 and
-        nginx2; write 'process nginx'.
+        This command writes the file of both directors (docs/how-to/proxies.md):
         """);
-    output.say(configuration("nginx1", 150, DemoNetwork.DIRECTOR2).indent(4));
-    output.say("");
     network.webs.forEach(web -> WebServer.start(web, 80, 0));
-    nginx1 = proxy(network.director1, "nginx1");
-    proxy(network.director2, "nginx2");
-    director1.start();
+    proxies.add(proxy(network.director1));
+    proxies.add(proxy(network.director2));
+    String configuration = init();
+    output.say("");
+    output.say(configuration.indent(4));
+    output.say("");
+    director1.configure(configuration);
+    director2.configure(configuration);
+    // Neither is preferred, so the one that starts first keeps the VIP.
+    director1.start().awaitMaster("web", VIP);
     director2.start();
     return network.hosts();
+  }
+
+  private String init() {
+    String command =
+        "init --director director1=%s --director director2=%s --vip %s --program nginx --port 80"
+            .formatted(DemoNetwork.DIRECTOR1, DemoNetwork.DIRECTOR2, VIP);
+    output.say("");
+    output.say("    sluice " + command);
+    Path file = lab.folder("init").resolve("sluice.conf");
+    List<String> words = new ArrayList<>(List.of(command.split(" ", -1)));
+    words.addAll(List.of("--key", file.resolveSibling("sync.key").toString(), file.toString()));
+    String _ = director1.verb(words.toArray(String[]::new)).orThrow();
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new LabException("cannot read " + file + ": " + e.getMessage());
+    }
   }
 
   /** Runs the whole show and returns the exit status. */
@@ -80,12 +98,13 @@ final class ProxyDemo {
     output.traffic(probe);
     output.step(lab, "Requests through director1's nginx to web01-03", () -> proxied(probe));
     output.step(lab, "nginx dies on director1: the VIP moves", () -> nginxDies(probe));
-    output.step(lab, "nginx is back on director1: the VIP returns", () -> nginxReturns(probe));
-    output.step(lab, "nginx hangs on director1: the VIP moves", () -> nginxHangs(probe));
-    int status = output.summary(STEPS);
+    output.step(lab, "nginx is back on director1: the VIP stays", () -> nginxReturns(probe));
+    output.step(lab, "nginx hangs on director2: the VIP moves", () -> nginxHangs(probe));
     Probe.Summary all = probe.summary(Long.MIN_VALUE);
+    output.step(lab, "nginx is down on both: the VIP stays", this::bothDown);
+    int status = output.summary(STEPS);
     output.say(
-        "The client sent %d requests, %d of them failed; its longest wait between two answers was %s."
+        "Until the last step, the client sent %d requests, and %d failed; its longest wait between two answers was %s."
             .formatted(all.requests(), all.failed(), DemoOutput.seconds(all.longestGap())));
     if (status != 0) {
       output.say(lab.logs(20));
@@ -94,11 +113,9 @@ final class ProxyDemo {
   }
 
   private String election() {
-    Duration took =
-        output.watch(
-            "director1 to hold the VIP",
-            () -> director1.isMaster("proxy", VIP) && !director2.holds(VIP));
-    return "director1 is MASTER %s after the start".formatted(DemoOutput.seconds(took));
+    director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
+    director2.awaitInStep();
+    return "director1 is MASTER, director2 is BACKUP";
   }
 
   private String proxied(Probe probe) {
@@ -113,28 +130,29 @@ final class ProxyDemo {
 
   private String nginxDies(Probe probe) {
     long start = System.nanoTime();
-    nginx1().process().kill();
-    output.note("director1's nginx is killed; track_process notices");
-    return moved(probe, start);
+    proxies.getFirst().process().kill();
+    output.note("director1's nginx is killed");
+    String moved = moved(probe, start, director1, director2, DemoNetwork.DIRECTOR2);
+    showStatus(director2, "up here, down on director1");
+    return moved;
   }
 
   private String nginxHangs(Probe probe) {
     long start = System.nanoTime();
-    nginx1().process().freeze();
-    output.note(
-        "director1's nginx is stopped (SIGSTOP): it is there, and answers nobody; the script"
-            + " fails");
-    return moved(probe, start);
+    proxies.getLast().process().freeze();
+    output.note("director2's nginx is stopped (SIGSTOP): it is there, and answers nobody");
+    return moved(probe, start, director2, director1, DemoNetwork.DIRECTOR1);
   }
 
-  private String moved(Probe probe, long start) {
-    output.watch("director2 to hold the VIP", () -> director2.holds(VIP) && !director1.holds(VIP));
+  private String moved(Probe probe, long start, Director from, Director to, String address) {
+    String name = to.host().name();
+    output.watch(name + " to hold the VIP", () -> to.holds(VIP) && !from.holds(VIP));
     Duration took = Duration.ofNanos(System.nanoTime() - start);
-    output.note("director2 has the VIP");
-    awaitThrough(probe, DemoNetwork.DIRECTOR2, start, 50);
+    output.note(name + " has the VIP");
+    awaitThrough(probe, address, start, 50);
     long end = System.nanoTime();
     // The client learns of unanswered requests only when they time out.
-    awaitThrough(probe, DemoNetwork.DIRECTOR2, end, PATIENCE_MILLIS / PACE_MILLIS + 10);
+    awaitThrough(probe, address, end, PATIENCE_MILLIS / PACE_MILLIS + 10);
     List<Probe.Sample> asked =
         probe.samples(start).stream().filter(each -> each.startNanos() < end).toList();
     return "the VIP moved after %.2f s; %d of %d requests failed"
@@ -144,25 +162,29 @@ final class ProxyDemo {
 
   private String nginxReturns(Probe probe) {
     long start = System.nanoTime();
-    nginx1().restart();
+    proxies.getFirst().restart();
     output.note("director1's nginx is started again");
-    Duration took =
-        output.watch(
-            "director1 to hold the VIP", () -> director1.holds(VIP) && !director2.holds(VIP));
-    output.note("director1 has the VIP");
-    long back = System.nanoTime();
-    awaitThrough(probe, DemoNetwork.DIRECTOR1, back, 50);
+    showStatus(director1, "up here");
+    // Longer than a preemption would take.
+    awaitThrough(probe, DemoNetwork.DIRECTOR2, System.nanoTime(), 100);
     Probe.Summary since = probe.summary(start);
-    return "the VIP returned after %s; %d of %d requests failed"
-        .formatted(DemoOutput.seconds(took), since.failed(), since.requests());
+    return "director2 keeps the VIP and its connections; %d of %d requests failed"
+        .formatted(since.failed(), since.requests());
   }
 
-  private Nginx nginx1() {
-    Nginx nginx = nginx1;
-    if (nginx == null) {
-      throw new LabException("nginx was never started");
+  private String bothDown() {
+    proxies.getFirst().process().kill();
+    output.note("director1's nginx is killed, too");
+    showStatus(director1, "down here, down on director2");
+    if (!director1.holds(VIP)) {
+      throw new LabException("director1 has given up the VIP");
     }
-    return nginx;
+    return "director1 keeps the VIP";
+  }
+
+  private void showStatus(Director director, String state) {
+    director.awaitOutput("status", state);
+    output.note("sluice status on %s: nginx  %s".formatted(director.host().name(), state));
   }
 
   /**
@@ -179,14 +201,14 @@ final class ProxyDemo {
         () -> probe.summary(since).toString());
   }
 
-  static Nginx proxy(Host host, String name) {
+  /** An nginx that knows nothing of sluice. */
+  static Nginx proxy(Host host) {
     var servers = new StringBuilder();
     for (String web : DemoNetwork.WEBS) {
       servers.append("server ").append(web).append(":80; ");
     }
     return Nginx.start(
         host,
-        name,
         VIP,
         80,
         """
@@ -194,49 +216,8 @@ final class ProxyDemo {
         server {
           listen 80;
           location / { proxy_pass http://webs; }
-          location = /health { access_log off; return 200; }
         }
         """
             .formatted(servers));
-  }
-
-  /** The configuration of docs/how-to/proxies.md, for one of the machines. */
-  static String configuration(String nginx, int priority, String peer) {
-    return """
-    global_defs {
-        enable_script_security
-        script_user nobody
-    }
-
-    vrrp_track_process nginx {          # is it there?
-        process %s
-    }
-
-    vrrp_script answers {               # and does it answer?
-        script "/usr/bin/curl -sf -o /dev/null http://127.0.0.1/health"
-        interval 1
-        fall 2
-    }
-
-    vrrp_instance proxy {
-        state BACKUP
-        interface eth0
-        virtual_router_id 88
-        priority %d
-        unicast_peer {
-            %s
-        }
-        virtual_ipaddress {
-            %s/24
-        }
-        track_process {
-            nginx
-        }
-        track_script {
-            answers
-        }
-    }
-    """
-        .formatted(nginx, priority, peer, VIP);
   }
 }

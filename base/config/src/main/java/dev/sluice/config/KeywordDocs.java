@@ -2,6 +2,7 @@ package dev.sluice.config;
 
 import dev.sluice.config.model.script.Secrecy;
 import dev.sluice.config.read.Language;
+import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.ClosestWord;
 import dev.sluice.config.table.Keyword;
@@ -83,7 +84,8 @@ public final class KeywordDocs {
       }
       into.add(entry(row, path));
       Block<?> inner = row.block();
-      if (inner != null && path.size() < 6) {
+      // The checks of a program are those of a real server, and are listed there.
+      if (inner != null && path.size() < 6 && !path.contains(ProgramBuilder.KEYWORD)) {
         List<String> deeper = new ArrayList<>(path);
         deeper.add(row.name());
         collect(inner, deeper, into);

@@ -43,7 +43,8 @@ final class KeywordTableTest {
         tests.add(DynamicTest.dynamicTest(name.strip(), () -> check(row, type, path)));
       }
       Block<?> inner = row.block();
-      if (inner != null) {
+      // The checks of a program are those of a real server.
+      if (inner != null && !path.contains("vrrp_track_program")) {
         List<String> deeper = new ArrayList<>(path);
         deeper.add(row.name());
         collect(inner, deeper, tests);
@@ -121,18 +122,22 @@ final class KeywordTableTest {
     StringBuilder text = new StringBuilder();
     for (String block : path) {
       text.append(
-              block.equals("floating_address")
-                  ? block + " 10.0.0.1"
-                  : HEADERS.getOrDefault(block, block))
+              switch (block) {
+                case "floating_address" -> block + " 10.0.0.1";
+                case "vrrp_track_program" -> block + " A";
+                default -> HEADERS.getOrDefault(block, block);
+              })
           .append(" {\n");
     }
     text.append(line).append('\n');
     for (String block : path.reversed()) {
+      text.append(block.equals("vrrp_track_program") ? "port 80\n" : "");
       text.append(COMPLETE.getOrDefault(block, "")).append("}\n");
     }
-    if (path.contains("vrrp_script")) {
+    if (path.contains("vrrp_script") || path.contains("vrrp_track_program")) {
+      String track = path.contains("vrrp_script") ? "track_script" : "track_program";
       text.append("vrrp_instance U {\ninterface eth0\nvirtual_router_id 9\n");
-      text.append("virtual_ipaddress {\n10.0.0.3\n}\ntrack_script {\nA\n}\n}\n");
+      text.append("virtual_ipaddress {\n10.0.0.3\n}\n" + track + " {\nA\n}\n}\n");
     }
     FakeEnvironment machine = new FakeEnvironment();
     machine.interfaces.add("something");

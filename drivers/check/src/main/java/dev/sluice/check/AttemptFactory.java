@@ -28,7 +28,12 @@ final class AttemptFactory {
       CheckResources tools, CheckDefinition definition, TlsSession session, int url, int number) {
     EventLoop loop = tools.loop();
     return switch (definition.checker()) {
-      case Checker.Tcp tcp -> new ConnectionAttempt(loop, tools.scratch(), tcp);
+      case Checker.Tcp tcp -> {
+        Checker.AnyAnswer answer = tcp.anyAnswer();
+        yield answer == null || answer.virtual().isEmpty()
+            ? new ConnectionAttempt(loop, tools.scratch(), tcp)
+            : new ProgramAttempt(loop, tools.scratch(), tcp, answer.virtual());
+      }
       case Checker.Http http -> new WebAttempt(loop, tools, http, http.urls().get(url), session);
       case Checker.Greeting greeting -> GreetingAttempts.attempt(loop, tools, greeting, session);
       case Checker.Misc misc -> script(loop, definition, misc);

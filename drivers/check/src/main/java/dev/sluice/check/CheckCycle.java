@@ -82,6 +82,7 @@ public final class CheckCycle {
   private final CheckListener listener;
   private final Doubts doubts;
   private final @Nullable AdvisoryFilter advisory;
+  private final @Nullable SilenceFilter silence;
 
   private List<CheckId> readers = List.of();
   private CheckerState state;
@@ -125,6 +126,7 @@ public final class CheckCycle {
     this.listener = listener;
     this.doubts = doubts;
     this.advisory = AdvisoryFilter.of(checker, before == null ? null : before.advisory);
+    this.silence = SilenceFilter.of(checker);
     long now = driver.nowNanos();
     if (before == null) {
       state = CheckerState.initial(checker);
@@ -313,6 +315,9 @@ public final class CheckCycle {
     CheckOutcome judged = checker.toleratesClosedPort() ? outcome.toleratingClosedPort() : outcome;
     if (advisory != null) {
       judged = advisory.apply(judged); // also for a probe, whose failure pauses the server
+    }
+    if (silence != null) {
+      judged = silence.apply(judged);
     }
     boolean valid = outcome.passed() || stage != Stage.DISCARDING;
     responseTime.add(outcome);

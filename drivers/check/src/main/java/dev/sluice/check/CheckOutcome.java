@@ -39,6 +39,11 @@ public record CheckOutcome(
     return !passed && evidence.equals(Errno.text(Errno.ECONNREFUSED));
   }
 
+  /** Whether it failed because nothing came over an established connection. */
+  boolean silent() {
+    return !passed && evidence.startsWith("no answer within");
+  }
+
   /** The same, but a refused connection passes with weight 0. */
   CheckOutcome toleratingClosedPort() {
     return refused() || evidence.equals(REJECTED)

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   start      connect; failed at once: ended
  *   CONNECTING writable: no conversation: passed; else it begins: TALKING
+ *              with any_answer we send a FIN instead, and whatever comes back passes
  *              refused, timeout: failed
  *   TALKING    bytes both ways until the conversation has a verdict
  *              silent for the timeout, or longer than the whole may last: failed
@@ -43,6 +44,12 @@ final class ConnectionAttempt extends LoopAttempt {
   /** Portions read in one turn, so that one huge body does not hold up the other checks. */
   private static final int READS_PER_TURN = 8;
 
+  /**
+   * HAProxy 2.6 in {@code mode tcp} answers a FIN at once only if it comes after the accept. An
+   * earlier one waits for the connection to a server, which may be unreachable.
+   */
+  private static final long FIN_DELAY_NANOS = 20_000_000;
+
   private final SharedBuffer scratch;
   private final Checker.Connection target;
   private final @Nullable Conversation conversation;
@@ -54,6 +61,8 @@ final class ConnectionAttempt extends LoopAttempt {
   private boolean connected;
   private boolean peerClosed;
   private boolean halfOpen;
+  private boolean anyAnswer;
+  private boolean finDue;
   private long received;
 
   /** Whether a RST ends the connection. */
@@ -90,6 +99,7 @@ final class ConnectionAttempt extends LoopAttempt {
   ConnectionAttempt(EventLoop loop, SharedBuffer scratch, Checker.Tcp check) {
     this(loop, scratch, check.connection(), null, Long.MAX_VALUE / 4);
     halfOpen = check.halfOpen();
+    anyAnswer = check.anyAnswer() != null;
   }
 
   @Override
@@ -190,12 +200,19 @@ final class ConnectionAttempt extends LoopAttempt {
     if (!connected) {
       boolean trouble = (events & (EventLoop.ERROR | EventLoop.HANGUP)) != 0;
       int errno = trouble ? s.connectError() : 0;
-      if (errno != 0) {
+      // Only a connection that was accepted can be reset, and that is an answer.
+      if (errno != 0 && !(anyAnswer && (errno == Errno.ECONNRESET || errno == Errno.EPIPE))) {
         refused(s, errno);
         return;
       }
       stands();
       if (target.tells().isHeader() && !halfOpen && !introduce(s)) {
+        return;
+      }
+      if (anyAnswer) {
+        Objects.requireNonNull(watch).interest(EventLoop.READ);
+        finDue = true;
+        timer.after(Math.min(FIN_DELAY_NANOS, target.timeout().toNanos() / 4));
         return;
       }
       if (conversation == null) {
@@ -210,7 +227,13 @@ final class ConnectionAttempt extends LoopAttempt {
       }
       return;
     }
-    if (conversation != null) {
+    if (anyAnswer) {
+      int n = s.read(scratch.memory());
+      if (n != -Errno.EAGAIN) {
+        boolean answered = n >= 0 || n == -Errno.ECONNRESET || n == -Errno.EPIPE;
+        end(answered, answered ? "answers" : Errno.text(-n));
+      }
+    } else if (conversation != null) {
       if ((events & EventLoop.READ) != 0 && !read(s, conversation)) {
         return;
       }
@@ -313,6 +336,12 @@ final class ConnectionAttempt extends LoopAttempt {
   private void late() {
     if (!connected) {
       end(false, "no connection within " + Durations.duration(target.timeout().toNanos()));
+      return;
+    }
+    if (finDue && socket != null) {
+      finDue = false;
+      int _ = socket.endOutput(); // if that fails, the connection has ended, which the read shows
+      arm();
       return;
     }
     if (conversation != null && conversation.working()) {

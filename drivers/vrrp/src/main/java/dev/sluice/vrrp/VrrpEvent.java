@@ -161,6 +161,9 @@ public sealed interface VrrpEvent {
   /** A script's standing changed. */
   record ScriptChanged(String script, boolean up, String evidence) implements VrrpEvent {}
 
+  /** A tracked program has its first result, or has gone up or down. */
+  record ProgramChanged(String program, boolean up, String evidence) implements VrrpEvent {}
+
   /**
    * Something an operator should know.
    *

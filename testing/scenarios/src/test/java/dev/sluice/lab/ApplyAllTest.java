@@ -105,7 +105,7 @@ class ApplyAllTest {
     return director.configurationFile().resolveSibling(name);
   }
 
-  private static Command.Result run(Director director, String... words) {
+  static Command.Result run(Director director, String... words) {
     var command =
         new ArrayList<>(
             List.of(
@@ -116,7 +116,7 @@ class ApplyAllTest {
   }
 
   /** Returns the option for logging in. The machine's accounts and login scripts stay out of it. */
-  private static String startSshd(Lab lab, Director director) throws IOException {
+  static String startSshd(Lab lab, Director director) throws IOException {
     Path folder = lab.folder("ssh");
     director.host().exec("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", folder + "/id");
     Files.writeString(folder.resolve("known"), "* " + Files.readString(folder.resolve("id.pub")));

@@ -20,10 +20,9 @@ class ProxyDemoTest {
   @Test
   void theAddressFollowsALivingNginx(Lab lab) {
     Requirements.nginx();
-    Requirements.tool("curl", "curl");
     var shown = new ByteArrayOutputStream();
     var output = new DemoOutput(new PrintStream(shown, true, StandardCharsets.UTF_8), false);
-    int status = new ProxyDemo(lab, Requirements.sluice(), output).run();
+    int status = new ProxyDemo(lab, Requirements.launcher(), output).run();
     assertThat(status).as(shown.toString(StandardCharsets.UTF_8)).isZero();
   }
 }

@@ -43,7 +43,10 @@ public final class InitVerb implements Verb {
             "",
             "Example:",
             "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
-            "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22");
+            "    --vip 192.0.2.10 --server 192.0.2.21 --server 192.0.2.22",
+            "For nginx on the directors themselves:",
+            "  sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 \\",
+            "    --vip 192.0.2.10 --program nginx --port 80");
     spec.addPositional(
         PositionalParamSpec.builder()
             .index("0")
@@ -57,6 +60,8 @@ public final class InitVerb implements Verb {
     option(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
     option(spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
     option(spec, "--server", "ADDRESS", "a real server; may be repeated");
+    option(
+        spec, "--program", "NAME", "instead of servers: a program on the directors, such as nginx");
     option(spec, "--method", "METHOD", "forwarding by DR, NAT or FNAT (default: DR)");
     option(spec, "--router-id", "ID", "the VRRP router ID, 1 to 255 (default: 51)");
     spec.addOption(

@@ -39,7 +39,8 @@ final class Interview {
 
   NewCluster run() {
     boolean complete =
-        Stream.of("--director", "--vip", "--server").allMatch(line::hasMatchedOption);
+        Stream.of("--director", "--vip").allMatch(line::hasMatchedOption)
+            && Stream.of("--server", "--program").anyMatch(line::hasMatchedOption);
     var directors =
         value(
             "--director",
@@ -58,16 +59,22 @@ final class Interview {
             complete ? "" : "TCP ports",
             "80",
             words -> words.stream().map(word -> number(word, 65535)).distinct().toList());
-    var servers =
-        value(
-            "--server",
-            "Servers (192.0.2.21 192.0.2.22)",
-            "",
-            words -> words.stream().map(this::address).toList());
+    Backend backend = backend(directors);
+    boolean forwards = backend.program() == null;
+    for (String option : List.of("--server", "--method")) {
+      if (!forwards && line.hasMatchedOption(option)) {
+        throw CommandException.usage(
+            "init: "
+                + option
+                + " does not go with a program: "
+                + backend.program()
+                + " gets the clients itself, and its own configuration names its servers");
+      }
+    }
     var method =
         value(
             "--method",
-            complete ? "" : "Forwarding: DR (servers in this network), NAT or FNAT",
+            complete || !forwards ? "" : "Forwarding: DR (servers in this network), NAT or FNAT",
             "DR",
             words -> method(one(words)));
     int id = value("--router-id", "", "51", words -> number(one(words), 255));
@@ -78,7 +85,47 @@ final class Interview {
       throw CommandException.usage(
           "init: --key '" + key + "': use a path of letters, digits and . _ - only");
     }
-    return new NewCluster(directors, vip, ports, servers, method, id, key);
+    return new NewCluster(
+        directors, vip, ports, backend.servers(), backend.program(), method, id, key);
+  }
+
+  /** Who serves the clients: either servers, or a program on the directors. */
+  private record Backend(List<InetAddress> servers, @Nullable String program) {}
+
+  private Backend backend(List<NewCluster.Director> directors) {
+    if (line.hasMatchedOption("--program")) {
+      return value("--program", "", "", words -> program(one(words)));
+    }
+    if (dialog == null && !line.hasMatchedOption("--server")) {
+      throw CommandException.usage(
+          "init: name the servers with --server, or a program on the directors with --program"
+              + " ('sluice help init' has examples)");
+    }
+    return value(
+        "--server",
+        "Servers (192.0.2.21 192.0.2.22), or a program on the directors (nginx)",
+        "",
+        words ->
+            // A host name of a server is no program, so a word with a dot is refused as an address.
+            !line.hasMatchedOption("--server")
+                    && words.size() == 1
+                    && words.getFirst().matches("[A-Za-z][\\w-]*")
+                ? program(words.getFirst())
+                : new Backend(words.stream().map(word -> server(word, directors)).toList(), null));
+  }
+
+  private static Backend program(String name) {
+    demand(
+        name.matches("[A-Za-z0-9][\\w.-]{0,62}") && !name.startsWith("include"),
+        "'" + name + "' is not a name such as nginx, of letters, digits and . _ -");
+    return new Backend(List.of(), name);
+  }
+
+  private InetAddress server(String word, List<NewCluster.Director> directors) {
+    demand(
+        directors.stream().noneMatch(d -> Addresses.text(d.address()).equals(word)),
+        word + " is a director; for nginx or another program on the directors, use --program NAME");
+    return address(word);
   }
 
   private <T> T value(

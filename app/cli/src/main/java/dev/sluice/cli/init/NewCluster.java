@@ -8,13 +8,19 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** What {@code init} was told, and the texts that follow from it. */
+/**
+ * What {@code init} was told, and the texts that follow from it.
+ *
+ * @param program what serves the clients on the directors themselves; null: the servers do
+ */
 record NewCluster(
     List<Director> directors,
     Vip vip,
     List<Integer> ports,
     List<InetAddress> servers,
+    @Nullable String program,
     Method method,
     int routerId,
     Path key) {
@@ -33,17 +39,24 @@ record NewCluster(
     var text = new StringBuilder("cluster {\n  key " + key + "\n");
     directors.forEach(
         d -> text.append("  director %s %s\n".formatted(d.name, Addresses.text(d.address))));
+    text.append("}\n");
+    if (program != null) {
+      String numbers = ports.stream().map(String::valueOf).collect(Collectors.joining(" "));
+      text.append("vrrp_track_program %s {\n  port %s\n}\n".formatted(program, numbers));
+    }
     text.append(
         """
-        }
         vrrp_instance web {
           virtual_router_id %s
           virtual_ipaddress {
             %s/%s
           }
-        }
         """
             .formatted(routerId, address, vip.prefix));
+    if (program != null) {
+      return text + "  track_program {\n    " + program + "\n  }\n}\n";
+    }
+    text.append("}\n");
     for (int port : ports) {
       text.append("virtual_server %s %s {\n  lb_kind %s\n".formatted(address, port, method));
       servers.forEach(
@@ -56,8 +69,7 @@ record NewCluster(
   String remainingSteps(Path file) {
     String name = file.toString();
     return """
-    1. On each server (%s), start the service, and allow TCP port %s from
-       the clients and the directors. %s
+    1. %s
     2. If the directors run a firewall, allow VRRP, connection sync and ssh between them:
 
     %s
@@ -68,11 +80,22 @@ record NewCluster(
     Then connect to the virtual address from a client: health checks cannot test that path.
     """
         .formatted(
-            list(servers.stream().map(Addresses::text)),
-            list(ports.stream().map(String::valueOf)),
-            serverStep(),
+            firstStep(),
             firewall(),
             name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'");
+  }
+
+  private String firstStep() {
+    String numbers = list(ports.stream().map(String::valueOf));
+    if (program != null) {
+      return "On each director, start %s, and allow TCP port %s from the clients.\n"
+          .formatted(program, numbers);
+    }
+    return """
+    On each server (%s), start the service, and allow TCP port %s from
+       the clients and the directors. %s\
+    """
+        .formatted(list(servers.stream().map(Addresses::text)), numbers, serverStep());
   }
 
   private String serverStep() {

@@ -59,15 +59,18 @@ record Health(
     return Addresses.endpoint(service.vip(), service.port()) + "/" + service.protocol();
   }
 
-  /** A trial must not pass before a new script has run. */
+  /** A trial must not pass before a new script or check of a program has run. */
   private static Stream<Problem> undecided(StatusReport status) {
     return status.vrrp().stream()
         .flatMap(instance -> Stream.ofNullable(instance.trackers()).flatMap(List::stream))
-        .filter(tracker -> tracker.kind().equals("script") && tracker.standing().equals("pending"))
+        .filter(tracker -> List.of("script", "program").contains(tracker.kind()))
+        .filter(tracker -> tracker.standing().equals("pending"))
         .map(tracker -> Subject.tracker(tracker.kind(), tracker.name()))
         .map(subject ->
             ProblemCode.TRACKER_FAILED.of(
-                subject, subject.id() + " has no result yet", "make the script end sooner"));
+                subject,
+                subject.id() + " has no result yet",
+                "make the script or check end sooner"));
   }
 
   /** Only a master reports these by itself, and then its clients have failed already. */

@@ -40,7 +40,7 @@ public final class SimulateVerb implements Verb {
             "One file with a cluster block stands for all its directors, of all sites. --kill, --stop, --start, --freeze and --partition also accept a site's name. With several files, each router is named after its file (a.conf is a), or after its directory if"
                 + " the file names are equal. Instances with the same virtual_router_id and"
                 + " address family form a group; if a router has several, the interface decides."
-                + " Tracked scripts and processes count as healthy. All routers start at 0s"
+                + " Tracked scripts, processes and programs count as healthy. All routers start at 0s"
                 + " unless --start says otherwise.",
             "",
             "With --announced, or if the files have an announce block and no"

@@ -85,6 +85,10 @@ public final class StatusText {
     if (report.announce() == null || !report.vrrp().isEmpty()) {
       section(out, "VRRP", vrrpTold());
     }
+    String programs = ProgramText.of(report);
+    if (!programs.isEmpty()) {
+      section(out, "Programs", programs);
+    }
     if (report.announce() != null) {
       section(out, "Announced", AnnounceText.status(report.announce(), now));
     }

@@ -54,7 +54,11 @@ class InitTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--vip 192.0.2.10,--server: a value is required",
+    "--vip 192.0.2.10,with --server",
+    "--vip 192.0.2.10 --server 192.0.2.11,use --program",
+    "--vip 192.0.2.10 --program nginx --server 192.0.2.21,--server does not go with",
+    "--vip 192.0.2.10 --program nginx --method NAT,--method does not go with",
+    "--vip 192.0.2.10 --program /usr/sbin/nginx,not a name such as nginx",
     "--vip 192.0.2,not an IPv4",
     "--vip 192.0.2.11,given twice",
     "--vip 192.0.2.10/33,1 to 32",
@@ -64,6 +68,20 @@ class InitTest {
   })
   void mistakesAreNamed(String options, String complaint) {
     assertThatThrownBy(() -> interview(PAIR + options, null)).hasMessageContaining(complaint);
+  }
+
+  @Test
+  void aProgramTakesThePlaceOfTheServers() {
+    NewCluster pair = interview(PAIR + "--vip 192.0.2.10 --program nginx --port 80,443", null);
+    LoadResult loaded =
+        ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
+    assertThat(loaded.diagnostics()).isEmpty();
+    assertThat(loaded.configuration().trackers().programs().getFirst().checks()).hasSize(2);
+    assertThat(pair.configuration().lines()).hasSizeLessThanOrEqualTo(20);
+    assertThat(pair.remainingSteps(folder)).contains("start nginx").doesNotContain("each server");
+
+    var answers = List.of("192.0.2.11 192.0.2.12", "192.0.2.10", "80 443", "nginx").iterator();
+    assertThat(interview("", _ -> answers.next())).isEqualTo(pair);
   }
 
   @Test

@@ -172,6 +172,9 @@ class HealthGateTest {
         """;
     assertThat(Health.of(Api.from(StatusReport.class, status)).problems())
         .anyMatch(p -> p.is(ProblemCode.TRACKER_FAILED));
+    assertThat(
+            Health.of(Api.from(StatusReport.class, status.replace("script", "program"))).problems())
+        .anyMatch(p -> p.is(ProblemCode.TRACKER_FAILED));
     assertThat(Health.of(Api.from(StatusReport.class, status.replace("pending", "up"))).problems())
         .isEmpty();
   }

@@ -21,11 +21,14 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the VRRP driver the state of tracked scripts, files, processes and BFD sessions. */
+/**
+ * Tells the VRRP driver the state of tracked scripts, files, processes, programs and BFD sessions.
+ */
 final class VrrpTrackers implements AutoCloseable {
   private final Supplier<@Nullable VrrpDriver> driver;
   private final TrackScripts scripts;
   private final Trackings trackings;
+  private final TrackedPrograms programs = new TrackedPrograms(this::programResult);
 
   /** BFD sessions by name; also the lock that keeps the driver's updates in order. */
   private final Map<String, Standing> bfdSessions = new HashMap<>();
@@ -47,12 +50,13 @@ final class VrrpTrackers implements AutoCloseable {
     return scripts;
   }
 
-  /** Begins to watch the files and processes of a configuration, and passes on its BFD sessions. */
+  /** Begins to watch the files, processes and programs, and passes on the BFD sessions. */
   void watch(VrrpDriver to, Configuration configuration) {
     trackings.apply(
         tracked(configuration),
         trackedProcesses(configuration),
         configuration.global().buffers().processMonitor());
+    programs.apply(configuration.trackers().programs());
     tellBfd(to, configuration);
   }
 
@@ -83,6 +87,13 @@ final class VrrpTrackers implements AutoCloseable {
       if (to != null) {
         to.processes(name, up, evidence);
       }
+    }
+  }
+
+  private void programResult(String program, boolean up, String evidence) {
+    VrrpDriver to = driver.get();
+    if (to != null) {
+      to.program(program, up, evidence);
     }
   }
 
@@ -136,5 +147,6 @@ final class VrrpTrackers implements AutoCloseable {
   public void close() {
     scripts.apply(List.of());
     trackings.close();
+    programs.close();
   }
 }

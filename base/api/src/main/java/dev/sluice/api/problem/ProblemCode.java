@@ -105,6 +105,10 @@ public enum ProblemCode {
       CRITICAL,
       "A VRRP instance is in FAULT, so this director cannot hold its addresses. It is critical only if connection_sync shows that no peer can either.",
       "fix the interface or the tracker that 'sluice why instance NAME' shows"),
+  PROGRAM_DOWN(
+      CRITICAL,
+      "A program of vrrp_track_program, such as nginx, fails its checks on this director. It is critical only on a master, whose clients then fail.",
+      "start or restart the program; if it runs, compare the address and port that it listens on with vrrp_track_program"),
   TRACKER_FAILED(
       WARNING,
       "A tracker with a weight has failed, which lowers the priority of a VRRP instance. A master keeps its addresses unless a backup then has a higher priority. Without a weight, the problem is instance_fault.",

@@ -378,7 +378,8 @@ public record StatusReport(
   /**
    * An object that an instance tracks.
    *
-   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code bfd}
+   * @param kind {@code script}, {@code interface}, {@code file}, {@code process}, {@code program},
+   *     {@code bfd}
    * @param weight 0: when it is bad, the instance is in FAULT
    * @param standing {@code up}, {@code down}, {@code pending}, {@code unknown}, or a file's number
    * @param term what it adds to the priority now

@@ -58,6 +58,7 @@ final class BlockComparison {
           Authentication.None.class,
           Authentication.Pass.class,
           Authentication.Ah.class,
+          Checker.AnyAnswer.class,
           Checker.Bytes.class,
           Checker.JsonMatch.class,
           ClientCertificate.class,

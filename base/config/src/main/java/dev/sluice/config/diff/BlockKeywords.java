@@ -109,6 +109,7 @@ final class BlockKeywords {
           Map.entry("scripts", "track_script"),
           Map.entry("files", "track_file"),
           Map.entry("processes", "track_process"),
+          Map.entry("programs", "track_program"),
           Map.entry("bfds", "track_bfd"),
           Map.entry("master", "notify_master"),
           Map.entry("backup", "notify_backup"),

@@ -10,6 +10,7 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
@@ -180,6 +181,7 @@ public final class ConfigurationChanges {
       case VirtualServer a when after instanceof VirtualServer b -> BlockComparison.between(a, b);
       case SelectedService a when after instanceof SelectedService b ->
           BlockComparison.between(a, b);
+      case TrackProgram a when after instanceof TrackProgram b -> BlockComparison.between(a, b);
       case Site a when after instanceof Site b -> BlockComparison.between(a, b);
       case ConnectionSync a when after instanceof ConnectionSync b -> BlockComparison.between(a, b);
       case List<?> a when after instanceof List<?> b -> BlockComparison.between(a, b);
@@ -209,6 +211,7 @@ public final class ConfigurationChanges {
     c.syncGroups().forEach(g -> blocks.put("vrrp_sync_group " + g.name(), g));
     c.trackers().scripts().forEach(s -> blocks.put("vrrp_script " + s.name(), s));
     c.trackers().processes().forEach(p -> blocks.put("vrrp_track_process " + p.name(), p));
+    c.trackers().programs().forEach(p -> blocks.put("vrrp_track_program " + p.name(), p));
     c.trackers().files().forEach(f -> blocks.put("track_file " + f.name(), f));
     c.trackers().bfdInstances().forEach(b -> blocks.put("bfd_instance " + b.name(), b));
     c.trackers().groups().forEach(g -> blocks.put("track_group " + g.name(), g));

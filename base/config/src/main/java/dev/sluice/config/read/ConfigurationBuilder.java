@@ -23,6 +23,7 @@ import dev.sluice.config.read.service.SiteDefaults;
 import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.read.service.VirtualServerGroups;
 import dev.sluice.config.read.track.BfdBuilder;
+import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.read.track.ScriptBuilder;
 import dev.sluice.config.read.track.TrackFileBuilder;
 import dev.sluice.config.read.track.TrackProcessBuilder;
@@ -46,6 +47,7 @@ public final class ConfigurationBuilder {
   public final Map<String, ScriptBuilder> scripts = new LinkedHashMap<>();
   public final Map<String, TrackFileBuilder> trackFiles = new LinkedHashMap<>();
   public final Map<String, TrackProcessBuilder> trackProcesses = new LinkedHashMap<>();
+  public final Map<String, ProgramBuilder> programs = new LinkedHashMap<>();
   public final Map<String, BfdBuilder> bfds = new LinkedHashMap<>();
   public final List<SyncGroupBuilder> syncGroups = new ArrayList<>();
   public final Map<String, InstanceBuilder> instances = new LinkedHashMap<>();

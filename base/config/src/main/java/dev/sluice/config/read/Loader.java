@@ -8,11 +8,13 @@ import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.global.ProcessSettings;
 import dev.sluice.config.model.service.LvsDefs;
+import dev.sluice.config.model.track.TrackProgram;
 import dev.sluice.config.model.track.TrackerDefs;
 import dev.sluice.config.model.track.VrrpScript;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.config.read.api.ApiBuilder;
+import dev.sluice.config.read.check.CheckerCompletion;
 import dev.sluice.config.read.floating.FloatingBuilder;
 import dev.sluice.config.read.script.Scripts;
 import dev.sluice.config.read.service.IpvsLint;
@@ -24,6 +26,7 @@ import dev.sluice.config.read.service.VirtualServerCompletion;
 import dev.sluice.config.read.service.VirtualServerGroups;
 import dev.sluice.config.read.service.VirtualServerTable;
 import dev.sluice.config.read.track.BfdCompletion;
+import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.read.track.TrackFileBuilder;
 import dev.sluice.config.read.track.TrackProcessBuilder;
 import dev.sluice.config.read.vrrp.GarpGroupBuilder;
@@ -84,7 +87,9 @@ public final class Loader {
     List<VrrpScript> vrrpScripts = vrrp.scripts();
     vrrp.judgeInterfaces();
     GlobalDefs global = config.global.build(scripts, vrrpCounts, checkersRun);
-    TrackerDefs trackers = trackers(config, context, vrrpScripts);
+    var checks = new CheckerCompletion(config, context, scripts);
+    List<TrackProgram> programs = ProgramBuilder.build(config, instances, groups, checks, context);
+    TrackerDefs trackers = trackers(config, context, vrrpScripts, programs);
     List<FloatingAddress> floating =
         FloatingBuilder.build(config.floating, instances, scripts, context);
     scripts.judge();
@@ -144,11 +149,15 @@ public final class Loader {
   }
 
   private static TrackerDefs trackers(
-      ConfigurationBuilder config, Context context, List<VrrpScript> scripts) {
+      ConfigurationBuilder config,
+      Context context,
+      List<VrrpScript> scripts,
+      List<TrackProgram> programs) {
     return new TrackerDefs(
         scripts,
         config.trackFiles.values().stream().map(TrackFileBuilder::build).toList(),
         config.trackProcesses.values().stream().map(TrackProcessBuilder::build).toList(),
+        programs,
         BfdCompletion.instances(config, context.diagnostics()),
         List.copyOf(config.trackGroups.values()));
   }

@@ -14,6 +14,7 @@ import dev.sluice.config.read.global.GlobalTable;
 import dev.sluice.config.read.service.KubernetesBuilder;
 import dev.sluice.config.read.service.ServiceBlocks;
 import dev.sluice.config.read.service.SiteBuilder;
+import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.read.track.TrackerDefinitions;
 import dev.sluice.config.read.vrrp.VrrpBlocks;
 import dev.sluice.config.table.Args;
@@ -196,6 +197,7 @@ final class RootTable {
     processes();
     statics();
     TrackerDefinitions.add(TABLE);
+    ProgramBuilder.add(TABLE);
     VrrpBlocks.add(TABLE);
     ServiceBlocks.add(TABLE);
     AnnounceBuilder.add(TABLE);

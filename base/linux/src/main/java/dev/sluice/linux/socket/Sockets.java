@@ -25,6 +25,7 @@ public final class Sockets {
   public static final int MSG_TRUNC = 0x20;
   public static final int MSG_DONTWAIT = 0x40;
   static final int MSG_NOSIGNAL = 0x4000;
+  private static final int SHUT_WR = 1;
 
   public static final int SOL_SOCKET = 1;
   public static final int SO_ERROR = 4;
@@ -48,6 +49,7 @@ public final class Sockets {
   private static final CFunction SOCKET = Sys.bind("socket");
   private static final CFunction BIND = Sys.bind("bind");
   private static final CFunction CONNECT = Sys.bind("connect");
+  private static final CFunction SHUTDOWN = Sys.bind("shutdown");
   private static final CFunction GETSOCKNAME = Sys.bind("getsockname");
   private static final CFunction SETSOCKOPT = Sys.bind("setsockopt");
   private static final CFunction GETSOCKOPT = Sys.bind("getsockopt");
@@ -78,6 +80,12 @@ public final class Sockets {
     ThreadBuffers scratch = ThreadBuffers.mine();
     int result = CONNECT.call(scratch.errno, fd, address(scratch.address), addressLength);
     return (int) scratch.errno.or(result);
+  }
+
+  /** Sends a FIN: 0 or {@code -errno}. */
+  static int endOutput(int fd) {
+    Sys.CallState errno = ThreadBuffers.mine().errno;
+    return (int) errno.or(SHUTDOWN.call(errno, fd, SHUT_WR));
   }
 
   /** Leaves a socket's own address in the scratch memory: 0 or {@code -errno}. */

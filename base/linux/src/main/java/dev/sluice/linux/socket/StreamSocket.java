@@ -159,6 +159,11 @@ public final class StreamSocket implements AutoCloseable {
     return Sockets.send(fd, from.asSlice(offset, length), length);
   }
 
+  /** Sends a FIN, and can still read: 0 or {@code -errno}. */
+  public int endOutput() {
+    return Sockets.endOutput(fd);
+  }
+
   /** Closes with a RST: no TIME_WAIT here, no half-closed connection there. */
   public void reset() {
     if (!closed) {

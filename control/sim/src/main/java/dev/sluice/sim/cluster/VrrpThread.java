@@ -229,7 +229,7 @@ final class VrrpThread implements InstanceHost<SimulatedInstance>, VrrpListener 
   public TrackerReading reading(Tracked tracked) {
     return switch (tracked.source()) {
       case INTERFACE -> TrackerReading.of(machine.kernel.isUp(tracked.name()));
-      case SCRIPT, PROCESS, BFD, PLANE -> new TrackerReading.Up();
+      case SCRIPT, PROCESS, PROGRAM, BFD, PLANE -> new TrackerReading.Up();
       case FILE, PREDECESSOR -> new TrackerReading.Unknown();
     };
   }

@@ -30,8 +30,8 @@ final class TrackerStates {
   private final Map<String, Script> scripts = new LinkedHashMap<>();
 
   /**
-   * The last readings of files, processes and BFD sessions; those of interfaces come from the
-   * kernel's table.
+   * The last readings of files, processes, programs and BFD sessions; those of interfaces come from
+   * the kernel's table.
    */
   private final Map<Key, Reported> reported = new LinkedHashMap<>();
 
@@ -104,10 +104,14 @@ final class TrackerStates {
     lifecycle.onTrackerChanged(Source.SCRIPT, name);
   }
 
-  /** Takes the state of a file, of processes or of a BFD session. */
+  /** Takes the state of a file, of processes, of a program or of a BFD session. */
   void set(Source source, String name, TrackerReading reading, String evidence) {
     Reported before = reported.put(new Key(source, name), new Reported(reading, evidence));
     if (before == null || !before.reading().equals(reading)) {
+      if (source == Source.PROGRAM) {
+        boolean up = reading instanceof TrackerReading.Up;
+        listener.on(new VrrpEvent.ProgramChanged(name, up, evidence));
+      }
       lifecycle.onTrackerChanged(source, name);
     }
   }
@@ -128,9 +132,14 @@ final class TrackerStates {
       }
       case INTERFACE -> TrackerReading.of(interfaces.running(tracked.name()));
       case PLANE -> lifecycle.holds().plane();
-      case FILE, PROCESS, BFD -> {
+      case FILE, PROCESS, PROGRAM, BFD -> {
         Reported known = reported.get(new Key(tracked.source(), tracked.name()));
-        yield known == null ? new TrackerReading.Unknown() : known.reading();
+        if (known != null) {
+          yield known.reading();
+        }
+        yield tracked.source() == Source.PROGRAM
+            ? new TrackerReading.Pending()
+            : new TrackerReading.Unknown();
       }
       case PREDECESSOR -> throw new IllegalArgumentException("nobody tracks a predecessor");
     };
@@ -144,7 +153,7 @@ final class TrackerStates {
       }
       case INTERFACE, PREDECESSOR -> "";
       case PLANE -> lifecycle.holds().evidence();
-      case FILE, PROCESS, BFD -> {
+      case FILE, PROCESS, PROGRAM, BFD -> {
         Reported known = reported.get(new Key(tracked.source(), tracked.name()));
         yield known == null ? "" : known.evidence();
       }

@@ -173,6 +173,11 @@ public final class VrrpDriver implements AutoCloseable {
     reading(Source.PROCESS, name, TrackerReading.of(up), evidence);
   }
 
+  /** Passes on whether a {@code vrrp_track_program} is up. It is pending until the first call. */
+  public void program(String name, boolean up, String evidence) {
+    reading(Source.PROGRAM, name, TrackerReading.of(up), evidence);
+  }
+
   /**
    * Passes on whether a BFD session is up. Until the first call for it, a session changes nothing.
    *

@@ -36,6 +36,7 @@ public record EffectivePriority(int base, List<Term> terms) {
     INTERFACE,
     FILE,
     PROCESS,
+    PROGRAM,
     BFD,
     PLANE,
 
@@ -66,7 +67,7 @@ public record EffectivePriority(int base, List<Term> terms) {
           return 1;
         }
         case PREDECESSOR -> kept = term.value();
-        case SCRIPT, INTERFACE, FILE, PROCESS, BFD -> sum += term.value();
+        case SCRIPT, INTERFACE, FILE, PROCESS, PROGRAM, BFD -> sum += term.value();
       }
     }
     if (kept != 0) {
@@ -117,7 +118,7 @@ public record EffectivePriority(int base, List<Term> terms) {
       switch (term.source()) {
         case PLANE -> text.append(", 1 without the plane ").append(term.name());
         case PREDECESSOR -> text.append(", ").append(term.value()).append(' ').append(term.name());
-        case SCRIPT, INTERFACE, FILE, PROCESS, BFD ->
+        case SCRIPT, INTERFACE, FILE, PROCESS, PROGRAM, BFD ->
             text.append(term.value() < 0 ? " −" : " +")
                 .append(Math.abs(term.value()))
                 .append(' ')

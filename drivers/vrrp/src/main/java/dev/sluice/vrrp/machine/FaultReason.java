@@ -2,7 +2,7 @@ package dev.sluice.vrrp.machine;
 
 /**
  * A reason why an instance cannot be MASTER. An instance is in FAULT while it has any reason but
- * those that are {@link #pending}: {@link Kind#SCRIPT_PENDING} holds it in INIT, {@link
+ * those that are {@link #pending}: a script or a program holds it in INIT, {@link
  * Kind#PLANE_PENDING} in BACKUP.
  *
  * @param subject what is at fault: the interface, the script, the other member
@@ -23,10 +23,12 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
     TRACKED_INTERFACE_DOWN,
     SCRIPT_FAILED,
     SCRIPT_PENDING,
+    PROGRAM_PENDING,
     PLANE_PENDING,
     PLANE_MISSING,
     TRACKED_FILE,
     TRACKED_PROCESS,
+    TRACKED_PROGRAM,
     TRACKED_BFD,
     SYNC_GROUP,
     NOT_SUPPORTED
@@ -39,7 +41,9 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
 
   /** Whether it is no fault, but something that is awaited at a start. */
   public boolean pending() {
-    return kind == Kind.SCRIPT_PENDING || kind == Kind.PLANE_PENDING;
+    return kind == Kind.SCRIPT_PENDING
+        || kind == Kind.PROGRAM_PENDING
+        || kind == Kind.PLANE_PENDING;
   }
 
   /** A sentence part: "interface eth0 is down". */
@@ -67,6 +71,8 @@ public record FaultReason(Kind kind, String subject) implements Comparable<Fault
       case TRACKED_FILE -> "track_file " + subject + " signals a fault";
       case TRACKED_PROCESS ->
           "vrrp_track_process " + subject + " does not find the wanted number of processes";
+      case PROGRAM_PENDING -> "program " + subject + " has not been checked yet";
+      case TRACKED_PROGRAM -> "program " + subject + " is down";
       case TRACKED_BFD -> "BFD session " + subject + " is down";
       case SYNC_GROUP -> "sync group member " + subject + " is in FAULT";
       case NOT_SUPPORTED -> subject;

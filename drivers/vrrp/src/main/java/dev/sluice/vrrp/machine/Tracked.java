@@ -33,7 +33,10 @@ public record Tracked(Source source, String name, int weight, boolean reverse, b
     return new Tracked(Source.INTERFACE, line.interfaceName(), line.weight(), line.reverse());
   }
 
-  /** A line of {@code track_file}, {@code track_process} or {@code track_bfd}. */
+  /**
+   * A line of {@code track_file}, {@code track_process}, {@code track_program} or {@code
+   * track_bfd}.
+   */
   public static Tracked of(Source source, TrackedObject line) {
     return new Tracked(source, line.name(), line.weight(), line.reverse(), line.fused());
   }

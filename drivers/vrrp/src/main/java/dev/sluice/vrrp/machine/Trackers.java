@@ -65,11 +65,9 @@ public final class Trackers {
     return switch (reading) {
       case TrackerReading.Unknown _ -> Verdict.NOTHING;
       case TrackerReading.Pending _ ->
-          tracked.source() == Source.PLANE
-              ? fault(FaultReason.Kind.PLANE_PENDING, tracked)
-              : tracked.weight() == 0
-                  ? fault(FaultReason.Kind.SCRIPT_PENDING, tracked)
-                  : Verdict.NOTHING;
+          tracked.source() == Source.PLANE || tracked.weight() == 0
+              ? fault(pendingKind(tracked.source()), tracked)
+              : Verdict.NOTHING;
       case TrackerReading.Up _ -> standing(tracked, true);
       case TrackerReading.Down _ -> standing(tracked, false);
       case TrackerReading.LeftBehind _ -> new Verdict(-MOST, null);
@@ -102,12 +100,21 @@ public final class Trackers {
     return new Verdict(0, new FaultReason(kind, tracked.name()));
   }
 
+  private static FaultReason.Kind pendingKind(Source source) {
+    return switch (source) {
+      case PLANE -> FaultReason.Kind.PLANE_PENDING;
+      case PROGRAM -> FaultReason.Kind.PROGRAM_PENDING;
+      case SCRIPT, INTERFACE, FILE, PROCESS, BFD, PREDECESSOR -> FaultReason.Kind.SCRIPT_PENDING;
+    };
+  }
+
   private static FaultReason.Kind badKind(Source source) {
     return switch (source) {
       case SCRIPT -> FaultReason.Kind.SCRIPT_FAILED;
       case INTERFACE -> FaultReason.Kind.TRACKED_INTERFACE_DOWN;
       case FILE -> FaultReason.Kind.TRACKED_FILE;
       case PROCESS -> FaultReason.Kind.TRACKED_PROCESS;
+      case PROGRAM -> FaultReason.Kind.TRACKED_PROGRAM;
       case BFD -> FaultReason.Kind.TRACKED_BFD;
       case PLANE -> FaultReason.Kind.PLANE_MISSING;
       case PREDECESSOR -> throw new IllegalArgumentException("nobody tracks a predecessor");
@@ -143,10 +150,8 @@ public final class Trackers {
           }
         };
     clear.accept(new FaultReason(badKind(source), name));
-    if (source == Source.SCRIPT) {
-      clear.accept(new FaultReason(FaultReason.Kind.SCRIPT_PENDING, name));
-    } else if (source == Source.PLANE) {
-      clear.accept(new FaultReason(FaultReason.Kind.PLANE_PENDING, name));
+    if (source == Source.SCRIPT || source == Source.PROGRAM || source == Source.PLANE) {
+      clear.accept(new FaultReason(pendingKind(source), name));
     }
     return events;
   }
@@ -174,6 +179,7 @@ public final class Trackers {
     instance.tracking().interfaces().forEach(line -> own.accept(Tracked.of(line)));
     instance.tracking().files().forEach(line -> own.accept(Tracked.of(Source.FILE, line)));
     instance.tracking().processes().forEach(line -> own.accept(Tracked.of(Source.PROCESS, line)));
+    instance.tracking().programs().forEach(line -> own.accept(Tracked.of(Source.PROGRAM, line)));
     instance.tracking().bfds().forEach(line -> own.accept(Tracked.of(Source.BFD, line)));
     if (group != null) {
       Consumer<Tracked> groups = tracked -> addOnce(all, tracked);
@@ -181,6 +187,7 @@ public final class Trackers {
       group.tracking().interfaces().forEach(line -> groups.accept(Tracked.of(line)));
       group.tracking().files().forEach(line -> groups.accept(Tracked.of(Source.FILE, line)));
       group.tracking().processes().forEach(line -> groups.accept(Tracked.of(Source.PROCESS, line)));
+      group.tracking().programs().forEach(line -> groups.accept(Tracked.of(Source.PROGRAM, line)));
       group.tracking().bfds().forEach(line -> groups.accept(Tracked.of(Source.BFD, line)));
     }
     return List.copyOf(all);

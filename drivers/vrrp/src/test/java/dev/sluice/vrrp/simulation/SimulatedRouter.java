@@ -261,7 +261,7 @@ final class SimulatedRouter implements InstanceHost<SimulatedInstance> {
   public TrackerReading reading(Tracked tracked) {
     return switch (tracked.source()) {
       case INTERFACE -> TrackerReading.of(!devicesDown.contains(tracked.name()));
-      case SCRIPT, PROCESS, BFD, PLANE -> new TrackerReading.Up();
+      case SCRIPT, PROCESS, PROGRAM, BFD, PLANE -> new TrackerReading.Up();
       case FILE, PREDECESSOR -> new TrackerReading.Unknown();
     };
   }

@@ -9,14 +9,13 @@ import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.linux.netlink.VrfRoutes;
+import dev.sluice.linux.socket.TcpListeners;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -138,50 +137,9 @@ public final class ServerProbe {
 
   private static boolean listens(Asked a) {
     try {
-      List<String> sockets = new ArrayList<>();
-      for (String table : List.of("tcp", "tcp6")) {
-        Path file = Path.of("/proc/thread-self/net", table);
-        if (Files.exists(file)) {
-          sockets.addAll(Files.readAllLines(file));
-        }
-      }
-      return sockets.stream().anyMatch(line -> listens(line, a.server, a.port));
+      return TcpListeners.read().listens(a.server, a.port);
     } catch (IOException e) {
       return true; // without the answer no advice to start a program that may run
     }
-  }
-
-  /**
-   * Whether a line of /proc/net/tcp or tcp6 stands for a program that accepts connections to this
-   * port.
-   *
-   * <pre>
-   *    0: 0100007F:1F90 00000000:0000 0A …
-   * </pre>
-   */
-  static boolean listens(String line, InetAddress server, int port) {
-    String[] words = line.strip().split("\\s+", 5);
-    int colon = words.length < 4 ? -1 : words[1].indexOf(':');
-    if (colon < 0
-        || !words[3].equals("0A")
-        || Integer.parseInt(words[1].substring(colon + 1), 16) != port) {
-      return false;
-    }
-    String at = words[1].substring(0, colon);
-    String own = hexadecimal(server.getAddress());
-    return at.matches("0+")
-        || at.equals(own)
-        || at.equals("0000000000000000FFFF0000" + own); // IPv4 of a socket for both
-  }
-
-  /**
-   * An address as the kernel writes it: each four bytes as one number in this machine's byte order.
-   */
-  private static String hexadecimal(byte[] address) {
-    var text = new StringBuilder();
-    for (int i = 0; i < address.length; i++) {
-      text.append("%02X".formatted(address[i - i % 4 + 3 - i % 4]));
-    }
-    return text.toString();
   }
 }

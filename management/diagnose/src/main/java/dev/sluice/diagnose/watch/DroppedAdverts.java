@@ -80,6 +80,7 @@ final class DroppedAdverts {
           VrrpEvent.ObjectFailed _,
           VrrpEvent.Restored _,
           VrrpEvent.ScriptChanged _,
+          VrrpEvent.ProgramChanged _,
           VrrpEvent.Warning _ -> {}
     }
   }

@@ -19,20 +19,6 @@ class ServerProbeTest {
     return InetAddress.ofLiteral(text);
   }
 
-  @Test
-  void listenersAreFoundByAddressAndPort() {
-    String own = "   0: 0B00000A:0050 00000000:0000 0A 00000000:00000000";
-    assertThat(ServerProbe.listens(own, ip("10.0.0.11"), 80)).isTrue();
-    assertThat(ServerProbe.listens(own, ip("10.0.0.12"), 80)).isFalse();
-    assertThat(ServerProbe.listens(own, ip("10.0.0.11"), 81)).isFalse();
-    assertThat(ServerProbe.listens(own.replace(" 0A ", " 01 "), ip("10.0.0.11"), 80)).isFalse();
-    String all = "   1: 00000000000000000000000000000000:0050 0:0 0A 0:0";
-    assertThat(ServerProbe.listens(all, ip("10.0.0.11"), 80)).isTrue();
-    String six = "   1: B80D0120000000000000000001000000:0050 0:0 0A 0:0";
-    assertThat(ServerProbe.listens(six, ip("2001:db8::1"), 80)).isTrue();
-    assertThat(ServerProbe.listens("  sl  local_address rem_address", ip("::1"), 80)).isFalse();
-  }
-
   /** A server's answers to clients are distinguished from those to us. */
   @Test
   void answersThatComeThroughHereAreSeen() {

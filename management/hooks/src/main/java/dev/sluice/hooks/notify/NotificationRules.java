@@ -168,6 +168,7 @@ final class NotificationRules {
           VrrpEvent.ObjectFailed _,
           VrrpEvent.Restored _,
           VrrpEvent.ScriptChanged _,
+          VrrpEvent.ProgramChanged _,
           VrrpEvent.Warning _ ->
           null;
     };

@@ -202,6 +202,8 @@ public final class EventRecord {
       case VrrpEvent.ObjectChanged e -> About.of(e.instance(), e.cause());
       case VrrpEvent.ObjectFailed e -> About.of(e.instance(), e.text());
       case VrrpEvent.Restored e -> About.of(e.instance());
+      case VrrpEvent.ProgramChanged e ->
+          About.change(e.program(), null, e.up() ? UP : DOWN, e.evidence());
       case VrrpEvent.ScriptChanged e ->
           About.change(e.script(), null, e.up() ? UP : DOWN, e.evidence());
       case VrrpEvent.Warning e -> About.of(e.instance());

@@ -335,6 +335,10 @@ public final class LogText {
                   + e.object()
                   + " was removed by another program and has been restored"
                   + (e.times() > 1 ? " (" + e.times() + " times so far)" : ""));
+      case VrrpEvent.ProgramChanged e ->
+          say(
+              e.up() ? Level.INFO : Level.WARNING,
+              "program " + e.program() + (e.up() ? " is up: " : " is down: ") + e.evidence());
       case VrrpEvent.ScriptChanged e ->
           say(
               e.up() ? Level.INFO : Level.WARNING,

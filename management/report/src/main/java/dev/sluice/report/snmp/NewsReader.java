@@ -86,6 +86,7 @@ final class NewsReader {
           VrrpEvent.ObjectFailed _,
           VrrpEvent.Restored _,
           VrrpEvent.ScriptChanged _,
+          VrrpEvent.ProgramChanged _,
           VrrpEvent.Warning _ ->
           null;
     };

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reports failed trackers that have a weight. The others put their instance into FAULT. */
+/** Reports programs that are down, and other failed trackers that put no instance into FAULT. */
 final class TrackerProblems {
   private TrackerProblems() {}
 
@@ -25,14 +25,36 @@ final class TrackerProblems {
             .sorted(Comparator.comparing(i -> i.state() != VrrpState.MASTER))
             .toList()) {
       for (Tracker tracker : instance.trackers()) {
-        if (lowersPriority(tracker)) {
-          all.computeIfAbsent(
-              Subject.tracker(tracker.kind(), tracker.name()),
-              subject -> problem(subject, tracker, instance));
+        Subject subject = Subject.tracker(tracker.kind(), tracker.name());
+        if (isProgramDown(tracker)) {
+          all.putIfAbsent(subject, programDown(subject, tracker, instance));
+        } else if (lowersPriority(tracker)) {
+          all.putIfAbsent(subject, problem(subject, tracker, instance));
         }
       }
     }
     return List.copyOf(all.values());
+  }
+
+  private static boolean isProgramDown(Tracker tracker) {
+    return tracker.kind().equals("program")
+        && tracker.standing().equals("down")
+        && !tracker.reverse();
+  }
+
+  private static Problem programDown(Subject subject, Tracker tracker, Instance instance) {
+    boolean master = instance.state() == VrrpState.MASTER;
+    return ProblemCode.PROGRAM_DOWN
+        .of(
+            subject,
+            "%s is down (%s); %s"
+                .formatted(
+                    tracker.name(),
+                    tracker.evidence(),
+                    master
+                        ? "clients of " + instance.name() + " still come here"
+                        : "this director is no working backup for " + instance.name()))
+        .criticalIf(master);
   }
 
   private static boolean lowersPriority(Tracker tracker) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot.Tracker;
@@ -78,6 +79,23 @@ class TrackerProblemsTest {
         VrrpState.BACKUP,
         new Tracker(kind, "x", weight, reverse, standing, "", term, false, false));
     assertThat(problems()).hasSize(problems);
+  }
+
+  @Test
+  void aProgramThatIsDownIsCriticalOnlyOnAMaster() {
+    var dead = new Tracker("program", "nginx", -5, false, "down", "refused", -5, false, false);
+    add("mail", VrrpState.BACKUP, dead);
+    assertThat(problems()).extracting(Problem::severity).containsExactly(Severity.WARNING);
+    add("web", VrrpState.MASTER, dead);
+    assertThat(problems()).extracting(Problem::severity).containsExactly(Severity.CRITICAL);
+    var life = ProblemLifecycle.raised(ProblemCode.PROGRAM_DOWN, this::problems);
+
+    instances.clear();
+    add(
+        "web",
+        VrrpState.MASTER,
+        new Tracker("program", "nginx", -5, false, "up", "", 0, false, false));
+    life.assertEnded();
   }
 
   @Test

@@ -123,11 +123,31 @@ public sealed interface Checker {
    * {@code TCP_CHECK}: a connection can be made.
    *
    * @param halfOpen a reset answers the server's SYN-ACK, so that its program sees nothing
+   * @param anyAnswer null: the handshake is enough
    */
-  record Tcp(Connection connection, boolean halfOpen, Pace pace) implements Checker {
+  record Tcp(Connection connection, boolean halfOpen, Pace pace, @Nullable AnyAnswer anyAnswer)
+      implements Checker {
+    /** One that awaits no answer. */
+    public Tcp(Connection connection, boolean halfOpen, Pace pace) {
+      this(connection, halfOpen, pace, null);
+    }
+
     /** One that completes the handshake. */
     public Tcp(Connection connection, Pace pace) {
       this(connection, false, pace);
+    }
+  }
+
+  /**
+   * {@code any_answer}: we close our side without a request, and the program has to send something
+   * or close its side, too.
+   *
+   * @param virtual for a program on this machine, the virtual addresses that it may listen on
+   *     instead; else empty
+   */
+  record AnyAnswer(List<InetAddress> virtual) {
+    public AnyAnswer {
+      virtual = List.copyOf(virtual);
     }
   }
 

@@ -24,7 +24,8 @@ final class CheckerCopy {
 
   private Checker copy(Checker checker) {
     return switch (checker) {
-      case Checker.Tcp c -> new Checker.Tcp(copy(c.connection()), c.halfOpen(), c.pace());
+      case Checker.Tcp c ->
+          new Checker.Tcp(copy(c.connection()), c.halfOpen(), c.pace(), c.anyAnswer());
       case Checker.Http c ->
           new Checker.Http(
               copy(c.connection()),

@@ -1,7 +1,8 @@
 package dev.sluice.config.model.track;
 
 /**
- * A line of {@code track_file}, {@code track_process} or {@code track_bfd}, its weight resolved.
+ * A line of {@code track_file}, {@code track_process}, {@code track_program} or {@code track_bfd},
+ * its weight resolved.
  *
  * @param fused when this BFD session with the master times out, the master counts as gone; without
  *     weight the session then does nothing else

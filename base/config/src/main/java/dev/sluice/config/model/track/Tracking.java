@@ -8,7 +8,8 @@ public record Tracking(
     List<TrackedScript> scripts,
     List<TrackedObject> files,
     List<TrackedObject> processes,
-    List<TrackedObject> bfds) {
+    List<TrackedObject> bfds,
+    List<TrackedObject> programs) {
   private static final Tracking NONE =
       new Tracking(List.of(), List.of(), List.of(), List.of(), List.of());
 
@@ -18,6 +19,17 @@ public record Tracking(
     files = List.copyOf(files);
     processes = List.copyOf(processes);
     bfds = List.copyOf(bfds);
+    programs = List.copyOf(programs);
+  }
+
+  /** The trackers that keepalived knows. */
+  public Tracking(
+      List<TrackedInterface> interfaces,
+      List<TrackedScript> scripts,
+      List<TrackedObject> files,
+      List<TrackedObject> processes,
+      List<TrackedObject> bfds) {
+    this(interfaces, scripts, files, processes, bfds, List.of());
   }
 
   /** Nothing is tracked. */

@@ -55,6 +55,16 @@ public final class CheckSettings {
     }
   }
 
+  /** What the checks of a {@code vrrp_track_program} inherit. */
+  static CheckSettings ofProgram() {
+    var settings = new CheckSettings();
+    settings.delayLoop = Duration.ofSeconds(1);
+    settings.connectTimeout = Duration.ofSeconds(1);
+    settings.delayBeforeRetry = Duration.ofSeconds(1);
+    settings.warmup = Duration.ZERO;
+    return settings;
+  }
+
   private void inherit(CheckSettings outer) {
     delayLoop = delayLoop != null ? delayLoop : outer.delayLoop;
     retry = retry != null ? retry : outer.retry;

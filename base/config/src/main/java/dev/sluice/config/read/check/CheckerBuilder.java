@@ -87,6 +87,7 @@ public final class CheckerBuilder {
   @Nullable CheckSettings checkSettings;
   @Nullable Boolean throughVip;
   boolean halfOpen;
+  boolean anyAnswer;
   boolean advisory;
   private @Nullable Details details;
 
@@ -103,6 +104,40 @@ public final class CheckerBuilder {
     check.advisory = kind == Kind.UDP;
     String block = check.halfOpen ? "{\nhalf_open\n}" : "{\nadvisory\n}";
     return context.useDefault(server, kind.keyword, block) ? check : null;
+  }
+
+  /**
+   * The check of a program that has none. Refusals must last for 1.1 s, so that a restart of a
+   * second passes; three time-outs and the pauses stay below 3.5 s.
+   */
+  public static CheckerBuilder ofProgram(int port, Object program, TextSpan at, Context context) {
+    var check = new CheckerBuilder(Kind.TCP, at);
+    check.connectPort = port;
+    check.anyAnswer = true;
+    CheckSettings settings = check.checkSettings();
+    settings.delayLoop = Duration.ofMillis(250);
+    settings.connectTimeout = Duration.ofMillis(700);
+    settings.retry = 2;
+    settings.delayBeforeRetry = Duration.ofMillis(550);
+    // A program that is killed closes the connection, too.
+    settings.rise = 2;
+    context
+        .reader()
+        .expanded()
+        .addDefault(
+            program,
+            String.join(
+                "\n",
+                "TCP_CHECK {",
+                "connect_port " + port,
+                "any_answer",
+                "delay_loop " + settings.delayLoop.toMillis() / 1e3,
+                "connect_timeout " + settings.connectTimeout.toMillis() / 1e3,
+                "retry " + settings.retry,
+                "delay_before_retry " + settings.delayBeforeRetry.toMillis() / 1e3,
+                "rise " + settings.rise,
+                "}"));
+    return check;
   }
 
   /** Options that its servers may give, too; made when the first one is written. */

@@ -60,16 +60,24 @@ public final class CheckerCompletion {
   /** The checks of a real server. */
   public record Checkers(List<Checker> checkers, List<BfdCheck> bfdChecks) {}
 
+  /** A real server in its service. */
+  private record Server(VirtualServerBuilder service, RealServerBuilder real) {
+    @Nullable ForwardingMethod method() {
+      return real.method != null ? real.method : service.method;
+    }
+  }
+
   /**
-   * A check that connects.
+   * A check, and what it inherits.
    *
-   * @param service whose real server it checks
-   * @param port of the server, unless the check names another
-   * @param settings its own, completed by those of the two servers
+   * @param server null: it checks a program on this machine
+   * @param address unless the check names another
+   * @param port likewise
+   * @param settings its own, completed by those of the blocks around it
    */
   private record Written(
-      VirtualServerBuilder service,
-      RealServerBuilder real,
+      @Nullable Server server,
+      InetAddress address,
       CheckerBuilder check,
       int port,
       CheckSettings settings) {}
@@ -81,29 +89,62 @@ public final class CheckerCompletion {
     }
     List<Checker> checkers = new ArrayList<>(builders.size());
     List<BfdCheck> bfdChecks = List.of();
+    var server = new Server(b, r);
     for (CheckerBuilder c : builders) {
       CheckSettings settings =
           CheckSettings.resolve(c.checkSettings, r.checkSettings, b.checkSettings);
-      Checker.Pace pace = pace(c, settings);
-      Written written = new Written(b, r, c, port, settings);
-      switch (c.kind) {
-        case TCP -> checkers.add(new Checker.Tcp(connection(written), c.halfOpen, pace));
-        case HTTP, SSL -> add(checkers, http(written, pace));
-        case MISC -> add(checkers, misc(c, pace));
-        case SMTP -> checkers.add(smtp(written, pace));
-        case DNS, UDP, PING -> checkers.add(datagram(written, pace));
-        case FILE -> add(checkers, file(c, pace));
-        case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC ->
-            add(checkers, greeting(written, pace));
-        case BFD -> {
-          if (bfdChecks.isEmpty()) {
-            bfdChecks = new ArrayList<>();
-          }
-          add(bfdChecks, bfd(c, pace));
+      if (c.kind == Kind.BFD) {
+        if (bfdChecks.isEmpty()) {
+          bfdChecks = new ArrayList<>();
         }
+        add(bfdChecks, bfd(c, pace(c, settings)));
+      } else {
+        add(checkers, checker(new Written(server, r.address, c, port, settings), List.of()));
       }
     }
     return new Checkers(checkers, bfdChecks);
+  }
+
+  /**
+   * The checks of a program on this machine.
+   *
+   * @param virtual the addresses of the instances that track it
+   */
+  public List<Checker> ofProgram(
+      List<CheckerBuilder> builders, InetAddress address, int port, List<InetAddress> virtual) {
+    List<Checker> checkers = new ArrayList<>();
+    for (CheckerBuilder c : builders) {
+      if (Boolean.TRUE.equals(c.throughVip)) {
+        diagnostics.warning(
+            c.at,
+            "through-vip",
+            "through_vip does not work here: a program on the director gets no forwarded packets",
+            "the program's own address is checked",
+            "leave it out");
+      }
+      CheckSettings settings = CheckSettings.resolve(c.checkSettings, CheckSettings.ofProgram());
+      var written = new Written(null, address, c, port, settings);
+      add(checkers, checker(written, c.connectAddress == null ? virtual : List.of()));
+    }
+    return checkers;
+  }
+
+  private @Nullable Checker checker(Written written, List<InetAddress> virtual) {
+    CheckerBuilder c = written.check();
+    Checker.Pace pace = pace(c, written.settings());
+    return switch (c.kind) {
+      case TCP ->
+          c.anyAnswer
+              ? new Checker.Tcp(connection(written), false, pace, new Checker.AnyAnswer(virtual))
+              : new Checker.Tcp(connection(written), c.halfOpen, pace);
+      case HTTP, SSL -> http(written, pace);
+      case MISC -> misc(c, pace);
+      case SMTP -> smtp(written, pace);
+      case DNS, UDP, PING -> datagram(written, pace);
+      case FILE -> file(c, pace);
+      case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC -> greeting(written, pace);
+      case BFD -> throw new IllegalArgumentException("a BFD_CHECK makes no tries");
+    };
   }
 
   private static <T> void add(List<T> to, @Nullable T checker) {
@@ -120,7 +161,7 @@ public final class CheckerCompletion {
       CheckSettings settings = CheckSettings.resolve(host.checkSettings, written.settings());
       hosts.add(
           connection(
-              new Written(written.service(), written.real(), host, written.port(), settings)));
+              new Written(written.server(), written.address(), host, written.port(), settings)));
     }
     if (hosts.isEmpty()) {
       hosts.add(connection(written));
@@ -153,8 +194,8 @@ public final class CheckerCompletion {
     if (!written.check().advisory) {
       return Checker.Advisory.OFF;
     }
-    ForwardingMethod method =
-        written.real().method != null ? written.real().method : written.service().method;
+    Server server = written.server();
+    ForwardingMethod method = server == null ? null : server.method();
     return method == null || method.translates() ? Checker.Advisory.ON : Checker.Advisory.DIRECT;
   }
 
@@ -262,8 +303,8 @@ public final class CheckerCompletion {
   }
 
   /** The address that a try carries, where it takes the way of forwarded packets. */
-  private @Nullable InetAddress through(
-      VirtualServerBuilder b, RealServerBuilder r, CheckerBuilder c) {
+  private @Nullable InetAddress through(Server server, CheckerBuilder c) {
+    VirtualServerBuilder b = server.service();
     boolean overTcp =
         switch (c.kind) {
           case TCP, HTTP, SSL, SMTP, MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC -> true;
@@ -274,10 +315,10 @@ public final class CheckerCompletion {
       return null;
     }
     InetAddress vip = VirtualServerGroups.firstAddress(config, b);
-    ForwardingMethod method = r.method != null ? r.method : b.method;
+    ForwardingMethod method = server.method();
     if (vip != null
         && method == ForwardingMethod.DR
-        && vip.getClass().equals(r.address.getClass())) {
+        && vip.getClass().equals(server.real().address.getClass())) {
       return vip;
     }
     TextSpan at = c.throughVip != null || b.throughVipAt == null ? c.at : b.throughVipAt;
@@ -307,7 +348,7 @@ public final class CheckerCompletion {
 
   private Checker.Connection connection(Written written) {
     CheckerBuilder c = written.check();
-    InetAddress to = c.connectAddress != null ? c.connectAddress : written.real().address;
+    InetAddress to = c.connectAddress != null ? c.connectAddress : written.address();
     if (c.connectAddress != null) {
       LinkLocalLint.lint(diagnostics, c.at, "connect_ip", c.connectAddress);
     }
@@ -326,6 +367,7 @@ public final class CheckerCompletion {
       c.bindAddress = null;
     }
     int port = c.connectPort != null ? c.connectPort : written.port();
+    Server server = written.server();
     return new Checker.Connection(
         to,
         port,
@@ -334,19 +376,17 @@ public final class CheckerCompletion {
         c.bindInterface,
         c.fwmark,
         written.settings().connectTimeoutOrUsual(),
-        through(written.service(), written.real(), c),
-        tells(written, to, port));
+        server == null ? null : through(server, c),
+        server == null ? ClientAddress.HIDDEN : tells(server, written, to, port));
   }
 
   /** Where clients come with a PROXY header, the server takes nobody without one. */
-  private static ClientAddress tells(Written written, InetAddress to, int port) {
-    VirtualServerBuilder b = written.service();
-    RealServerBuilder r = written.real();
-    boolean full = (r.method != null ? r.method : b.method) == ForwardingMethod.FULLNAT;
-    return full
+  private static ClientAddress tells(Server server, Written written, InetAddress to, int port) {
+    VirtualServerBuilder b = server.service();
+    return server.method() == ForwardingMethod.FULLNAT
             && b.protocol == Protocol.TCP
             && b.tells.isHeader()
-            && to.equals(r.address)
+            && to.equals(written.address())
             && port == written.port()
         ? b.tells
         : ClientAddress.HIDDEN;

@@ -5,44 +5,79 @@ import dev.sluice.config.read.service.RealServerBuilder;
 import dev.sluice.config.table.Block;
 import dev.sluice.config.table.Keyword;
 import dev.sluice.config.table.Types;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 
-/** The checkers of a real server, and the keywords that they share. */
+/** The checkers of a real server or a program, and the keywords that they share. */
 public final class CheckerTables {
   private static final String OWN = "sluice";
 
+  private static final Map<Kind, Block<CheckerBuilder>> BLOCKS = new ConcurrentHashMap<>();
+
   private CheckerTables() {}
 
+  /** The rows of a real server. */
   public static void rows(Block<RealServerBuilder> table) {
+    for (Kind kind : Kind.values()) {
+      Keyword<RealServerBuilder> row = row(table, kind, RealServerBuilder::add);
+      if (connects(kind)) {
+        row.fromOutside();
+      }
+    }
+  }
+
+  /** The rows of a program. Scripts, files and BFD sessions have trackers of their own. */
+  public static <B> void ofProgram(Block<B> table, BiConsumer<B, CheckerBuilder> add) {
+    for (Kind kind : Kind.values()) {
+      if (connects(kind)) {
+        row(table, kind, add);
+      }
+    }
+  }
+
+  private static boolean connects(Kind kind) {
+    return kind != Kind.MISC && kind != Kind.FILE && kind != Kind.BFD;
+  }
+
+  private static <B> Keyword<B> row(Block<B> table, Kind kind, BiConsumer<B, CheckerBuilder> add) {
+    Keyword<B> row =
+        table
+            .block(
+                kind.keyword,
+                "",
+                BLOCKS.computeIfAbsent(kind, CheckerTables::block),
+                (b, args) -> new CheckerBuilder(kind, args.at().kept()),
+                (b, child, context) -> add.accept(b, child))
+            .meaning(meaning(kind));
+    return kind.application == null ? row : row.since(OWN);
+  }
+
+  private static String meaning(Kind kind) {
+    return switch (kind) {
+      case TCP -> "Checks that a TCP connection can be opened.";
+      case HTTP -> "Checks that every URL returns the expected response.";
+      case SSL -> "Checks that every URL returns the expected response over TLS.";
+      case MISC -> "Checks that a command exits with status 0.";
+      case SMTP -> "Checks that a mail server sends its greeting.";
+      case DNS -> "Checks that a name server responds.";
+      case UDP ->
+          "Checks that the server answers ARP and returns no ICMP error, or sends the expected reply.";
+      case PING -> "Checks that the server answers a ping.";
+      case FILE -> "Adjusts the weight by a number in a file.";
+      case BFD -> "Checks that a BFD session is up.";
+      case MYSQL -> "Checks that MySQL or MariaDB responds to a login.";
+      case POSTGRESQL -> "Checks that PostgreSQL accepts connections.";
+      case REDIS -> "Checks that Redis answers PING.";
+      case LDAP -> "Checks that an LDAP server accepts an anonymous bind.";
+      case MEMCACHED -> "Checks that memcached reports its version.";
+      case SSH -> "Checks that an SSH-2 server sends its banner.";
+      case GRPC -> "Checks that the gRPC health service reports SERVING.";
+    };
+  }
+
+  private static Block<CheckerBuilder> block(Kind kind) {
     HttpCheckTable.url();
-    checker(table, Kind.TCP, "Checks that a TCP connection can be opened.");
-    checker(table, Kind.HTTP, "Checks that every URL returns the expected response.");
-    checker(table, Kind.SSL, "Checks that every URL returns the expected response over TLS.");
-    checker(table, Kind.MISC, "Checks that a command exits with status 0.");
-    checker(table, Kind.SMTP, "Checks that a mail server sends its greeting.");
-    checker(table, Kind.DNS, "Checks that a name server responds.");
-    checker(
-        table,
-        Kind.UDP,
-        "Checks that the server answers ARP and returns no ICMP error, or sends the"
-            + " expected reply.");
-    checker(table, Kind.PING, "Checks that the server answers a ping.");
-    checker(table, Kind.FILE, "Adjusts the weight by a number in a file.");
-    checker(table, Kind.BFD, "Checks that a BFD session is up.");
-    own(table, Kind.MYSQL, "Checks that MySQL or MariaDB responds to a login.");
-    own(table, Kind.POSTGRESQL, "Checks that PostgreSQL accepts connections.");
-    own(table, Kind.REDIS, "Checks that Redis answers PING.");
-    own(table, Kind.LDAP, "Checks that an LDAP server accepts an anonymous bind.");
-    own(table, Kind.MEMCACHED, "Checks that memcached reports its version.");
-    own(table, Kind.SSH, "Checks that an SSH-2 server sends its banner.");
-    own(table, Kind.GRPC, "Checks that the gRPC health service reports SERVING.");
-  }
-
-  private static void own(Block<RealServerBuilder> table, Kind kind, String meaning) {
-    checker(table, kind, meaning).since("sluice");
-  }
-
-  private static Keyword<RealServerBuilder> checker(
-      Block<RealServerBuilder> table, Kind kind, String meaning) {
     Block<CheckerBuilder> block = Block.named(kind.keyword);
     switch (kind) {
       case HTTP, SSL -> HttpCheckTable.http(block, kind);
@@ -52,12 +87,12 @@ public final class CheckerTables {
       case UDP -> DatagramCheckTable.udp(block);
       case FILE -> LocalCheckTable.file(block);
       case BFD -> LocalCheckTable.bfd(block);
-      case TCP -> halfOpen(block);
+      case TCP -> tcp(block);
       case PING -> {}
       case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC ->
           GreetingCheckTable.greeting(block, kind);
     }
-    if (kind != Kind.MISC && kind != Kind.FILE && kind != Kind.BFD) {
+    if (connects(kind)) {
       connection(block);
     }
     switch (kind) {
@@ -75,22 +110,7 @@ public final class CheckerTables {
           .fromOutside()
           .meaning("Log every failed attempt.");
     }
-    Keyword<RealServerBuilder> row =
-        table
-            .block(
-                kind.keyword,
-                "",
-                block,
-                (b, args) -> new CheckerBuilder(kind, args.at().kept()),
-                (b, child, context) -> {
-                  b.add(child);
-                })
-            .meaning(meaning);
-    return switch (kind) {
-      case TCP, HTTP, SSL, SMTP, DNS, UDP, PING -> row.fromOutside();
-      case MYSQL, POSTGRESQL, REDIS, LDAP, MEMCACHED, SSH, GRPC -> row.fromOutside();
-      case MISC, FILE, BFD -> row;
-    };
+    return block;
   }
 
   static void connection(Block<CheckerBuilder> table) {
@@ -127,7 +147,7 @@ public final class CheckerTables {
         .meaning("Firewall mark of the check's packets.");
   }
 
-  private static void halfOpen(Block<CheckerBuilder> table) {
+  private static void tcp(Block<CheckerBuilder> table) {
     table
         .row("half_open", Types.optionalBool(), (b, v) -> b.halfOpen = v)
         .since(OWN)
@@ -135,6 +155,14 @@ public final class CheckerTables {
         .fromOutside()
         .meaning(
             "Answer the server's SYN-ACK with a reset, so that its program sees no connection.");
+    table
+        .row("any_answer", Types.optionalBool(), (b, v) -> b.anyAnswer = v)
+        .since(OWN)
+        .standard("off")
+        .fromOutside()
+        .meaning(
+            "Close our side without a request; the program must send something or close its side."
+                + " Silence fails once it has answered twice in a row. Overrides half_open.");
   }
 
   /** The keyword {@code through_vip}, for checks over TCP. */

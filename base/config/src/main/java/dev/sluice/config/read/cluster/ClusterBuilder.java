@@ -8,6 +8,7 @@ import dev.sluice.config.model.service.Site;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.service.ConnectionSyncBuilder;
 import dev.sluice.config.read.service.SiteDefaults;
+import dev.sluice.config.read.track.ProgramBuilder;
 import dev.sluice.config.read.vrrp.InstanceDefaults;
 import dev.sluice.config.table.AddressLiterals;
 import dev.sluice.config.table.Args;
@@ -260,6 +261,9 @@ public final class ClusterBuilder {
     }
     var instances = new InstanceDefaults(member, config, context);
     config.instances.values().forEach(instances::apply);
+    for (ProgramBuilder program : config.programs.values()) {
+      program.defaultAddress(member.address(), context);
+    }
     Path usedKey =
         ConnectionSyncBuilder.applyDefaults(config, member, directors, key, keyAt, context);
     if (site != null) {

@@ -71,6 +71,23 @@ public final class TrackRows {
         .meaning("vrrp_track_processes whose absence is a FAULT, or changes the priority.");
     table
         .lines(
+            "track_program",
+            "PROGRAM [weight N [reverse]]",
+            _ -> {},
+            (b, args) -> {
+              Trackers t = of.apply(b);
+              String name =
+                  line(
+                      t, args, 253, ProgramBuilder.KEYWORD, t.config.programs.keySet(), t.programs);
+              ProgramBuilder program = name == null ? null : t.config.programs.get(name);
+              if (program != null) {
+                program.used = true;
+              }
+            })
+        .since("sluice")
+        .meaning("vrrp_track_programs whose failure lowers the priority, or is a FAULT.");
+    table
+        .lines(
             "track_bfd",
             "BFD [weight N [reverse]] [fused]",
             _ -> {},

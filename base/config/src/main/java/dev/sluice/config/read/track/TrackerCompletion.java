@@ -61,6 +61,7 @@ public final class TrackerCompletion {
     SCRIPT("script"),
     FILE("file"),
     PROCESS("process"),
+    PROGRAM("program"),
     BFD("bfd_instance");
 
     final String words;
@@ -90,7 +91,8 @@ public final class TrackerCompletion {
         scripts(trackers, Rule.COUNT),
         files(trackers, Rule.COUNT),
         processes(trackers, Rule.COUNT),
-        bfds(trackers, Rule.COUNT));
+        bfds(trackers, Rule.COUNT),
+        programs(trackers, Rule.COUNT));
   }
 
   public List<TrackedInterface> interfaces(Trackers trackers, @Nullable String own, Rule rule) {
@@ -159,6 +161,17 @@ public final class TrackerCompletion {
         name -> {
           TrackProcessBuilder process = config.trackProcesses.get(name);
           return process == null ? NONE : new Weight(process.weight, process.reverse);
+        });
+  }
+
+  public List<TrackedObject> programs(Trackers trackers, Rule rule) {
+    return objects(
+        trackers.programs,
+        rule,
+        Kind.PROGRAM,
+        name -> {
+          ProgramBuilder program = config.programs.get(name);
+          return program == null ? NONE : program.weight;
         });
   }
 

@@ -22,6 +22,7 @@ public final class Trackers {
   public final List<Tracked> scripts = new ArrayList<>();
   final List<Tracked> files = new ArrayList<>();
   public final List<Tracked> processes = new ArrayList<>();
+  public final List<Tracked> programs = new ArrayList<>();
   public final List<Tracked> bfds = new ArrayList<>();
 
   /** Names of those whose time-out ends the wait for the master. */

@@ -108,6 +108,9 @@ final class ElectionLint {
     for (TrackedObject p : tracking.processes()) {
       add(terms, places.processes, p.name(), p.weight(), p.reverse());
     }
+    for (TrackedObject p : tracking.programs()) {
+      add(terms, places.programs, p.name(), p.weight(), p.reverse());
+    }
     for (TrackedObject b : tracking.bfds()) {
       add(terms, places.bfds, b.name(), b.weight(), b.reverse());
     }
@@ -213,7 +216,8 @@ final class ElectionLint {
               + " as at "
               + before,
           "the failure of " + name + " moves nothing as long as the others have nopreempt, too",
-          "leave the weight out: then the failure is a FAULT, which hands over at once");
+          (config.programs.containsKey(name) ? "write weight 0" : "leave the weight out")
+              + ": then the failure is a FAULT, which hands over at once");
     } else if (after < before) {
       tooSmall(term, elected);
     }

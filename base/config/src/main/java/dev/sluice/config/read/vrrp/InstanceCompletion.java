@@ -127,7 +127,8 @@ final class InstanceCompletion {
             tracked,
             trackers.files(b.trackers, rule),
             trackers.processes(b.trackers, rule),
-            trackers.bfds(b.trackers, rule));
+            trackers.bfds(b.trackers, rule),
+            trackers.programs(b.trackers, rule));
     return new VrrpInstance(
         b.name,
         b.virtualRouterId,

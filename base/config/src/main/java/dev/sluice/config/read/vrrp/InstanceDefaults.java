@@ -32,12 +32,20 @@ public final class InstanceDefaults {
   private static final Duration LONGEST_V3_INTERVAL = Duration.ofMillis(40_950);
   private static final String ASSUMED_INTERFACE = "eth0";
 
+  /**
+   * With {@code track_program}. The program's connections cannot follow the VIP, so a director that
+   * returns must not preempt; {@code nopreempt} would also keep it from relieving a lowered master.
+   */
+  private static final int EQUAL_PRIORITY = 150;
+
   private final Member member;
+  private final List<SyncGroupBuilder> groups;
   private final GlobalBuilder global;
   private final Context context;
 
   public InstanceDefaults(Member member, ConfigurationBuilder config, Context context) {
     this.member = member;
+    this.groups = config.syncGroups;
     this.global = config.global;
     this.context = context;
   }
@@ -47,9 +55,17 @@ public final class InstanceDefaults {
     if (b.peers.isEmpty() || b.unicastSource == null || b.unicastSource.equals(member.address())) {
       transport(b);
     }
-    if (b.priority == null && context.useDefault(b, "priority", member.priority())) {
-      b.priority = member.priority();
+    boolean program = tracksProgram(b);
+    int priority = program ? EQUAL_PRIORITY : member.priority();
+    if (b.priority == null && context.useDefault(b, "priority", priority)) {
+      b.priority = priority;
       b.priorityWritten = true;
+    }
+    if (program
+        && b.fastRelease == null
+        && member.peers().size() == 1
+        && context.useDefault(b, "fast_release", "on")) {
+      b.fastRelease = true;
     }
     timers(b);
     boolean canGiveWay =
@@ -57,6 +73,14 @@ public final class InstanceDefaults {
     if (b.trackQuorum == null && canGiveWay && context.useDefault(b, "track_quorum", "on")) {
       b.trackQuorum = true;
     }
+  }
+
+  private boolean tracksProgram(InstanceBuilder b) {
+    return !b.trackers.programs.isEmpty()
+        || groups.stream()
+            .filter(group -> !group.trackers.programs.isEmpty())
+            .flatMap(group -> group.members.stream())
+            .anyMatch(name -> name.text().equals(b.name));
   }
 
   private void transport(InstanceBuilder b) {

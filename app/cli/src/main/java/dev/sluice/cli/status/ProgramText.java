@@ -1,0 +1,53 @@
+package dev.sluice.cli.status;
+
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.ProblemGroup;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.PeerState;
+import dev.sluice.api.status.StatusReport;
+import dev.sluice.cli.text.TextTable;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The section <i>Programs</i> of {@code status}: where each tracked program is down. */
+final class ProgramText {
+  private static final String KIND = "program";
+
+  private ProgramText() {}
+
+  /** A line for each program; empty: none is tracked. */
+  static String of(StatusReport report) {
+    var table = new TextTable("  ");
+    Set<String> shown = new HashSet<>();
+    report.vrrp().stream()
+        .flatMap(instance -> Stream.ofNullable(instance.trackers()).flatMap(List::stream))
+        .filter(tracker -> tracker.kind().equals(KIND) && shown.add(tracker.name()))
+        .forEach(tracker ->
+            table.row(
+                tracker.name(),
+                tracker.standing() + " here" + downElsewhere(tracker.name(), report),
+                tracker.evidence()));
+    return table.text();
+  }
+
+  /** Peers report only their problems, so nothing shows that a program is up there. */
+  private static String downElsewhere(String program, StatusReport report) {
+    Subject subject = Subject.tracker(KIND, program);
+    var text = new StringBuilder();
+    for (StatusReport.Peer peer : report.peers()) {
+      PeerState state = peer.state();
+      if (state == null || state.sync().equals("down")) {
+        continue;
+      }
+      if (state.problemGroups().stream()
+          .map(ProblemGroup::problem)
+          .anyMatch(p -> p.is(ProblemCode.PROGRAM_DOWN) && p.subject().equals(subject))) {
+        text.append(", down on ").append(Objects.requireNonNullElse(state.name(), peer.address()));
+      }
+    }
+    return text.toString();
+  }
+}

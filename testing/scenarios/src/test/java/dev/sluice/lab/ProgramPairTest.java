@@ -1,0 +1,219 @@
+package dev.sluice.lab;
+
+import static dev.sluice.lab.Phrases.phrases;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/**
+ * docs/how-to/proxies.md, with the real programs. It prints the times that the page gives; {@code
+ * -Dsluice.rounds=N} measures each several times.
+ */
+@Tag("netns")
+@Tag("rest")
+@Isolated
+@ExtendWith(LabExtension.class)
+class ProgramPairTest {
+  private static final String VIP = DemoNetwork.VIP;
+  private static final int ROUNDS = Integer.getInteger("sluice.rounds", 1);
+  private static final Duration AFTER_END = Duration.ofSeconds(2);
+  private static final Duration AFTER_HANG = Duration.ofSeconds(4);
+
+  private Lab lab;
+  private DemoNetwork network;
+  private List<Director> directors;
+  private String ssh;
+  private Path file;
+
+  /** Two machines on which the package has started its daemon, and three web servers. */
+  private void install(Lab in) throws IOException {
+    Requirements.tool("sshd", "openssh-server");
+    lab = in;
+    network = new DemoNetwork(lab);
+    network.webs.forEach(web -> WebServer.start(web, 80, 0));
+    directors =
+        List.of(
+            Director.sluice(network.director1, Requirements.launcher(), "").start(),
+            Director.sluice(network.director2, Requirements.launcher(), "").start());
+    ssh = ApplyAllTest.startSshd(lab, directors.getLast());
+    file = lab.folder("work").resolve("sluice.conf");
+    lab.await("both daemons", () -> directors.stream().allMatch(d -> d.status().present()));
+  }
+
+  private void initAndApply(String program, String ports) {
+    ApplyAllTest.run(
+            directors.getFirst(),
+            "init",
+            file.toString(),
+            "--key=" + file.resolveSibling("sync.key"),
+            "--director=lb1=" + DemoNetwork.DIRECTOR1,
+            "--director=lb2=" + DemoNetwork.DIRECTOR2,
+            "--vip=" + VIP,
+            "--program=" + program,
+            "--port=" + ports)
+        .orThrow();
+    assertThat(apply().orThrow()).contains("is active on lb1, lb2");
+    directors.forEach(Director::awaitInStep);
+  }
+
+  private Command.Result apply() {
+    return ApplyAllTest.run(directors.getFirst(), "apply", file.toString(), "--all", ssh);
+  }
+
+  @Test
+  @Tag("nginx")
+  void nginxInTwoCommands(Lab in) throws IOException {
+    Requirements.nginx();
+    install(in);
+    List<Nginx> nginx = directors.stream().map(d -> ProxyDemo.proxy(d.host())).toList();
+    initAndApply("nginx", "80");
+    assertThat(nginx).allSatisfy(one -> assertThat(one.accessLog()).isEmpty());
+    assertThat(Probe.sequence(network.client, VIP, 80, 9).perServer()).hasSize(3);
+
+    int first = master();
+    String since = directors.get(first).vrrp("web").get("since").text();
+    nginx.get(first).process().signal("HUP");
+    awaitAnswersForLongerThanAFailover();
+    long ended = System.nanoTime();
+    nginx.get(first).process().kill();
+    // The length of the restart is the input.
+    LockSupport.parkNanos(ended + Duration.ofMillis(850).toNanos() - System.nanoTime());
+    nginx.get(first).restart();
+    System.out.printf("restart: %d ms%n", (System.nanoTime() - ended) / 1_000_000);
+    awaitAnswersForLongerThanAFailover();
+    assertThat(directors.get(first).vrrp("web").get("since").text()).isEqualTo(since);
+
+    for (int round = 0; round < ROUNDS; round++) {
+      Nginx dying = nginx.get(master());
+      assertMoves("nginx ends", dying.process()::kill, AFTER_END);
+      assertReturnMovesNothing("nginx", dying::restart);
+      Nginx hanging = nginx.get(master());
+      assertMoves("nginx hangs", hanging.process()::freeze, AFTER_HANG);
+      hanging.process().kill();
+      assertReturnMovesNothing("nginx", hanging::restart);
+    }
+
+    Files.writeString(file, Files.readString(file).replace("port 80", "port 81"));
+    int master = master();
+    Command.Result mistyped = apply();
+    assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
+    assertThat(mistyped.err()).has(phrases("nginx is down (port 81: connection refused"));
+    assertThat(master()).isEqualTo(master);
+
+    nginx.get(1 - master).process().kill();
+    // The master may still have the report of port 81.
+    directors.get(1 - master).awaitOutput("status", "nginx is down (port 80: connection refused");
+    directors.get(master).awaitOutput("status", "up here, down on lb" + (2 - master));
+    nginx.get(master).process().kill();
+    directors.get(1 - master).awaitOutput("status", "CRITICAL program_down on lb" + (master + 1));
+    System.out.print(directors.get(1 - master).verb("status").out());
+    assertThat(master()).isEqualTo(master);
+  }
+
+  /** On a backup, a connection to the VIP would reach the master's HAProxy. */
+  @Test
+  void haproxyThatListensOnTheVipAlone(Lab in) throws IOException {
+    Requirements.tool("haproxy", "haproxy");
+    Requirements.tool("openssl", "openssl");
+    install(in);
+    Path folder = lab.folder("haproxy");
+    network.director1.exec(
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=lab -keyout %1$s.key -out %1$s"
+            .formatted(folder.resolve("lab.pem"))
+            .split(" ", -1));
+    Files.writeString(
+        folder.resolve("haproxy.cfg"),
+        """
+        global
+          maxconn 100
+          log stdout format raw daemon
+        defaults
+          log global
+          option dontlognull
+          timeout connect 5s
+          timeout client 30s
+          timeout server 30s
+        listen web
+          mode http
+          option httplog
+          bind %1$s:80
+          bind %1$s:443 ssl crt %2$s
+          server web01 %3$s:80
+        listen dead
+          mode tcp
+          option tcplog
+          bind %1$s:25
+          server nobody 172.29.88.99:25
+        """
+            .formatted(VIP, folder.resolve("lab.pem"), DemoNetwork.WEBS.getFirst()));
+    LabProcess[] haproxy = {haproxy(0), haproxy(1)};
+    initAndApply("haproxy", "80,443,25");
+    assertThat(haproxy[master()].log()).doesNotContain("web/", "dead/");
+    awaitAnswersForLongerThanAFailover();
+
+    for (int round = 0; round < ROUNDS; round++) {
+      int dying = master();
+      assertMoves("HAProxy ends", haproxy[dying]::kill, AFTER_END);
+      assertReturnMovesNothing("haproxy", () -> haproxy[dying] = haproxy(dying));
+      int hanging = master();
+      assertMoves("HAProxy hangs", haproxy[hanging]::freeze, AFTER_HANG);
+      awaitAnswersForLongerThanAFailover();
+      assertThat(directors.get(hanging).verb("status").out()).has(phrases("haproxy is down"));
+      haproxy[hanging].kill();
+      assertReturnMovesNothing("haproxy", () -> haproxy[hanging] = haproxy(hanging));
+    }
+  }
+
+  private LabProcess haproxy(int director) {
+    Host host = directors.get(director).host();
+    host.sysctl("net.ipv4.ip_nonlocal_bind", "1");
+    LabProcess process =
+        host.start("haproxy", List.of("haproxy", "-f", lab.folder("haproxy") + "/haproxy.cfg"));
+    Await.until("HAProxy to listen", Lab.PATIENCE, () -> host.accepts(VIP, 25), process::log);
+    return process;
+  }
+
+  private int master() {
+    lab.await("one master", () -> directors.get(0).holds(VIP) != directors.get(1).holds(VIP));
+    return directors.get(0).holds(VIP) ? 0 : 1;
+  }
+
+  private void assertMoves(String what, Runnable fault, Duration within) {
+    Director successor = directors.get(1 - master());
+    long start = System.nanoTime();
+    fault.run();
+    lab.await("the VIP to move when " + what, () -> successor.holds(VIP));
+    Duration took = Duration.ofNanos(System.nanoTime() - start);
+    System.out.printf("%s: %d ms%n", what, took.toMillis());
+    assertThat(took).as("%s%n%s", what, lab.logs(15)).isLessThan(within);
+  }
+
+  private void assertReturnMovesNothing(String program, Runnable start) {
+    int master = master();
+    LastingConnection download = LastingConnection.open(network.client, VIP, 80);
+    directors.get(master).awaitOutput("status", program + " is down");
+    start.run();
+    Director backup = directors.get(1 - master);
+    lab.await(
+        "its full priority", () -> backup.vrrp("web").get("effective_priority").number() == 150);
+    awaitAnswersForLongerThanAFailover();
+    assertThat(master()).isEqualTo(master);
+    assertThat(download.end()).isEmpty();
+    download.close();
+  }
+
+  private void awaitAnswersForLongerThanAFailover() {
+    Probe probe = Probe.start(network.client, new Probe.Plan(VIP, 80, "/", 100, 20_000, 22));
+    probe.awaitDone(Lab.PATIENCE);
+    assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
+  }
+}
