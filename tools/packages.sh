@@ -27,6 +27,7 @@ test       dnsmasq-base          dnsmasq               dnsmasq
 test       ethtool               ethtool               ethtool
 test       frr                   frr                   vtysh
 test       gcc                   gcc                   gcc
+test       gdnsd                 -                     gdnsd
 test       haproxy               haproxy               haproxy
 test       hcloud-cli            hcloud                hcloud
 test       iperf3                iperf3                iperf3

@@ -28,7 +28,7 @@ public final class Demo {
                    a web server dies, the master dies, both come back
         nginx      two nginx proxies share a VIP, which follows a living nginx
         sites      two sites of two directors each, behind routers with BIRD;
-                   a director dies, a site is drained, a site goes dark
+                   a director dies, a site is drained, a site goes dark and returns
         kubernetes a real control plane; a Service is created, its pods are rolled, the master
                    dies, the API server stops
         --hold     build the network, show how to enter it, and wait for Ctrl-C

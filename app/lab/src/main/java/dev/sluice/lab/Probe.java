@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,13 +84,17 @@ public final class Probe {
 
   /** Starts one on {@code host}. */
   public static Probe start(Host host, Plan plan) {
+    return start(host, plan, UnaryOperator.identity());
+  }
+
+  /** The same for a plan with a host name, which {@code resolver} is asked for at each request. */
+  static Probe start(Host host, Plan plan, UnaryOperator<String> resolver) {
     var probe = new Probe(plan, host.threads("probe"));
-    probe.threads.start(probe::ask);
+    probe.threads.start(() -> probe.ask(new ProbeClient(plan, resolver)));
     return probe;
   }
 
-  private void ask() throws InterruptedException {
-    var client = new ProbeClient(plan);
+  private void ask(ProbeClient client) throws InterruptedException {
     long next = System.nanoTime();
     for (long i = 0; (plan.count() == 0 || i < plan.count()) && !killed(); i++) {
       long number = i;

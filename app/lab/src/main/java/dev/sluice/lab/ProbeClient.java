@@ -10,8 +10,8 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** The requests of a {@link Probe}, made in the namespace of the calling thread. */
 final class ProbeClient {
@@ -20,15 +20,16 @@ final class ProbeClient {
 
   static final String REFUSED = "connect: ";
 
-  private final List<InetSocketAddress> to;
+  private final List<String> to;
+  private final int port;
+  private final UnaryOperator<String> resolver;
   private final byte[] request;
   private final int timeoutMillis;
 
-  ProbeClient(Probe.Plan plan) {
-    this.to =
-        Arrays.stream(plan.address().split(",", -1))
-            .map(address -> new InetSocketAddress(address, plan.port()))
-            .toList();
+  ProbeClient(Probe.Plan plan, UnaryOperator<String> resolver) {
+    this.to = List.of(plan.address().split(",", -1));
+    this.port = plan.port();
+    this.resolver = resolver;
     this.timeoutMillis = plan.timeoutMillis();
     this.request =
         "GET %s HTTP/1.1\r\nHost: probe\r\nConnection: close\r\n\r\n"
@@ -38,7 +39,7 @@ final class ProbeClient {
 
   /** Makes the request of that number; several addresses take turns. */
   Probe.Sample request(long number) {
-    InetSocketAddress address = to.get((int) (number % to.size()));
+    var address = new InetSocketAddress(resolver.apply(to.get((int) (number % to.size()))), port);
     long start = System.nanoTime();
     String failure;
     try (Socket socket = SocketChannel.open().socket()) {

@@ -11,16 +11,16 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Two sites of two directors each carry one address behind routers with BIRD, while a client never
- * stops requesting and downloading. A director dies, a site is drained, a site goes dark.
+ * stops requesting and downloading. A director dies, a site is drained, a site goes dark and
+ * returns.
  */
 final class SitesDemo {
-  private static final int STEPS = 6;
+  private static final int STEPS = 7;
   private static final int BFD_MILLIS = 200;
   private static final int DOWNLOADS = 40;
   private static final int INTERVAL_MILLIS = 20;
   private static final int TIMEOUT_MILLIS = 2_000;
   private static final Duration DEADLINE = Duration.ofMinutes(2);
-  private static final String CHECK = "TCP_CHECK {\n    connect_timeout 2\n}";
 
   private final Lab lab;
   private final DemoOutput output;
@@ -28,6 +28,9 @@ final class SitesDemo {
   private final Place north;
   private final List<Director> directors = new ArrayList<>();
   private final List<LastingConnection> downloads = new ArrayList<>();
+
+  /** The downloads that ran when the step began. */
+  private int running = DOWNLOADS;
 
   SitesDemo(Lab lab, Path launcher, DemoOutput output) {
     this.lab = lab;
@@ -42,18 +45,16 @@ final class SitesDemo {
     output.say(
         """
 
-                         .-- north's router --- north-lb1, -lb2, -web1, -web2   10.1.0.0/24
+                         .-- north's router --- n1, n2, north-web1, north-web2   10.1.0.0/24
           client -- edge |
-                         '-- south's router --- south-lb1, -lb2, -web1, -web2   10.2.0.0/24
+                         '-- south's router --- s1, s2, south-web1, south-web2   10.2.0.0/24
 
-        Routers and directors run BIRD, with BFD at 3 x %d ms. Each director also has a leg in the
-        other site's segment, in place of a tunnel, which not every kernel can end.
+        Routers and directors run BIRD, with BFD at 3 x %d ms.
 
-        north's keepalived.conf, without the blocks announce and connection_sync:
+        The file of all four directors, without the paths of the key and of BIRD's socket:
         """
             .formatted(BFD_MILLIS));
-    output.say(sites.configuration(north, "", "DR", CHECK).indent(4));
-    sites.stretch();
+    output.say(TwoSites.ANYCAST.indent(4));
     List<Host> hosts = new ArrayList<>(List.of(sites.client(), sites.edge()));
     for (Place place : sites.both()) {
       place.servers().forEach(server -> WebServer.start(server, 80, 0));
@@ -61,11 +62,7 @@ final class SitesDemo {
       hosts.addAll(place.directors());
       hosts.addAll(place.servers());
     }
-    for (Place place : sites.both()) {
-      for (int i = 0; i < place.directors().size(); i++) {
-        directors.add(sites.start(place, i, sites.configuration(place, "", "DR", CHECK)));
-      }
-    }
+    directors.addAll(sites.start(TwoSites.ANYCAST));
     return hosts;
   }
 
@@ -94,6 +91,7 @@ final class SitesDemo {
         lab, "sluice drain site north", () -> order(probe, "drain", List.of(sites.south())));
     output.step(lab, "sluice undrain site north", () -> order(probe, "undrain", sites.both()));
     output.step(lab, "North goes dark", () -> goesDark(probe));
+    output.step(lab, "North has power again", () -> returns(probe));
     int status = output.summary(STEPS);
     if (status != 0) {
       output.say(lab.logs(20));
@@ -104,7 +102,7 @@ final class SitesDemo {
   private String begin() {
     Duration _ = output.watch("the routers to use all directors", sites::allCarry);
     awaitInStep();
-    output.note("sluice status on north-lb1:");
+    output.note("sluice status on n1:");
     output.say("");
     output.say(directors.getFirst().verb("status").orThrow().indent(11));
     lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
@@ -126,8 +124,8 @@ final class SitesDemo {
 
   private String directorDies(Probe probe) {
     long start = System.nanoTime();
-    sites.powerOff(north, 0);
-    output.note("north-lb1 is silent; no link goes down");
+    north.segment().isolate(north.directors().getFirst());
+    output.note("n1 is silent; no link goes down");
     String took =
         until(
             "north's router to notice",
@@ -138,8 +136,8 @@ final class SitesDemo {
 
   private String directorReturns(Probe probe) {
     long start = System.nanoTime();
-    sites.powerOn(north, 0);
-    output.note("north-lb1 is heard again; it need not boot, as sluice and BIRD ran on");
+    north.segment().readmit(north.directors().getFirst());
+    output.note("n1 is heard again; it need not boot, as sluice and BIRD ran on");
     String took = until("the routers to use all directors", start, sites::allCarry);
     awaitInStep();
     return "in the route " + took + " after it was heard again" + cost(probe);
@@ -153,16 +151,11 @@ final class SitesDemo {
   }
 
   private String goesDark(Probe probe) {
-    long start = System.nanoTime();
-    sites.cutOff(north);
-    north.servers().forEach(north.segment()::isolate);
-    for (int i = 0; i < north.directors().size(); i++) {
-      sites.powerOff(north, i);
-    }
-    long dark = System.nanoTime();
+    long dark = sites.powerOff(north);
+    long isolated = System.nanoTime();
     output.note("north's router, directors and servers are silent");
     String took =
-        until("the edge to notice", start, () -> sites.carrying().equals(List.of(sites.south())));
+        until("the edge to notice", dark, () -> sites.carrying().equals(List.of(sites.south())));
     List<LastingConnection> lost = fromNorth();
     lost.forEach(LastingConnection::close);
     downloads.removeAll(lost);
@@ -170,12 +163,21 @@ final class SitesDemo {
     // Only a request that north's servers had accepted may fail.
     String _ =
         DemoOutput.noneFailed(
-            outcomes.stream().filter(one -> one.startNanos() - dark > 0).toList());
+            outcomes.stream().filter(one -> one.startNanos() - isolated > 0).toList());
     return "all go south "
         + took
         + " after north fell silent"
         + describe(DemoOutput.requests(outcomes))
         + ": those of north's servers";
+  }
+
+  private String returns(Probe probe) {
+    sites.boot(north);
+    long start = System.nanoTime();
+    output.note("n1 and n2 start BIRD and sluice");
+    String took = until("the routers to use all directors", start, sites::allCarry);
+    awaitInStep();
+    return "in the route " + took + " after the start" + cost(probe);
   }
 
   private List<LastingConnection> fromNorth() {
@@ -200,7 +202,8 @@ final class SitesDemo {
   }
 
   private String describe(String requests) {
-    return "; %s; %d of %d downloads lost"
-        .formatted(requests, DOWNLOADS - downloads.size(), DOWNLOADS);
+    int before = running;
+    running = downloads.size();
+    return "; %s; %d of %d downloads lost".formatted(requests, before - running, before);
   }
 }

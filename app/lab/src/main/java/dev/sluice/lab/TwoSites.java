@@ -3,13 +3,19 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Fabric.VIP;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Two sites of two directors and two servers each, which carry one address. All routers run BIRD in
- * one AS, so that the classes reach the edge.
+ * Two sites of two directors and two servers each, as in docs/how-to/sites.md. All routers run BIRD
+ * in one AS, so that the classes reach the edge.
  *
  * <pre>
  *                  ┌── north's router 10.1.0.1 ── directors .11 .12, servers .21 .22
@@ -18,16 +24,41 @@ import java.util.regex.Pattern;
  * </pre>
  */
 public final class TwoSites {
+  /** The file that docs/how-to/sites.md begins with. */
+  public static final String ANYCAST =
+      """
+      cluster {
+        director n1 10.1.0.11 site north
+        director n2 10.1.0.12 site north
+        director s1 10.2.0.11 site south
+        director s2 10.2.0.12 site south
+      }
+      announce {
+        virtual_ipaddress {
+          198.51.100.10
+        }
+      }
+      virtual_server 198.51.100.10 80 {
+        real_server 10.1.0.21 80 { }
+        real_server 10.1.0.22 80 { }
+        real_server 10.2.0.21 80 { }
+        real_server 10.2.0.22 80 { }
+      }
+      """;
+
   private static final Pattern NEXT_HOP = Pattern.compile("via ([\\d.]+)");
 
   private final Lab lab;
   private final Path launcher;
   private final int bfdMillis;
   private final Segment backbone;
+  private final Segment outside;
   private final Host edge;
   private final Host client;
   private final Place north;
   private final Place south;
+  private final Map<Host, Director> directors = new LinkedHashMap<>();
+  private final Map<Host, LabProcess> birds = new HashMap<>();
 
   /**
    * A site.
@@ -58,17 +89,23 @@ public final class TwoSites {
     this.launcher = launcher;
     this.bfdMillis = bfdMillis;
     backbone = lab.segment("backbone");
-    Segment outside = lab.segment("outside");
+    outside = lab.segment("outside");
     edge = backbone.join(router("edge", 55), "192.0.2.9/24");
     outside.join(edge, "eth1", "203.0.113.1/24");
-    client = outside.join(lab.host("client"), "203.0.113.9/24");
-    client.ip("route", "add", "default", "via", "203.0.113.1");
+    client = joinOutside("client", "203.0.113.9");
     north = place("north", 1);
     south = place("south", 2);
     String site =
         "protocol bgp from session { neighbor 192.0.2.%d as 65000; direct; passive on; }\n";
     LabProcess _ =
         new Bird(edge).start(routerFile("192.0.2.9") + site.formatted(1) + site.formatted(2));
+  }
+
+  /** Adds a host to the client's network, 203.0.113.0/24. */
+  Host joinOutside(String name, String address) {
+    Host host = outside.join(lab.host(name), address + "/24");
+    host.ip("route", "add", "default", "via", "203.0.113.1");
+    return host;
   }
 
   private Host router(String name, int hashFields) {
@@ -96,8 +133,9 @@ public final class TwoSites {
     file.append(
         "protocol bgp from session {\n neighbor 192.0.2.9 as 65000; direct;\n ipv4 { import none; export all; next hop self; };\n}\n");
     for (int i = 1; i <= 2; i++) {
-      place.directors.add(join(place, name + "-lb" + i, 10 + i));
+      place.directors.add(join(place, name.substring(0, 1) + i, 10 + i));
       place.servers.add(join(place, name + "-web" + i, 20 + i).hideVip(VIP));
+      TunnelEnd.start(place.servers.getLast());
       file.append(
           "protocol bgp from session { neighbor %s as 65010; passive on; }\n"
               .formatted(place.address(10 + i)));
@@ -128,87 +166,50 @@ public final class TwoSites {
   }
 
   /**
-   * Gives each director a leg in the other site's segment: direct routing then does for a tunnel.
+   * Starts all directors with one cluster file, and their BIRDs if it announces. As they share this
+   * machine's file system, the file gets paths for the key and for BIRD's socket.
    */
-  public void stretch() {
+  public List<Director> start(String clusterFile) {
+    Path socket = new Bird(north.directors.getFirst()).socket();
+    String file =
+        clusterFile
+            .replace("cluster {\n", "cluster {\n  key " + key() + "\n")
+            .replace(
+                "announce {\n",
+                "announce {\n  control_socket %s\n"
+                    .formatted(socket.toString().replace("/n1-bird/", "/${_INSTANCE}-bird/")));
     for (Place place : both()) {
-      Place other = other(place);
-      for (int i = 1; i <= 2; i++) {
-        Host director = place.directors.get(i - 1);
-        other.segment.join(director, "eth1", other.address(110 + i) + "/24");
-        // Its peers know it by the address in its own site.
-        director.ip("route", "add", other.address(8) + "/29", "via", place.address(1));
+      for (Host host : place.directors) {
+        if (clusterFile.contains("announce {")) {
+          startBird(place, host);
+        }
+        directors.put(host, Director.sluice(host, launcher, file).start());
       }
     }
+    return List.copyOf(directors.values());
   }
 
-  /**
-   * A director's file, without the blocks that name files of its own.
-   *
-   * @param lines of the block site
-   * @param method by which the other site's servers are reached
-   * @param check of each server
-   */
-  public String configuration(Place place, String lines, String method, String check) {
-    var servers = new StringBuilder();
-    for (Place of : both()) {
-      for (int last = 21; last <= 22; last++) {
-        String own =
-            (of.equals(place) || method.equals("DR") ? "" : "lvs_method " + method + "\n") + check;
-        servers.append("real_server %s 80 {\n%s}\n".formatted(of.address(last), own.indent(4)));
-      }
-    }
-    return """
-    site %s {
-    %s}
-
-    virtual_server %s 80 {
-        delay_loop 1
-        lb_algo maglev
-        mh-port
-        lb_kind DR
-        protocol TCP
-    %s}
-
-    lvs_settings {
-        sloppy_tcp 1
-    }
-    """
-        .formatted(
-            place.name,
-            ("network " + place.address(0) + "/24\n" + lines).indent(4),
-            VIP,
-            servers.toString().indent(4));
-  }
-
-  /**
-   * Starts a director with its BIRD; {@code configuration} gets the blocks announce and
-   * connection_sync.
-   */
-  public Director start(Place place, int index, String configuration) {
-    Host host = place.directors.get(index);
-    var bird = new Bird(host);
-    LabProcess _ =
-        bird.start(
-            "log stderr all;\nrouter id %s;\nprotocol device {}\n"
-                    .formatted(place.address(11 + index))
-                + Fabric.printed(launcher, host, "#", "bird")
-                    .replace("192.0.2.1", place.address(1))
-                    .replace("100 ms", bfdMillis + " ms")
-                    .replace(
-                        "bfd on;",
-                        "bfd on; connect delay time 1; connect retry time 1; error wait time 1, 1;"));
+  /** The key of connection sync. */
+  Path key() {
     Path key = lab.folder("etc").resolve("sync.key");
     if (!key.toFile().exists()) {
-      String _ = host.exec(launcher.toString(), "sync-key", key.toString());
+      String _ = client.exec(launcher.toString(), "sync-key", key.toString());
     }
-    String announce =
-        "announce {\n virtual_ipaddress {\n %s\n}\n control_socket %s\n hold_up 1\n}\n"
-            .formatted(VIP, bird.socket());
-    String peers =
-        ConfigBlocks.connectionSync(
-            key, north.address(11), north.address(12), south.address(11), south.address(12));
-    return Director.sluice(host, launcher, configuration + announce + peers).start();
+    return key;
+  }
+
+  /** Starts a director's BIRD, with what {@code announce-config} prints. */
+  void startBird(Place place, Host director) {
+    String file =
+        "log stderr all;\nrouter id %s;\nprotocol device {}\n"
+                .formatted(place.address(11 + place.directors.indexOf(director)))
+            + Fabric.printed(launcher, director, "#", "bird")
+                .replace("192.0.2.1", place.address(1))
+                .replace("100 ms", bfdMillis + " ms")
+                .replace(
+                    "bfd on;",
+                    "bfd on; connect delay time 1; connect retry time 1; error wait time 1, 1;");
+    birds.put(director, new Bird(director).start(file));
   }
 
   /** Whether a director shares connections both ways with so many others. */
@@ -221,21 +222,44 @@ public final class TwoSites {
         == others;
   }
 
-  /** Silences a director; nobody sees a link go down. */
-  public void powerOff(Place place, int index) {
-    place.segment.isolate(place.directors.get(index));
-    other(place).segment.isolate(place.directors.get(index), "eth1");
-  }
-
-  /** Ends {@link #powerOff(Place, int)}. */
-  public void powerOn(Place place, int index) {
-    other(place).segment.readmit(place.directors.get(index), "eth1");
-    place.segment.readmit(place.directors.get(index));
-  }
-
   /** Silences a site's router, so that the edge hears no last word from there. */
   public void cutOff(Place place) {
     backbone.isolate(place.router);
+  }
+
+  /** Ends {@link #cutOff}. */
+  void reconnect(Place place) {
+    backbone.readmit(place.router);
+  }
+
+  /**
+   * Silences all machines of a site; nobody sees a link go down.
+   *
+   * @return when it fell silent, by {@link System#nanoTime}
+   */
+  long powerOff(Place place) {
+    cutOff(place);
+    long dark = System.nanoTime();
+    place.servers.forEach(place.segment::isolate);
+    place.directors.forEach(place.segment::isolate);
+    return dark;
+  }
+
+  /** Ends {@link #powerOff}: the directors start without addresses, plane or connections. */
+  void boot(Place place) {
+    for (Host host : place.directors) {
+      Duration _ = Objects.requireNonNull(directors.get(host)).process().terminate(Lab.PATIENCE);
+      Optional.ofNullable(birds.get(host)).ifPresent(LabProcess::kill);
+    }
+    reconnect(place);
+    place.servers.forEach(place.segment::readmit);
+    for (Host host : place.directors) {
+      place.segment.readmit(host);
+      if (birds.containsKey(host)) {
+        startBird(place, host);
+      }
+      Objects.requireNonNull(directors.get(host)).start();
+    }
   }
 
   /** The sites that the edge's kernel sends clients to. */
@@ -257,10 +281,6 @@ public final class TwoSites {
   public boolean allCarry() {
     return carrying().size() == 2
         && both().stream().allMatch(place -> nextHops(place.router).size() == 2);
-  }
-
-  private Place other(Place place) {
-    return place.equals(north) ? south : north;
   }
 
   /** North and south. */

@@ -344,6 +344,7 @@ public final class DirectorView {
   public boolean isHandingOver() {
     return parts.handover().handsOver()
         || parts.announcements().isJoining()
+        || parts.siteReturn().isReturning()
         || !parts.contest().lost().isEmpty()
         || parts.floating().isLeaving();
   }

@@ -41,6 +41,7 @@ import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.readiness.Waits;
 import dev.sluice.director.site.SiteHealth;
 import dev.sluice.director.site.Sites;
+import dev.sluice.director.site.SiteReturn;
 import dev.sluice.sync.ChangeVersion;
 import java.util.function.Supplier;
 
@@ -77,6 +78,7 @@ record Parts(
     Sites sites,
     OtherSites otherSites,
     SiteClients siteClients,
+    SiteReturn siteReturn,
     OwnStanding standing,
     FloatingAddresses floating,
     StopRules stop,
@@ -160,6 +162,7 @@ record Parts(
         new Sites(running, catalog, peers, drains, site),
         new OtherSites(drains),
         siteClients,
+        new SiteReturn(addresses, survey, peers, drains),
         new OwnStanding(instances, drains, site, siteClients, peers),
         floating,
         stop,

@@ -33,20 +33,22 @@ public record ServiceHealth(
    *
    * @param unrouted its replies have no default route, or one whose gateway does not answer; false
    *     from a version that does not say
+   * @param belowSiteQuorum its site has too few servers of its own; likewise
    */
   public record Service(
       VirtualServer.Key key,
       boolean forwarded,
       boolean quorum,
       List<Server> servers,
-      boolean unrouted) {
+      boolean unrouted,
+      boolean belowSiteQuorum) {
     public Service {
       servers = List.copyOf(servers);
     }
 
-    /** One whose replies have a route. */
+    /** One whose replies have a route, and whose site has its quorum. */
     public Service(VirtualServer.Key key, boolean forwarded, boolean quorum, List<Server> servers) {
-      this(key, forwarded, quorum, servers, false);
+      this(key, forwarded, quorum, servers, false, false);
     }
   }
 

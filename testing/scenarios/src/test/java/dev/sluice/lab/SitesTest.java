@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Sites that take over for each other, as client, routers and name servers see it:
- * docs/how-to/sites.md.
+ * Sites that take over for each other, with a file for each site, as client, routers and name
+ * servers see it: docs/reference/sites.md.
  */
 @Tag("netns")
 @Tag("xdp")
@@ -43,8 +43,55 @@ class SitesTest {
     return new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
   }
 
+  /**
+   * A director's file, without the blocks that name files of its own.
+   *
+   * @param lines of the block site
+   * @param method by which the other site's servers are reached
+   * @param check of each server
+   */
+  private static String configuration(Place place, String lines, String method, String check) {
+    var servers = new StringBuilder();
+    for (String address : List.of("10.1.0.21", "10.1.0.22", "10.2.0.21", "10.2.0.22")) {
+      boolean own = address.startsWith("10." + place.number());
+      servers.append(
+          "real_server %s 80 {\n%s\n%s\n}\n"
+              .formatted(address, own ? "" : "lvs_method " + method, check));
+    }
+    return """
+    site %s {
+      network %s/24
+      %s
+    }
+    virtual_server %s 80 {
+      delay_loop 1
+      lb_algo maglev
+      mh-port
+      lb_kind DR
+      protocol TCP
+      %s
+    }
+    lvs_settings {
+      sloppy_tcp 1
+    }
+    """
+        .formatted(place.name(), place.address(0), lines, VIP, servers);
+  }
+
+  /** Starts a director with its BIRD; the file gets the blocks announce and connection_sync. */
+  private static Director start(TwoSites sites, Place place, int index, String file) {
+    Host host = place.directors().get(index);
+    sites.startBird(place, host);
+    String announce =
+        "announce {\n virtual_ipaddress {\n %s\n}\n control_socket %s\n hold_up 1\n}\n"
+            .formatted(VIP, new Bird(host).socket());
+    String peers =
+        ConfigBlocks.connectionSync(
+            sites.key(), "10.1.0.11", "10.1.0.12", "10.2.0.11", "10.2.0.12");
+    return Director.sluice(host, Requirements.launcher(), file + announce + peers).start();
+  }
+
   private static List<LabThreads> serve(List<Host> servers) {
-    servers.forEach(Site::unwrap);
     return servers.stream().map(host -> WebServer.start(host, 80, 0)).toList();
   }
 
@@ -93,15 +140,15 @@ class SitesTest {
     Place north = sites.north();
     Place south = sites.south();
     Path file = lab.folder("dns").resolve("health");
-    String plain = sites.configuration(north, "", "TUN", "");
+    String plain = configuration(north, "", "TUN", "");
     Director first =
-        sites.start(north, 0, sites.configuration(north, "health_file " + file, "TUN", "") + API);
-    Director second = sites.start(north, 1, plain);
+        start(sites, north, 0, configuration(north, "health_file " + file, "TUN", "") + API);
+    Director second = start(sites, north, 1, plain);
     serve(north.servers());
     serve(south.servers());
     lab.await("north's directors to meet", () -> TwoSites.inStep(first, 1));
     assertThat(first.verb("drain", "site", "north").err()).contains("no director of another site");
-    Director far = sites.start(south, 0, sites.configuration(south, "backup", "TUN", ""));
+    Director far = start(sites, south, 0, configuration(south, "backup", "TUN", ""));
     List.of(first, second, far)
         .forEach(one -> lab.await("all to meet", () -> TwoSites.inStep(one, 2)));
     lab.await(
@@ -161,15 +208,15 @@ class SitesTest {
   }
 
   @Test
-  @Tag("rest")
+  @Tag("long")
   void aCopiedSiteBlockAndDrainingEverySiteAreTrouble(Lab lab) throws IOException {
     var sites = sites(lab);
-    String north = sites.configuration(sites.north(), "", "TUN", "");
-    Director near = sites.start(sites.north(), 0, north);
-    Director far = sites.start(sites.south(), 0, north);
+    String north = configuration(sites.north(), "", "TUN", "");
+    Director near = start(sites, sites.north(), 0, north);
+    Director far = start(sites, sites.south(), 0, north);
     awaitTrouble(lab, "was copied from another site", near, far);
 
-    String south = sites.configuration(sites.south(), "backup", "TUN", "");
+    String south = configuration(sites.south(), "backup", "TUN", "");
     far.configure(Files.readString(far.configurationFile()).replace(north, south));
     far.reload();
     lab.await(
@@ -198,8 +245,8 @@ class SitesTest {
     serve(south.servers());
     sites.both().forEach(place -> place.directors().getFirst().sysctl("net.ipv4.ip_forward", "1"));
     Director near =
-        sites.start(north, 0, sites.configuration(north, "borrow_below 100%", "FNAT", CHECK) + API);
-    Director _ = sites.start(south, 0, sites.configuration(south, "backup", "FNAT", CHECK));
+        start(sites, north, 0, configuration(north, "borrow_below 100%", "FNAT", CHECK) + API);
+    Director _ = start(sites, south, 0, configuration(south, "backup", "FNAT", CHECK));
     lab.await("south to announce", () -> !TwoSites.nextHops(south.router()).isEmpty());
     awaitCarrying(lab, sites, north);
     assertThat(answering(sites)).containsExactlyInAnyOrder("north-web1", "north-web2");
@@ -238,14 +285,14 @@ class SitesTest {
     Path key = lab.folder("etc").resolve("sync.key");
     String peers =
         ConfigBlocks.connectionSync(key, north.address(12)).replace("}", "sync_wait 60\n}");
-    String file = sites.configuration(north, "", "FNAT", CHECK);
+    String file = configuration(north, "", "FNAT", CHECK);
     Director near = Director.sluice(host, Requirements.launcher(), file + peers + API).start();
     near.awaitReal(north.address(21), "up");
     lab.await("the plane", () -> near.process().log().contains("plane: 1 service added"));
     near.process().awaitLog("serving HTTP at", Lab.PATIENCE);
     assertThat(health(host, north.address(11), VIP)).contains("sync_wait").endsWith("503");
 
-    Director typo = sites.start(north, 1, file.replace("site north", "site nort"));
+    Director typo = start(sites, north, 1, file.replace("site north", "site nort"));
     lab.await("the peer's word", () -> health(host, north.address(11), VIP).endsWith("200"));
     lab.await("the warning", () -> near.verb("status").out().contains("but names site nort,"));
     Command.Result refused = near.verb("drain", "site", "north", "--dry-run");

@@ -8,11 +8,13 @@ import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
+import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.ServiceHealth;
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * thousand services that is much to tell, so it is told only while a peer asks.
  */
 public final class ServiceSurvey {
+  private static final long NANOS_PER_SERVICE = 500_000;
+
   private final ServiceCatalog catalog;
   private final ServiceFlow services;
   private final AddressTable addresses;
@@ -101,6 +105,11 @@ public final class ServiceSurvey {
                   .map(ServiceTable.Service::key)
                   .collect(Collectors.toSet())));
     }
+  }
+
+  /** The nanoseconds between repeated readings: a second, or more with many services. */
+  public long countingPeriod() {
+    return Math.max(Moment.SECOND, catalog.all().size() * NANOS_PER_SERVICE);
   }
 
   /** Takes the plane's counters. */
@@ -202,6 +211,7 @@ public final class ServiceSurvey {
         pool == null
             ? service.reals().stream().anyMatch(real -> real.weight() > 0)
             : unknown || pool.state() == ServiceState.UP || pool.state() == ServiceState.DEGRADED;
+    OwnServers own = pool == null || unknown ? null : pool.ownServers();
     return new ServiceHealth.Service(
         key,
         plane.unforwarded(key) == null,
@@ -216,6 +226,7 @@ public final class ServiceSurvey {
                     scheduled.contains(e.getKey()),
                     alive.getOrDefault(e.getKey(), false)))
             .toList(),
-        plane.lacksDefaultRoute(key));
+        plane.lacksDefaultRoute(key),
+        own != null && !own.quorate());
   }
 }

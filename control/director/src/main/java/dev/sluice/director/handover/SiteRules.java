@@ -66,8 +66,10 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
       return new Verdict.Wait(end(new DirectorAnswer("refused", List.of(), null, null, explained)));
     }
     Objections found =
-        eachPair(
-            move, (ours, other) -> onMove(MoveRule.DRAIN, ours, other, ours.sharedWith(other)));
+        addresses.isEmpty() && now.announced().isEmpty()
+            ? byDns(move)
+            : eachPair(
+                move, (ours, other) -> onMove(MoveRule.DRAIN, ours, other, ours.sharedWith(other)));
     String fate =
         found.after(ConnectionFate.join(unshared(move), now.usesFullNat() ? FULL_NAT : null));
     Verdict go =
@@ -75,6 +77,24 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
             ? end(new DirectorAnswer("possible", List.of(), null, fate, addresses))
             : go(Direction.LEAVE, new Plan.Followers(now.heard(), !order.force()), fate, addresses);
     return found.decide(null, !asks, DirectorRules::refused, go);
+  }
+
+  /** What speaks against leaving the clients to name servers. */
+  private Objections byDns(SiteMove move) {
+    return DnsFailover.objections(
+        move.leaving().stream().map(this::report).toList(),
+        move.staying().stream().map(this::report).toList(),
+        now.sources().names());
+  }
+
+  private DnsFailover.Report report(Director director) {
+    Peer peer = peer(director);
+    DirectorSummary its = peer == null ? null : peer.summary();
+    return new DnsFailover.Report(
+        director.name(),
+        inquiry.services(peer),
+        peer != null && inquiry.awaits(peer),
+        its == null ? now.instances().routers() : its.routers());
   }
 
   /** Adds what may keep the other sites from announcing an address. */

@@ -5,13 +5,13 @@ import static dev.sluice.lab.Fabric.VIP;
 import dev.sluice.bench.rig.Figures;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.lab.Director;
+import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabProcess;
 import dev.sluice.lab.TwoSites;
 import dev.sluice.lab.TwoSites.Place;
 import java.net.InetSocketAddress;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 
 /** The rows of {@link FabricBench} with two sites of two directors each. */
@@ -27,14 +27,12 @@ final class SitesBench {
     try (Lab lab = Lab.open();
         var held = new HeldConnections()) {
       var sites = new TwoSites(lab, run.launcher(), BFD_MILLIS);
-      sites.stretch();
-      List<Director> directors = new ArrayList<>();
       for (Place place : sites.both()) {
-        for (int i = 0; i < 2; i++) {
-          LabProcess _ = EchoServer.start(place.servers().get(i), 80);
-          directors.add(sites.start(place, i, sites.configuration(place, "", "DR", "")));
+        for (Host server : place.servers()) {
+          LabProcess _ = EchoServer.start(server, 80);
         }
       }
+      List<Director> directors = sites.start(TwoSites.ANYCAST);
       lab.await("all directors to get clients", sites::allCarry);
       directors.forEach(one -> lab.await("the peers", () -> TwoSites.inStep(one, 3)));
       held.open(sites.client(), new InetSocketAddress(VIP, 80), count);
