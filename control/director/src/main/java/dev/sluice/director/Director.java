@@ -78,7 +78,6 @@ public final class Director {
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
             parts.changes()::confirm,
-            parts.siteReturn()::reconcile,
             this::protectConnections,
             parts.quorums()::reconcile,
             now -> parts.fitness().reconcile(parts.handover().question(), now),
@@ -130,7 +129,6 @@ public final class Director {
       case Input.Counters counted -> {
         parts.survey().on(counted);
         parts.siteClients().on(counted, now);
-        parts.siteReturn().on(counted, now);
       }
       case Input.ServerCounters counted -> parts.servers().on(counted);
       case Input.Watched wait -> parts.servers().on(wait, now);
@@ -324,12 +322,7 @@ public final class Director {
     parts.waits().reconcile(parts.shared().isBehind(), now);
     parts.contest().reconcile(parts.waits().caused().contains(Hold.RECHECK), now);
     parts.tables().reconcile(now);
-    share();
-  }
-
-  private void share() {
-    boolean uninformed = parts.waits().awaitsResumedChecks() || parts.siteReturn().holdsResets();
-    parts.sharing().reconcile(view.isHandingOver(), uninformed);
+    parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
   }
 
   private void tellVrrp(Moment now) {
@@ -349,7 +342,7 @@ public final class Director {
       parts.handover().reconcile(view.isHandingOver(), now);
       parts.stop().reconcile(!parts.handover().isBusy() && parts.floatingRules().haveLeft(), now);
       // The peers must not hear that addresses change hands before we act accordingly.
-      share();
+      parts.sharing().reconcile(view.isHandingOver(), parts.waits().awaitsResumedChecks());
     }
   }
 
@@ -380,7 +373,6 @@ public final class Director {
     deadline = Math.min(deadline, parts.waits().nextDeadline());
     deadline = Math.min(deadline, parts.servers().nextDeadline());
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
-    deadline = Math.min(deadline, parts.siteReturn().nextDeadline());
     deadline = Math.min(deadline, parts.contest().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
     deadline = Math.min(deadline, parts.stop().nextDeadline());

@@ -344,7 +344,6 @@ public final class DirectorView {
   public boolean isHandingOver() {
     return parts.handover().handsOver()
         || parts.announcements().isJoining()
-        || parts.siteReturn().isReturning()
         || !parts.contest().lost().isEmpty()
         || parts.floating().isLeaving();
   }

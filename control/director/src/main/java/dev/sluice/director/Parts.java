@@ -41,7 +41,6 @@ import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.readiness.Waits;
 import dev.sluice.director.site.SiteHealth;
 import dev.sluice.director.site.Sites;
-import dev.sluice.director.site.SiteReturn;
 import dev.sluice.sync.ChangeVersion;
 import java.util.function.Supplier;
 
@@ -78,7 +77,6 @@ record Parts(
     Sites sites,
     OtherSites otherSites,
     SiteClients siteClients,
-    SiteReturn siteReturn,
     OwnStanding standing,
     FloatingAddresses floating,
     StopRules stop,
@@ -162,7 +160,6 @@ record Parts(
         new Sites(running, catalog, peers, drains, site),
         new OtherSites(drains),
         siteClients,
-        new SiteReturn(addresses, survey, peers, drains),
         new OwnStanding(instances, drains, site, siteClients, peers),
         floating,
         stop,

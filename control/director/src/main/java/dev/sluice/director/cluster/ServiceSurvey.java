@@ -8,7 +8,6 @@ import dev.sluice.director.plan.ServiceGroups;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
-import dev.sluice.director.port.Moment;
 import dev.sluice.director.port.Outbox;
 import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
@@ -36,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * thousand services that is much to tell, so it is told only while a peer asks.
  */
 public final class ServiceSurvey {
-  private static final long NANOS_PER_SERVICE = 500_000;
-
   private final ServiceCatalog catalog;
   private final ServiceFlow services;
   private final AddressTable addresses;
@@ -105,11 +102,6 @@ public final class ServiceSurvey {
                   .map(ServiceTable.Service::key)
                   .collect(Collectors.toSet())));
     }
-  }
-
-  /** The nanoseconds between repeated readings: a second, or more with many services. */
-  public long countingPeriod() {
-    return Math.max(Moment.SECOND, catalog.all().size() * NANOS_PER_SERVICE);
   }
 
   /** Takes the plane's counters. */

@@ -58,9 +58,9 @@ public final class SharingRules {
    * addresses that have just gone as well, and none resets one that it does not know yet.
    *
    * @param handsOver whether this director has begun such a change
-   * @param uninformed whether it has yet to learn which servers are up, or which connections exist
+   * @param triesServers whether a new master has yet to find out which servers are up
    */
-  public void reconcile(boolean handsOver, boolean uninformed) {
+  public void reconcile(boolean handsOver, boolean triesServers) {
     follows = peers.anyHandsOver();
     boolean changing = handsOver || follows;
     var next = new Basis(services.version(), peers.runs(), changing, contest.lost());
@@ -72,7 +72,7 @@ public final class SharingRules {
         new Effect.Share(
             new Sharing(elsewhere, takeovers, changing, tables.sufficient(), !loader.isWanted())));
     boolean armed = !peers.syncWait().isZero();
-    boolean held = uninformed || (peers.runs() && (changing || contest.awaitsLoser()));
+    boolean held = triesServers || (peers.runs() && (changing || contest.awaitsLoser()));
     out.set(new Effect.HoldResets(new ResetHold(held, armed, contest.count())));
   }
 

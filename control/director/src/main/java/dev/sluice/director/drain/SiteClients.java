@@ -35,6 +35,9 @@ public final class SiteClients {
   /** Without a packet for so long, no new clients come; the counters of IPVS move every 2 s. */
   private static final long QUIET_NANOS = 3 * Moment.SECOND;
 
+  /** The period where there are many services, for each of them. */
+  private static final long NANOS_PER_SERVICE = 500_000;
+
   private final AddressTable addresses;
   private final ServiceCatalog catalog;
   private final PlaneLoader loader;
@@ -79,7 +82,7 @@ public final class SiteClients {
       countAt = now.nanos();
     }
     if (now.nanos() >= countAt) {
-      countAt = now.nanos() + survey.countingPeriod();
+      countAt = now.nanos() + Math.max(Moment.SECOND, catalog.all().size() * NANOS_PER_SERVICE);
       if (loader.isOpen()) {
         survey.readCounters();
       } else if (loader.isWanted()) {

@@ -259,13 +259,6 @@ final class ScriptedPair {
     }
   }
 
-  /** A packet of each connection so far is dropped by this director, and not reset. */
-  void assertConnectionsWait(Machine via) {
-    for (int i = 0; i < firstVerdicts.size(); i++) {
-      assertThat(send(via, i, Segment.DATA)).isInstanceOf(Verdict.Dropped.class);
-    }
-  }
-
   /** Each connection so far sends a packet; returns how many no longer reach their server. */
   long broken(Machine via) {
     return IntStream.range(0, firstVerdicts.size())

@@ -148,38 +148,6 @@ class SiteDrainTest {
   }
 
   @RepeatedTest(5)
-  void aSiteThatWasCutOffKeepsConnectionsThatComeBeforeSync(RepetitionInfo seed) {
-    ScriptedPair pair = anycast(seed);
-    pair.connected = false;
-    for (int i = 0; i < 60; i++) {
-      pair.connect(pair.b, 1);
-      pair.millis(500);
-    }
-    assertThat(holdsResets(pair.b)).as("the site with the clients").isFalse();
-    pair.connected = true;
-    pair.assertConnectionsWait(pair.a);
-    pair.pass(8);
-    pair.assertConnectionsGoOn(pair.a);
-    pair.pass(5);
-    assertThat(holdsResets(pair.a) || holdsResets(pair.b)).isFalse();
-  }
-
-  @RepeatedTest(5)
-  void anIdleSiteResetsSoonAfterItHasTakenOver(RepetitionInfo seed) {
-    ScriptedPair pair = anycast(seed);
-    pair.connected = false;
-    pair.pass(30);
-    assertThat(holdsResets(pair.a)).isTrue();
-    pair.connect(pair.a, 1);
-    pair.pass(12);
-    assertThat(holdsResets(pair.a)).isFalse();
-  }
-
-  private static boolean holdsResets(Machine machine) {
-    return Objects.requireNonNull(machine.plane()).awaitsConnections();
-  }
-
-  @RepeatedTest(5)
   void aDrainOfAServerReachesTheOtherSiteAndAWeightDoesNot(RepetitionInfo seed) {
     String both = SYNC.replace("}", "share_changes\n}") + ANNOUNCE + SERVICE;
     var pair = new ScriptedPair(seed.getCurrentRepetition(), NORTH + both, SOUTH + both).start();
