@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -153,7 +154,7 @@ public final class Director {
    * is sluice.
    */
   public Json status() {
-    Command.Result result = verb("status", "--json");
+    Command.Result result = once("status", "--json");
     return result.status() == 0 ? Json.parse(result.out()) : new Json(null);
   }
 
@@ -309,8 +310,19 @@ public final class Director {
     host.lab().await("a successor", () -> verb("drain", "director", "--dry-run").status() == 0);
   }
 
-  /** Runs a sluice verb against this daemon. */
+  /**
+   * Runs a sluice verb against this daemon, and again while the daemon says that it is starting.
+   */
   public Command.Result verb(String... words) {
+    return Await.value(
+        this + " to have started",
+        Lab.PATIENCE,
+        () ->
+            Optional.of(once(words)).filter(result -> !result.err().contains("is still starting")),
+        () -> host.lab().logs(40));
+  }
+
+  private Command.Result once(String... words) {
     if (!(program instanceof Program.Sluice sluice)) {
       throw new LabException(host + " runs keepalived, which has no verbs");
     }
