@@ -33,22 +33,20 @@ public record ServiceHealth(
    *
    * @param unrouted its replies have no default route, or one whose gateway does not answer; false
    *     from a version that does not say
-   * @param belowSiteQuorum its site has too few servers of its own; likewise
    */
   public record Service(
       VirtualServer.Key key,
       boolean forwarded,
       boolean quorum,
       List<Server> servers,
-      boolean unrouted,
-      boolean belowSiteQuorum) {
+      boolean unrouted) {
     public Service {
       servers = List.copyOf(servers);
     }
 
-    /** One whose replies have a route, and whose site has its quorum. */
+    /** One whose replies have a route. */
     public Service(VirtualServer.Key key, boolean forwarded, boolean quorum, List<Server> servers) {
-      this(key, forwarded, quorum, servers, false, false);
+      this(key, forwarded, quorum, servers, false);
     }
   }
 

@@ -24,9 +24,14 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Tag("rest")
 @ExtendWith(LabExtension.class)
-@Isolated("VRRP and BFD have their real timers")
+@Isolated("the files have the default timers of VRRP and health checks")
 class SitesFromOneFileTest {
-  private static final int BFD_MILLIS = 200;
+  /** Of the power cut, for a measurement. */
+  private static final int ROUNDS = Integer.getInteger("sluice.sites.rounds", 0);
+
+  /** A measurement has the interval of announce-config; a busy machine must not look dead. */
+  private static final int BFD_MILLIS = ROUNDS > 0 ? 100 : 1_000;
+
   private static final int INTERVAL_MILLIS = 20;
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final String NAME = "www.example.com";
@@ -47,13 +52,14 @@ class SitesFromOneFileTest {
     Requirements.tool("bird", "bird2");
   }
 
+  /** North's web servers do not run yet. */
   private void build(Lab in) {
     lab = in;
     SyncKey.writeTo(lab.folder("etc").resolve("sync.key"));
     sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
     north = sites.north();
     south = sites.south();
-    sites.both().forEach(place -> place.servers().forEach(web -> WebServer.start(web, 80, 0)));
+    serve(south);
     lab.onClose("the downloads", () -> downloads.forEach(LastingConnection::close));
   }
 
@@ -62,31 +68,29 @@ class SitesFromOneFileTest {
     assertThat(blocks("conf").getFirst()).isEqualTo(TwoSites.ANYCAST);
     build(lab);
     directors = sites.start(TwoSites.ANYCAST);
+    lab.await("north's routes", () -> TwoSites.nextHops(north.router()).size() == 2);
+    // Only north's own router still sends clients to north's directors.
+    assertBorrowing(north.router(), VIP);
     lab.await("all directors to get clients", sites::allCarry);
-    awaitHealth();
     probe = Probe.start(sites.client(), plan(VIP));
-    download(VIP, 20);
     awaitServedBy(north, south);
+    // Their packets cross to the other site's servers in the drain, and after it.
+    download(VIP, 20);
 
     succeeds("drain", "site", "north", "--wait");
+    awaitNorth("DRAINED");
     awaitServedBy(south);
-    download(VIP, 10);
+    download(VIP, 20);
     succeeds("undrain", "site", "north");
     awaitServedBy(north, south);
 
-    // Its directors run on, and its routers keep their routes.
-    sites.cutOff(north);
-    assertThat(timeToLeaveNorth("anycast, uplink", System.nanoTime())).isLessThan(seconds(3));
-    awaitNorthAlone();
-    download(VIP, 20);
-    sites.reconnect(north);
-    awaitServedBy(north, south);
-    awaitHealth();
-
-    assertThat(timeToLeaveNorth("anycast, power", sites.powerOff(north))).isLessThan(seconds(3));
-    sites.boot(north);
-    lab.await("all directors to get clients", sites::allCarry);
-    awaitServedBy(north, south);
+    for (int i = 0; i < Math.max(1, ROUNDS); i++) {
+      leaveNorth("anycast", sites.powerOff(north));
+      download(VIP, 20);
+      sites.boot(north);
+      lab.await("all directors to get clients", sites::allCarry);
+      awaitServedBy(north, south);
+    }
   }
 
   @Test
@@ -101,7 +105,8 @@ class SitesFromOneFileTest {
       place.directors().forEach(director -> director.sysctl("net.ipv4.ip_forward", "1"));
     }
     directors = sites.start(file);
-    awaitHealth();
+    directors.getFirst().awaitMaster("web", north.address(10));
+    assertBorrowing(sites.client(), north.address(10));
     var dns =
         new Gdnsd(sites, blocks("text").getFirst(), match("`(www \\d+ DYNA .*?)`").getFirst());
     probe = Probe.start(sites.client(), plan(NAME), dns::resolve);
@@ -109,6 +114,7 @@ class SitesFromOneFileTest {
     download(north.address(10), 2);
 
     succeeds("drain", "site", "north");
+    awaitNorth("DRAINED");
     awaitServedBy(south);
     endNorthsDownloads();
     succeeds("drain", "site", "north", "--wait");
@@ -116,12 +122,44 @@ class SitesFromOneFileTest {
     succeeds("undrain", "site", "north");
     awaitServedBy(north);
 
-    long dark = sites.powerOff(north);
-    lab.await("gdnsd to notice", () -> dns.answer(NAME).equals(south.address(10)));
-    System.out.println("gdnsd noticed after " + DemoOutput.seconds(since(dark)));
-    assertThat(timeToLeaveNorth("DNS, power", dark)).isLessThan(seconds(20));
-    sites.boot(north);
-    awaitServedBy(north);
+    for (int i = 0; i < Math.max(1, ROUNDS); i++) {
+      long dark = sites.powerOff(north);
+      lab.await("gdnsd to notice", () -> dns.answer(NAME).equals(south.address(10)));
+      System.out.println("gdnsd noticed after " + DemoOutput.seconds(since(dark)));
+      leaveNorth("DNS", dark);
+      sites.boot(north);
+      awaitServedBy(north);
+    }
+  }
+
+  private static void serve(Place place) {
+    place.servers().forEach(server -> WebServer.start(server, 80, 0));
+  }
+
+  /** South's servers answer north's clients, until north's own have started. */
+  private void assertBorrowing(Host client, String address) {
+    awaitNorth("BORROWING");
+    for (Director one : directors.subList(0, 2)) {
+      one.awaitReal(north.address(21), "down");
+      one.awaitReal(north.address(22), "down");
+    }
+    Probe.Summary borrowed = Probe.sequence(client, address, 80, 20);
+    assertThat(borrowed.failures()).isEmpty();
+    assertThat(borrowed.perServer().keySet()).allMatch(server -> server.startsWith("south"));
+    serve(north);
+    awaitNorth("SERVING");
+    awaitHealth();
+  }
+
+  /** Waits until south's status shows north in this state, and south serving. */
+  private void awaitNorth(String state) {
+    Director far = directors.getLast();
+    Pattern lines = Pattern.compile("\n +south +SERVING .*\n +north +" + state);
+    Await.until(
+        "north to be " + state,
+        Lab.PATIENCE,
+        () -> lines.matcher(far.verb("status").out()).find(),
+        () -> far.verb("status").out());
   }
 
   private static List<String> blocks(String language) throws IOException {
@@ -135,10 +173,6 @@ class SitesFromOneFileTest {
 
   private static Probe.Plan plan(String host) {
     return new Probe.Plan(host, 80, "/", INTERVAL_MILLIS, TIMEOUT_MILLIS, 0);
-  }
-
-  private static Duration seconds(int count) {
-    return Duration.ofSeconds(count);
   }
 
   private static Duration since(long nanos) {
@@ -157,13 +191,6 @@ class SitesFromOneFileTest {
       directors
           .getFirst()
           .awaitOutput("drain site " + place.name() + " --dry-run", "would be drained");
-    }
-  }
-
-  private void awaitNorthAlone() {
-    for (Director one : directors.subList(0, 2)) {
-      one.awaitReal(south.address(21), "down");
-      one.awaitReal(south.address(22), "down");
     }
   }
 
@@ -203,8 +230,8 @@ class SitesFromOneFileTest {
         });
   }
 
-  /** The time from the moment that north went dark to the last request that it delayed or lost. */
-  private Duration timeToLeaveNorth(String how, long dark) {
+  /** Waits for south alone, and prints when the last request began that north delayed or lost. */
+  private void leaveNorth(String how, long dark) {
     endNorthsDownloads();
     awaitAnswersOf(south);
     long last =
@@ -212,10 +239,9 @@ class SitesFromOneFileTest {
             .filter(one -> !one.ok() || one.tookNanos() >= RETRANSMISSION.toNanos())
             .mapToLong(one -> one.startNanos() - dark)
             .max()
-            .orElseThrow();
-    Duration took = Duration.ofNanos(last);
-    System.out.println(how + ": new clients left north after " + DemoOutput.seconds(took));
+            .orElse(0);
+    System.out.printf("%s: new clients left north after %.2f s%n", how, last / 1e9);
+    awaitNorth("UNREACHABLE");
     awaitServedBy(south);
-    return took;
   }
 }

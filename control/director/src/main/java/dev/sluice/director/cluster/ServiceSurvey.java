@@ -13,7 +13,6 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Lost;
 import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.lvs.pool.OwnServers;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.sync.ServiceHealth;
@@ -203,7 +202,6 @@ public final class ServiceSurvey {
         pool == null
             ? service.reals().stream().anyMatch(real -> real.weight() > 0)
             : unknown || pool.state() == ServiceState.UP || pool.state() == ServiceState.DEGRADED;
-    OwnServers own = pool == null || unknown ? null : pool.ownServers();
     return new ServiceHealth.Service(
         key,
         plane.unforwarded(key) == null,
@@ -218,7 +216,6 @@ public final class ServiceSurvey {
                     scheduled.contains(e.getKey()),
                     alive.getOrDefault(e.getKey(), false)))
             .toList(),
-        plane.lacksDefaultRoute(key),
-        own != null && !own.quorate());
+        plane.lacksDefaultRoute(key));
   }
 }

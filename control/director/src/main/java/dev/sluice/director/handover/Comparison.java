@@ -42,7 +42,9 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
         all.add(new Difference(Kind.EVERYTHING, to.name() + " has no working service"));
       }
     } else if (from.awaited() || (to.awaited() && old != null && !old.isEmpty())) {
-      all.add(Difference.noReport(from.awaited() ? from.name() : to.name()));
+      String name = from.awaited() ? from.name() : to.name();
+      String text = name + " did not report the health of its services in time";
+      all.add(new Difference(Kind.NO_REPORT, text, ""));
     }
     OfDirector ours = from.files();
     OfDirector theirs = to.files();

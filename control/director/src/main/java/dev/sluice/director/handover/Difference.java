@@ -44,9 +44,4 @@ record Difference(Kind kind, String text, String remedy) {
   Difference(Kind kind, String text) {
     this(kind, text, SEE_STATUS);
   }
-
-  static Difference noReport(String director) {
-    return new Difference(
-        Kind.NO_REPORT, director + " did not report the health of its services in time", "");
-  }
 }

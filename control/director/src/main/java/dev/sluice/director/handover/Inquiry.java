@@ -55,15 +55,6 @@ final class Inquiry {
     return peer.summary() != null && peer.summary().health() != null && answers.apply(peer) == null;
   }
 
-  /** All services of a director; null: it has not reported them. */
-  @Nullable List<Service> services(@Nullable Peer director) {
-    if (director == null) {
-      return now.survey().all();
-    }
-    DirectorSummary answer = answers.apply(director);
-    return answer == null || answer.health() == null ? null : answer.health().services();
-  }
-
   /** Compares two directors for announced addresses. */
   Comparison compare(@Nullable Peer from, @Nullable Peer to, Set<InetAddress> addresses) {
     return Comparison.of(

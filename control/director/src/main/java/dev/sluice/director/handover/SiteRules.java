@@ -19,6 +19,8 @@ import dev.sluice.director.plan.NameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStanding;
+import dev.sluice.sync.SiteState;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.machine.Greeting;
@@ -26,6 +28,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -41,6 +44,9 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
       "connections break that move to a site which reaches their server by full NAT only; those"
           + " that began with full NAT end when their director stops, as their servers answer to it:"
           + " 'ss -tn' on the servers shows those that are left";
+
+  private static final Difference NO_HEALTHY_SITE =
+      new Difference(Kind.QUORUM, "no other site has a master with a healthy VIP");
 
   Verdict judge() {
     if (!Site.isName(site)) {
@@ -79,22 +85,24 @@ record SiteRules(Situation now, Inquiry inquiry, String site, DirectorOrder orde
     return found.decide(null, !asks, DirectorRules::refused, go);
   }
 
-  /** What speaks against leaving the clients to name servers. */
+  /** Name servers need a site that reports itself healthy. One that does not say is trusted. */
   private Objections byDns(SiteMove move) {
-    return DnsFailover.objections(
-        move.leaving().stream().map(this::report).toList(),
-        move.staying().stream().map(this::report).toList(),
-        now.sources().names());
+    boolean strands =
+        move.leaving().stream().anyMatch(director -> serves(director).orElse(false))
+            && move.staying().stream().noneMatch(director -> serves(director).orElse(true));
+    return strands ? new Objections(List.of(NO_HEALTHY_SITE), List.of()) : Objections.NONE;
   }
 
-  private DnsFailover.Report report(Director director) {
+  /** Whether a director holds a healthy address of its site; empty: it does not say. */
+  private Optional<Boolean> serves(Director director) {
     Peer peer = peer(director);
-    DirectorSummary its = peer == null ? null : peer.summary();
-    return new DnsFailover.Report(
-        director.name(),
-        inquiry.services(peer),
-        peer != null && inquiry.awaits(peer),
-        its == null ? now.instances().routers() : its.routers());
+    Optional<SiteState> state =
+        peer == null
+            ? Optional.ofNullable(now.site().state())
+            : Optional.ofNullable(peer.summary())
+                .map(DirectorSummary::standing)
+                .map(DrainStanding::site);
+    return state.map(its -> its.hasClients() && its.healthy());
   }
 
   /** Adds what may keep the other sites from announcing an address. */

@@ -138,7 +138,6 @@ final class FrameFormat {
 
   static final int QUORUM = 2;
   static final int UNROUTED = 4;
-  static final int BELOW_SITE_QUORUM = 8;
 
   /**
    * Some servers of the last {@link #SERVICE}. Each has flags and the length of its address (8 bits

@@ -131,8 +131,7 @@ final class HealthReader {
               (flags & FrameFormat.FORWARDED) != 0,
               (flags & FrameFormat.QUORUM) != 0,
               servers,
-              (flags & FrameFormat.UNROUTED) != 0,
-              (flags & FrameFormat.BELOW_SITE_QUORUM) != 0));
+              (flags & FrameFormat.UNROUTED) != 0));
     }
     key = null;
     servers.clear();

@@ -50,8 +50,7 @@ final class HealthWriter {
     int flags =
         (service.forwarded() ? FrameFormat.FORWARDED : 0)
             | (service.quorum() ? FrameFormat.QUORUM : 0)
-            | (service.unrouted() ? FrameFormat.UNROUTED : 0)
-            | (service.belowSiteQuorum() ? FrameFormat.BELOW_SITE_QUORUM : 0);
+            | (service.unrouted() ? FrameFormat.UNROUTED : 0);
     out.begin(FrameFormat.SERVICE, FrameFormat.SERVICE_HEAD + address.length)
         .put((byte) flags)
         .put((byte) service.key().protocol().number())

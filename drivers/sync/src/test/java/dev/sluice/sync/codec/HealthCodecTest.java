@@ -86,13 +86,7 @@ class HealthCodecTest {
                 address(random),
                 random.nextInt(1 << 16),
                 random.nextBoolean() ? Protocol.TCP : Protocol.UDP);
-    return new Service(
-        key,
-        random.nextBoolean(),
-        random.nextBoolean(),
-        all,
-        random.nextBoolean(),
-        random.nextBoolean());
+    return new Service(key, random.nextBoolean(), random.nextBoolean(), all, random.nextBoolean());
   }
 
   private static ServiceHealth health(Random random, int services, int servers) {
