@@ -154,7 +154,7 @@ public final class Director {
       case Input.Peers peers -> {
         parts.peers().on(peers, now);
         parts.drains().hear(parts.peers().all());
-        parts.instances().hear(parts.peers().all());
+        parts.instances().hear(parts.peers().ofElection());
         parts.waits().peersChanged();
         parts.servers().peersChanged();
         parts.otherSites().hear(parts.peers().all());
@@ -188,7 +188,7 @@ public final class Director {
   private void configure(Input.Configured input, Moment now) {
     Configuration next = input.configuration();
     Environment machine = input.environment();
-    parts.peers().configure(next.connectionSync(), machine.canShare());
+    parts.peers().configure(next, machine.canShare());
     if (configuration == null) {
       tickAt = now.nanos() + Moment.SECOND;
       if (parts.peers().runs() || machine.predecessor().adoptable()) {

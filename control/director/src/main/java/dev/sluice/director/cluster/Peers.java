@@ -1,5 +1,7 @@
 package dev.sluice.director.cluster;
 
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.peer.ConnectionGate;
 import dev.sluice.director.port.Effect;
@@ -23,6 +25,7 @@ public final class Peers {
   private final Outbox out;
   private @Nullable ConnectionSync configured;
   private @Nullable ConnectionSync running;
+  private @Nullable Cluster cluster;
   private boolean reconfigured;
   private List<Peer> all = List.of();
   private List<InetAddress> unnamed = List.of();
@@ -36,10 +39,11 @@ public final class Peers {
     this.out = out;
   }
 
-  /** Takes the block of the configuration; null: it has none. */
-  public void configure(@Nullable ConnectionSync settings, boolean canShare) {
-    configured = settings;
-    running = canShare ? settings : null;
+  /** Takes the running configuration. */
+  public void configure(Configuration next, boolean canShare) {
+    cluster = next.cluster();
+    configured = next.connectionSync();
+    running = canShare ? configured : null;
     reconfigured = true;
   }
 
@@ -96,6 +100,18 @@ public final class Peers {
   /** All of them. */
   public List<Peer> all() {
     return all;
+  }
+
+  /** Those that may share VRRP instances with this director: all but those of other sites. */
+  public List<Peer> ofElection() {
+    return ofElection(all, cluster);
+  }
+
+  /** The same of any peers. */
+  public static List<Peer> ofElection(List<Peer> peers, @Nullable Cluster cluster) {
+    return cluster == null
+        ? peers
+        : peers.stream().filter(p -> !cluster.electsElsewhere(p.address(), p.name())).toList();
   }
 
   /** Directors that take our connections and have no peer line. */

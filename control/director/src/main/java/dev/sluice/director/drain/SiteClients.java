@@ -162,7 +162,7 @@ public final class SiteClients {
 
   private boolean hearsMaster(VrrpStatus.Instance instance) {
     DirectorSummary.Router ours = Routers.of(instance);
-    return peers.all().stream()
+    return peers.ofElection().stream()
         .flatMap(peer -> Stream.ofNullable(peer.summary()))
         .flatMap(its -> its.routers().stream())
         .anyMatch(router -> router.state() == DirectorSummary.State.MASTER && router.isSame(ours));

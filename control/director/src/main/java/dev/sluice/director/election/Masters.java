@@ -23,7 +23,7 @@ public final class Masters {
 
   /** {@code peer}: null if no peer that reports its services has sent the adverts. */
   private record Master(
-      InetAddress source, @Nullable InetAddress peer, int fullPriority, boolean lowered) {}
+      InetAddress source, @Nullable InetAddress peer, Router router, boolean lowered) {}
 
   public Masters() {}
 
@@ -40,6 +40,12 @@ public final class Masters {
   public boolean isLowered(Instance instance) {
     Master master = byInstance.get(instance.name());
     return master != null && master.lowered;
+  }
+
+  /** The master of one of our instances, with the priority of its adverts; null: none is heard. */
+  public @Nullable Router routerOf(Instance instance) {
+    Master master = byInstance.get(instance.name());
+    return master == null ? null : master.router;
   }
 
   /** The peer that is the master of one of our instances; null: none is known. */
@@ -71,7 +77,8 @@ public final class Masters {
     boolean known = last != null && last.source.equals(source);
     InetAddress sender = last != null && known ? last.peer : null;
     // Unless the master reports its full priority, any drop counts as a tracker's.
-    int full = Math.max(instance.masterPriority(), last != null && known ? last.fullPriority : 0);
+    int highest = last != null && known ? last.router.fullPriority() : 0;
+    int full = Math.max(instance.masterPriority(), highest);
     for (Peer peer : peers) {
       for (Router theirs : routers(peer)) {
         if (theirs.state() == State.MASTER
@@ -84,7 +91,7 @@ public final class Masters {
     }
     var master =
         new Router(ours.id(), State.MASTER, instance.masterPriority(), ours.addresses(), full);
-    return new Master(source, sender, full, isLowered(master, List.of(ours)));
+    return new Master(source, sender, master, isLowered(master, List.of(ours)));
   }
 
   private static List<Router> routers(Peer peer) {

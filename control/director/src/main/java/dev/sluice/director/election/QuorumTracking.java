@@ -199,7 +199,7 @@ public final class QuorumTracking {
 
   private boolean isShared(Concern concern) {
     return !concern.lacking.isEmpty()
-        && peers.all().stream().map(Peer::address).allMatch(concern.lacking::contains);
+        && peers.ofElection().stream().map(Peer::address).allMatch(concern.lacking::contains);
   }
 
   private static boolean isHeld(Concern concern, long now) {

@@ -39,7 +39,7 @@ public final class ReturningPeers {
   public void reconcile(Moment now) {
     Map<InetAddress, List<Router>> before = heard;
     heard = new HashMap<>();
-    for (Peer peer : peers.all()) {
+    for (Peer peer : peers.ofElection()) {
       if (peer.summary() != null) {
         heard.put(peer.address(), peer.summary().routers());
       }
@@ -76,7 +76,7 @@ public final class ReturningPeers {
    * reset. Its next advert settles that.
    */
   private long rivalNanos() {
-    return heard.size() == peers.all().size()
+    return heard.size() == peers.ofElection().size()
         ? 0
         : instances.all().stream().mapToLong(i -> i.advertInterval().toNanos()).max().orElse(0);
   }

@@ -61,6 +61,11 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
     if (to.election().immovable() != null) {
       all.add(new Difference(Kind.FLOATING, to.election().immovable()));
     }
+    String program = to.election().programDown();
+    if (program != null && from.election().programDown() == null) {
+      String text = "the priority of " + to.name() + " shows that " + program + " is down there";
+      all.add(new Difference(Kind.PROGRAM, text));
+    }
     if (to.election().standby() != null) {
       String remedy = ": run 'sluice undrain director' there first";
       all.add(new Difference(to.election().standby(), to.name() + " is drained", remedy));

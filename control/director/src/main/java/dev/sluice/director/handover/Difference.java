@@ -27,6 +27,8 @@ record Difference(Kind kind, String text, String remedy) {
     REVISION,
     /** It lacks connections, as sync lags or its table is full. */
     CONNECTIONS,
+    /** A program that serves the clients is down there. */
+    PROGRAM,
     /** It cannot move a floating address. */
     FLOATING,
     /** An operator has drained it. */

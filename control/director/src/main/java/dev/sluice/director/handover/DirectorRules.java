@@ -99,12 +99,12 @@ final class DirectorRules {
   }
 
   private boolean lacksMaster(Group group) {
-    return !group.hasMaster() && now.peers().all().stream().noneMatch(group::isMasteredBy);
+    return !group.hasMaster() && now.peers().ofElection().stream().noneMatch(group::isMasteredBy);
   }
 
   private SwitchoverAnswer leave(Group group) {
     return switch (SuccessorChoice.forOrder(
-        group.routers(), now.peers().all(), null, order.force())) {
+        group.routers(), now.peers().ofElection(), null, order.force())) {
       case SuccessorChoice.Refusal refusal -> {
         known = false;
         passes |= refusal.passes();

@@ -144,6 +144,10 @@ public final class Handover {
     if (forProvider != null || stop.isRequested()) {
       return forProvider == null ? null : start(forProvider, time);
     }
+    Plan relief = Programs.relief(now);
+    if (relief != null) {
+      return start(relief, time);
+    }
     if (queue.isEmpty()
         && afterRestart.isPending()
         && !now.isOffering()

@@ -78,10 +78,10 @@ final class Inquiry {
     if (!group.outranksMaster()) {
       return Objections.NONE;
     }
-    List<Peer> masters = now.peers().all().stream().filter(group::isMasteredBy).toList();
+    List<Peer> masters = now.peers().ofElection().stream().filter(group::isMasteredBy).toList();
     if (masters.isEmpty() && group.master() != null) {
       // A peer that has only just taken over says so with its answer.
-      masters = now.peers().all().stream().filter(this::awaits).toList();
+      masters = now.peers().ofElection().stream().filter(this::awaits).toList();
     }
     return MoveRule.SWITCHOVER.objections(
         masters.isEmpty()
@@ -116,6 +116,7 @@ final class Inquiry {
                   group.among(now.instances().routers()),
                   lackingHere(group, other),
                   now.floating().of(group.names()).obstacle(),
+                  Programs.down(now, group, group.among(now.instances().routers())),
                   null), // an order that brings addresses here ends our drain
           now.revisions().own());
     }
@@ -135,6 +136,7 @@ final class Inquiry {
                 group.among(summary.routers()),
                 group.lackingAt(summary),
                 now.floating().of(group.names()).obstacleAt(director),
+                Programs.down(now, group, group.among(summary.routers())),
                 Situation.isDrained(director) ? standby : null),
         now.revisions().of(director));
   }

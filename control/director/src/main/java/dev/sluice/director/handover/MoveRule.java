@@ -8,6 +8,7 @@ import static dev.sluice.director.handover.Difference.Kind.FLOATING;
 import static dev.sluice.director.handover.Difference.Kind.FORWARDING;
 import static dev.sluice.director.handover.Difference.Kind.LOWERED;
 import static dev.sluice.director.handover.Difference.Kind.NO_REPORT;
+import static dev.sluice.director.handover.Difference.Kind.PROGRAM;
 import static dev.sluice.director.handover.Difference.Kind.QUORUM;
 import static dev.sluice.director.handover.Difference.Kind.REMOTE_SERVER;
 import static dev.sluice.director.handover.Difference.Kind.REVISION;
@@ -29,12 +30,12 @@ enum MoveRule {
   /** A switchover, and the way back of a VRRP instance. */
   SWITCHOVER(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
-      stops(FLOATING, DRAINED, NO_REPORT)),
+      stops(PROGRAM, FLOATING, DRAINED, NO_REPORT)),
 
   /** A drain of a director or a site, and the handover of a stop. */
   DRAIN(
       stops(FORWARDING, SERVICE, QUORUM, SERVER, REMOTE_SERVER, REVISION, CONNECTIONS),
-      stops(FLOATING, DRAINED, STANDBY, NO_REPORT)),
+      stops(PROGRAM, FLOATING, DRAINED, STANDBY, NO_REPORT)),
 
   /** The way back of an announced address. */
   UNDRAIN(

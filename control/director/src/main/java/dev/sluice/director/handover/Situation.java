@@ -68,7 +68,7 @@ public record Situation(
 
   /** The backup that would take over; null: none is ready. */
   @Nullable Peer successor(Group group) {
-    return SuccessorChoice.of(group.routers(), peers.all(), null)
+    return SuccessorChoice.of(group.routers(), peers.ofElection(), null)
             instanceof SuccessorChoice.Successor(Peer peer, List<Peer> _)
         ? peer
         : null;
@@ -148,7 +148,7 @@ public record Situation(
   }
 
   private boolean mayGoElsewhere(Group group, List<InetAddress> tested) {
-    return !(SuccessorChoice.forOrder(group.routers(), peers.all(), null, false)
+    return !(SuccessorChoice.forOrder(group.routers(), peers.ofElection(), null, false)
             instanceof SuccessorChoice.Successor(Peer _, List<Peer> possible)
         && possible.stream().map(Peer::address).allMatch(tested::contains));
   }

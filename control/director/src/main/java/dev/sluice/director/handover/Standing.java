@@ -39,15 +39,17 @@ record Standing(
    *
    * @param lacking the addresses that only the other director's instances list
    * @param immovable why it cannot move a floating address; null: it can
+   * @param programDown a tracked program that is down there; null: none
    * @param standby {@code DRAINED} or {@code STANDBY}; null: no operator has taken it out
    */
   record Election(
       List<Router> routers,
       Set<InetAddress> lacking,
       @Nullable String immovable,
+      @Nullable String programDown,
       @Nullable Kind standby) {
     /** For announced addresses. */
-    static final Election NONE = new Election(List.of(), Set.of(), null, null);
+    static final Election NONE = new Election(List.of(), Set.of(), null, null, null);
   }
 
   boolean isLocal() {

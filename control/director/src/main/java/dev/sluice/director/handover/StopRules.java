@@ -9,6 +9,7 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Makes a stop a handover where {@code drain director} would be accepted. It is never refused, and
@@ -115,8 +116,9 @@ public final class StopRules {
     AnnounceReports routes = now.announcements().reports();
     List<Router> serving =
         now.groups().stream().filter(Group::hasMaster).flatMap(g -> g.routers().stream()).toList();
-    return !now.peersThat(peer -> peer.routers().stream().anyMatch(r -> mayTake(r, serving)))
-            .isEmpty()
+    return now.peers().ofElection().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .anyMatch(peer -> peer.routers().stream().anyMatch(r -> mayTake(r, serving)))
         || (routes != null
             && routes.addresses().stream().anyMatch(a -> !routes.others(a.address()).isEmpty()));
   }

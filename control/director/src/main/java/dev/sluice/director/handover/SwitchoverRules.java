@@ -39,7 +39,7 @@ record SwitchoverRules(Situation now, Inquiry inquiry) {
     }
     String staying = StayingAddresses.of(List.of(group), now);
     return switch (SuccessorChoice.forOrder(
-        group.routers(), now.peers().all(), order.to(), order.force())) {
+        group.routers(), now.peers().ofElection(), order.to(), order.force())) {
       case SuccessorChoice.Refusal(String reason, boolean passes) -> {
         if (!order.force()) {
           yield refused(group, reason).waitingIf(passes);

@@ -67,12 +67,10 @@ public record Sites(
         .filter(director -> director.site() != null);
   }
 
-  /** With {@code peer} lines, connection sync may use another network than the block. */
   private Optional<Cluster.Director> entryOf(Peer peer) {
-    return entries()
-        .filter(director -> director.address().equals(peer.address()))
-        .findFirst()
-        .or(() -> entries().filter(director -> director.name().equals(peer.name())).findFirst());
+    return Optional.ofNullable(running.get().cluster())
+        .flatMap(cluster -> cluster.entryOf(peer.address(), peer.name()))
+        .filter(director -> director.site() != null);
   }
 
   private @Nullable String siteOf(Peer peer) {

@@ -142,6 +142,51 @@ class MoveRulesTest {
     movesTo(pair.b);
   }
 
+  private static String proxy(int priority) {
+    return SYNC
+        + "vrrp_track_program nginx {\nport 80\n}\n"
+        + web(priority, "track_program {\nnginx\n}");
+  }
+
+  private void nginx(Machine on, int weight) {
+    on.term("web", new MachineEvent.TermSet(EffectivePriority.Source.PROGRAM, "nginx", weight));
+    pair.pass(2);
+  }
+
+  @Test
+  void noOrderSendsClientsToAProgramThatIsDownOnlyThere() {
+    start(proxy(150), proxy(100));
+    nginx(pair.b, -100);
+    assertThat(switchOver(pair.a).reason()).contains("shows that nginx is down there");
+    assertThat(pair.order(pair.a, DRAIN).result()).isEqualTo("refused");
+    nginx(pair.a, -100);
+    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    staysWith(pair.b);
+  }
+
+  @Test
+  void anotherTrackerStopsNoOrderAndEndsNoStandby() {
+    start(proxy(150), proxy(100));
+    pair.b.term("web", new MachineEvent.TermSet(EffectivePriority.Source.SCRIPT, "disk", -20));
+    pair.pass(2);
+    assertThat(switchOver(pair.a).result()).isEqualTo("done");
+    staysWith(pair.b);
+  }
+
+  @Test
+  void aDirectorOnStandbyRelievesAMasterWhoseProgramIsDown() {
+    startALate(proxy(150), proxy(150));
+    pair.pass(20);
+    assertThat(pair.order(pair.b, DRAIN).result()).isEqualTo("done");
+    nginx(pair.b, -100);
+    nginx(pair.a, -100);
+    staysWith(pair.a);
+    nginx(pair.b, 0);
+    assertThat(pair.holders(WEB)).containsExactly(pair.b);
+    nginx(pair.a, 0);
+    staysWith(pair.b);
+  }
+
   @Test
   void anAnnouncementNeedsAllServicesOfThePeer() {
     startALate(ONE + ANNOUNCE, TWO + ANNOUNCE);

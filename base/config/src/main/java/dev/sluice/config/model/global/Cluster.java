@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,25 @@ public record Cluster(Path key, List<Director> directors, @Nullable Director sel
   /** In the order of their first directors; empty: the cluster has none. */
   public List<String> sites() {
     return directors.stream().flatMap(d -> Stream.ofNullable(d.site())).distinct().toList();
+  }
+
+  /**
+   * The entry of a peer. With {@code peer} lines, connection sync may use another network than the
+   * block, so its name counts, too.
+   */
+  public Optional<Director> entryOf(InetAddress address, @Nullable String name) {
+    return directors.stream()
+        .filter(director -> director.address().equals(address))
+        .findFirst()
+        .or(() -> directors.stream().filter(director -> director.name().equals(name)).findFirst());
+  }
+
+  /**
+   * Whether a peer is of another site, whose VRRP instances are not ours even if they are equal.
+   */
+  public boolean electsElsewhere(InetAddress address, @Nullable String name) {
+    String own = self == null ? null : self.site();
+    return own != null && entryOf(address, name).filter(e -> !own.equals(e.site())).isPresent();
   }
 
   /** The directors that elect together with {@link #self}, which is one of them. */
