@@ -93,6 +93,8 @@ export type Director = {
   away_since?: string | null;
   /** Null: it is this director. */
   state?: PeerState | null;
+  /** The site within which it elects. Earlier daemons do not say. */
+  election?: string | null;
 };
 
 export type Instance = {

@@ -217,6 +217,22 @@ test("two masters are a fault, and none is", () => {
   assert.equal(of("BACKUP", "BACKUP").tone, "bad");
 });
 
+test("each site of a cluster elects its own master of the same address", () => {
+  const at = (name, election, state) => director(name, [instance(51, state, ["192.0.2.10"])], { election });
+  const of = (...directors) => picture(overview(directors, [service("192.0.2.10:80")]), new Map());
+  const dark = director("lb4", [], { election: "west", answers: false, away_since: "2026-12-22T12:00:00Z" });
+  const { entries, pools } = of(at("lb1", "north", "MASTER"), at("lb2", "south", "MASTER"), at("lb3", "south", "BACKUP"), dark);
+  assert.deepEqual(
+    entries.map(({ site, masters, problem, services }) => [site, masters, problem, services]),
+    [
+      ["north", [0], "", 1],
+      ["south", [1], "", 0],
+    ],
+  );
+  assert.deepEqual(pools[0].from, [0]);
+  assert.equal(of(at("lb1", "north", "MASTER"), at("lb2", "north", "MASTER")).entries[0].problem, "2 masters at once");
+});
+
 test("a master that only its adverts tell of is there", () => {
   const backup = instance(51, "BACKUP", ["192.0.2.10"], { name: "web", master: "192.0.2.3" });
   const alone = picture(overview([director("lb1", [backup])]), new Map());

@@ -18,9 +18,9 @@ import { toneOf } from "./trouble.js";
  * belong to this machine.
  * @typedef {{
  *   id: string, name: string, addresses: string[], masters: number[], tone: Tone, problem: string,
- *   services: number, rate: Rate | null
+ *   services: number, rate: Rate | null, site: string | null
  * }} Entry
- * masters: places in the list of directors
+ * masters: places in the list of directors; site: within which they elect
  *
  * A pool, or what is left of them as one.
  * @typedef {{
@@ -47,7 +47,9 @@ export function picture(overview, rates) {
   const directors = [...overview.directors];
   const groups = instances(directors);
   const byAddress = new Map();
-  for (const group of groups) {
+  // Sites may have the same address, and the services are this director's.
+  const local = (/** @type {Entry} */ group) => electsFor(directors[HERE], group);
+  for (const group of [...groups.filter((one) => !local(one)), ...groups.filter(local)]) {
     for (const address of group.addresses) byAddress.set(address, group);
   }
   /** @type {Map<string, Service[]>} */
@@ -101,9 +103,10 @@ function instances(directors) {
     for (const instance of director.instances) {
       const key = `${instance.vrid} ${family(instance.addresses[0] ?? "")}`;
       const same = known.get(key) ?? [];
-      let entry = place === HERE ? undefined : same.find((one) => meet(one, instance));
+      let entry = place === HERE ? undefined : same.find((one) => electsFor(director, one) && meet(one, instance));
       if (!entry) {
-        entry = newEntry(`${key} ${instance.addresses[0] ?? instance.name}`, instance);
+        const site = director.election ?? null;
+        entry = newEntry(`${key} ${instance.addresses[0] ?? instance.name}${site ? ` ${site}` : ""}`, instance, site);
         known.set(key, [...same, entry]);
       }
       if (instance.state === "MASTER") entry.masters.push(place);
@@ -142,7 +145,15 @@ function instances(directors) {
  * @param {Known} director
  * @param {Entry} entry
  */
-const mayHave = (director, entry) => isDown(director) || director.instances.some((instance) => isOf(entry, instance));
+const mayHave = (director, entry) =>
+  electsFor(director, entry) && (isDown(director) || director.instances.some((instance) => isOf(entry, instance)));
+
+/**
+ * Whether a director may take part in an election. Each site of a cluster holds its own.
+ * @param {Known} director
+ * @param {Entry} entry
+ */
+const electsFor = (director, entry) => !director.election || !entry.site || director.election === entry.site;
 
 /**
  * @param {Entry} entry
@@ -158,17 +169,19 @@ const isOf = (entry, instance) => entry.id.startsWith(`${instance.vrid} `) && me
  */
 export const instanceRows = (director, place, entries) =>
   director.instances.map((instance) => {
-    const entry = entries.find((one) => isOf(one, instance));
+    const entry = entries.find((one) => electsFor(director, one) && isOf(one, instance));
     return { instance, name: instance.name ?? entry?.name ?? `vrid ${instance.vrid}`, node: entry ? `${place} ${entry.id}` : "" };
   });
 
 /**
  * @param {string} id
  * @param {Instance} instance
+ * @param {string | null} site
  * @returns {Entry}
  */
-const newEntry = (id, instance) => ({
+const newEntry = (id, instance, site) => ({
   id,
+  site,
   name: instance.name ?? `vrid ${instance.vrid}`,
   addresses: instance.addresses,
   masters: [],
@@ -225,6 +238,7 @@ function ownEntry(services, rates) {
   const withdrawn = services.some((service) => service.serving === "withdrawn");
   return {
     id: "own",
+    site: null,
     name: "No VRRP",
     addresses,
     masters: services.some((service) => !["absent", "unrouted", "withdrawn"].includes(service.serving)) ? [HERE] : [],

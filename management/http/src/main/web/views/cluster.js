@@ -90,7 +90,7 @@ function lines({ directors, entries, pools }) {
 function EntryCard({ entry }) {
   const [first, ...more] = entry.addresses;
   return html`<li class=${`card is-${entry.tone}`} data-node=${entry.id}>
-    <strong>${entry.name}</strong>
+    <strong>${entry.site ? `${entry.name} in ${entry.site}` : entry.name}</strong>
     ${first && html`<p data-copy=${`sluice why vip ${first}`}><span class="address">${first}</span><${Copy} text=${first} /></p>`}
     ${more.length > 0 && html`<p class="quiet small" title=${more.slice(0, 50).join("\n")}>and ${count(more.length, "more address", "more addresses")}</p>`}
     ${entry.rate && entry.masters.includes(0) && html`<p class="quiet small">${short(entry.rate.packets)} packets/s</p>`}

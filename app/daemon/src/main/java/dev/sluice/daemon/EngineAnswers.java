@@ -275,6 +275,7 @@ final class EngineAnswers implements CommandTexts.Subject {
         view.overrides().all().size(),
         sync != null && sync.shareChanges(),
         parts.sync.snapshot(),
+        running.get().cluster(),
         readings,
         rows == null ? null : rows.look(readings));
   }

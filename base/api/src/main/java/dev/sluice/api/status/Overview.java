@@ -53,6 +53,7 @@ public record Overview(
    * @param reason why not; null: it does
    * @param awaySince since when it cannot be reached; null: it can
    * @param state its version, sync state, drift and Trouble; null: it is this one
+   * @param election the site within which it elects; null: the cluster block gives it none
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(
@@ -63,7 +64,8 @@ public record Overview(
       @Nullable String reason,
       List<Instance> instances,
       @Nullable String awaySince,
-      @Nullable PeerState state) {}
+      @Nullable PeerState state,
+      @Nullable String election) {}
 
   /**
    * A VRRP instance.

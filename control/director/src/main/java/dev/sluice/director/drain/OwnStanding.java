@@ -47,16 +47,24 @@ public record OwnStanding(
     return drains.directorSince() == null ? last : drains.directorSince();
   }
 
-  /** That no director is left, if so. */
+  /** That no director is left, if so. VRRP's addresses cannot go to another site. */
   public List<Problem> problems() {
-    List<DirectorSummary> others =
-        peers.all().stream().map(SyncSnapshot.Peer::summary).filter(Objects::nonNull).toList();
-    return drainedSince() != null
-            && !others.isEmpty()
-            && others.stream().allMatch(its -> its.standing() != null && its.standing().drained())
+    if (drainedSince() == null) {
+      return List.of();
+    }
+    boolean all = areDrained(peers.all());
+    String which = all ? "every director" : "every director of site " + drains.siteName();
+    return all || (!instances.all().isEmpty() && areDrained(peers.ofElection()))
         ? List.of(
             ProblemCode.ALL_DIRECTORS_DRAINED.of(
-                Subject.DIRECTOR, "every director is drained, and one of them serves anyway"))
+                Subject.DIRECTOR, which + " is drained, and one of them serves anyway"))
         : List.of();
+  }
+
+  private static boolean areDrained(List<SyncSnapshot.Peer> peers) {
+    List<DirectorSummary> heard =
+        peers.stream().map(SyncSnapshot.Peer::summary).filter(Objects::nonNull).toList();
+    return !heard.isEmpty()
+        && heard.stream().allMatch(its -> its.standing() != null && its.standing().drained());
   }
 }

@@ -5,6 +5,7 @@ import dev.sluice.api.problem.Problems;
 import dev.sluice.api.status.Overview;
 import dev.sluice.api.status.PeerState;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.HostName;
 import dev.sluice.sync.DirectorSummary;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param changes how many things hold over the configuration file
  * @param sharesChanges whether {@code share_changes} is configured
  * @param peers null: no other director is known
+ * @param cluster null: the configuration has no such block
  * @param readings read while the overview is made, on any thread but the core's
  * @param look null: nobody wants to know what has changed
  */
@@ -36,6 +38,7 @@ public record OverviewReports(
     int changes,
     boolean sharesChanges,
     @Nullable SyncSnapshot peers,
+    @Nullable Cluster cluster,
     ServiceSnapshots readings,
     RowMemory.@Nullable Look look) {
   private static final int MOST_WARNINGS = 100;
@@ -105,7 +108,8 @@ public record OverviewReports(
                 .map(v -> instance(v, excluded.getOrDefault(v.name(), List.of())))
                 .toList(),
             null,
-            null));
+            null,
+            cluster == null || cluster.self() == null ? null : cluster.self().site()));
     if (peers != null) {
       peers.peers().forEach(p -> directors.add(director(p)));
     }
@@ -133,6 +137,10 @@ public record OverviewReports(
             .findFirst()
             .map(StatusReport.Peer::state)
             .orElse(null);
+    String election =
+        cluster == null
+            ? null
+            : cluster.entryOf(peer.address(), peer.name()).map(Cluster.Director::site).orElse(null);
     if (summary == null) {
       String reason = peer.taking().reason();
       SyncSnapshot.Absence absence = peer.absence();
@@ -144,7 +152,8 @@ public record OverviewReports(
           reason.isEmpty() ? "it does not say how it stands: its sluice is older" : reason,
           List.of(),
           absence == null ? null : absence.since().truncatedTo(ChronoUnit.MILLIS).toString(),
-          state);
+          state,
+          election);
     }
     return new Overview.Director(
         summary.name(),
@@ -154,7 +163,8 @@ public record OverviewReports(
         null,
         summary.routers().stream().map(OverviewReports::instance).toList(),
         null,
-        state);
+        state,
+        election);
   }
 
   private static Overview.Instance instance(DirectorSummary.Router r) {

@@ -2,6 +2,7 @@ package dev.sluice.report.status;
 
 import dev.sluice.api.status.PeerState;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.peer.PeerProblems;
 import dev.sluice.linux.Addresses;
@@ -23,9 +24,13 @@ final class PeerStates {
   private final List<Peer> peers;
   private final DirectorView view;
 
+  /** Those of them that may share our VRRP instances. */
+  private final List<Peer> election;
+
   PeerStates(List<Peer> peers, DirectorView view) {
     this.peers = peers;
     this.view = view;
+    this.election = Peers.ofElection(peers, view.configuration().cluster());
   }
 
   PeerState of(Peer peer) {
@@ -97,7 +102,7 @@ final class PeerStates {
   private boolean follows(Instance instance, Peer peer) {
     return instance.state() == VrrpState.BACKUP
         && instance.masterPriority() > 0
-        && (peers.size() == 1 || peer.address().equals(instance.master()));
+        && (election.equals(List.of(peer)) || peer.address().equals(instance.master()));
   }
 
   /** A backup sends no adverts, so a dead one cannot be told from one behind a firewall. */
@@ -105,19 +110,22 @@ final class PeerStates {
     String name = peer.name() == null ? Addresses.text(peer.address()) : peer.name();
     boolean alone =
         peers.stream().allMatch(this::isDown)
-            || view.instances().stream().anyMatch(this::lacksBackup);
+            || (election.contains(peer) && view.instances().stream().anyMatch(this::lacksBackup));
     return name + " does not answer on the sync port" + (alone ? ": there is no known backup" : "");
   }
 
   private boolean lacksBackup(Instance instance) {
     return instance.state() == VrrpState.MASTER
-        && peers.stream()
+        && election.stream()
             .allMatch(
                 peer -> isDown(peer) || (peer.summary() != null && !isBackup(peer, instance)));
   }
 
   /** One of the first release does not tell of its instances, and is trusted. */
-  private static boolean isBackup(Peer peer, Instance instance) {
+  private boolean isBackup(Peer peer, Instance instance) {
+    if (!election.contains(peer)) {
+      return false;
+    }
     DirectorSummary summary = peer.summary();
     if (summary == null) {
       return peer.taking().stage() == Stage.IN_STEP;
@@ -141,7 +149,7 @@ final class PeerStates {
   /** Why a peer would not safely take over from this MASTER; null: it would, or does not say. */
   @Nullable Diagnosis unfitness(Peer peer) {
     DirectorSummary summary = peer.summary();
-    if (summary == null) {
+    if (summary == null || !election.contains(peer)) {
       return null;
     }
     boolean backsUp = false;

@@ -13,6 +13,7 @@ import dev.sluice.diagnose.splitbrain.RivalWatch;
 import dev.sluice.diagnose.splitbrain.Trouble;
 import dev.sluice.diagnose.symptom.ActiveSymptom;
 import dev.sluice.director.announce.AnnounceReports;
+import dev.sluice.director.cluster.Peers;
 import dev.sluice.director.cluster.Routers;
 import dev.sluice.director.plan.NameLookup;
 import dev.sluice.hooks.script.LongRunningScript;
@@ -196,7 +197,11 @@ public final class StatusReports {
     return now != null
         && services.view().instances().stream()
             .filter(i -> i.name().equals(instance.name()))
-            .anyMatch(i -> VrrpProblems.isAbandoned(Routers.of(i), instance.since(), now.peers()));
+            .anyMatch(i ->
+                VrrpProblems.isAbandoned(
+                    Routers.of(i),
+                    instance.since(),
+                    Peers.ofElection(now.peers(), services.view().configuration().cluster())));
   }
 
   /** Why the plane forwards less than it should; null: it does not. */
