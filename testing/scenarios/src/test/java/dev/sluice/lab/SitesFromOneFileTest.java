@@ -55,6 +55,7 @@ class SitesFromOneFileTest {
   /** North's web servers do not run yet. */
   private void build(Lab in) {
     lab = in;
+    LabExtension.spareCompiler(lab);
     SyncKey.writeTo(lab.folder("etc").resolve("sync.key"));
     sites = new TwoSites(lab, Requirements.launcher(), BFD_MILLIS);
     north = sites.north();
