@@ -143,6 +143,9 @@ __noinline int is_opening(struct flow *f, struct migrated_conn *h)
 		return has_opened(f, h);
 	if ((__s32)(f->since - READ(c->seen)) > 0)
 		WRITE(c->seen, f->since);
+	/* A scan's copy may have overtaken the record. Without its SYN-ACK, it would be stale in a reset hold. */
+	if (h->state == ST_SYNACK)
+		change_state(c, meta, ST_SYNACK);
 	return 1;
 }
 

@@ -72,6 +72,11 @@ final class Entry {
         && now - seen > SETTLE_NANOS;
   }
 
+  /** Whether it is a lost peer's handshake, which a time in the future keeps in case it lives. */
+  boolean isOrphan(long now) {
+    return state == ConnectionState.CLOSE && seen > now;
+  }
+
   /** Whether its handshake is under way. */
   boolean isHalfOpen() {
     return state.begins() && !state.refused();

@@ -103,7 +103,9 @@ final class MemoryConnections implements ConnectionStore {
     Mark mark = entry.mark;
     return mark == null
         || !mark.describes(entry)
-        || (mark.look != 0 && entry.seen - mark.at > table.lifeNanos(entry) / 8);
+        || (mark.look != 0
+            && entry.seen - mark.at > table.lifeNanos(entry) / 8
+            && !entry.isOrphan(clock.getAsLong()));
   }
 
   @Override
@@ -210,7 +212,7 @@ final class MemoryConnections implements ConnectionStore {
 
   private SharedConnection shared(Entry entry, ConnectionState state) {
     Flow flow = entry.flow;
-    int idle = (int) (Math.max(0, clock.getAsLong() - entry.seen) / HUNDREDTH);
+    int idle = (int) ((clock.getAsLong() - entry.seen) / HUNDREDTH);
     return new SharedConnection(
         entry.server.shared(), flow.high(), flow.low(), flow.port(), state, idle, null);
   }
@@ -238,12 +240,17 @@ final class MemoryConnections implements ConnectionStore {
       if (halfOpen && here != null && here.state.active() && !here.isHalfOpen()) {
         continue;
       }
-      // As is_opening() of stages/migrate.h: a scan's copy must not undo the record of a SYN-ACK.
+      // As is_opening() of stages/migrate.h: a SYN-ACK's record counts before or after a scan.
       if (halfOpen && here != null && here.isHalfOpen() && here.server == server) {
         here.seen = Math.max(here.seen, seen);
+        if (c.state() == ConnectionState.SYNACK) {
+          here.state = ConnectionState.SYNACK;
+        }
         continue;
       }
-      if (here == null || seen + (halfOpen ? 0 : Entry.SETTLE_NANOS) > here.seen) {
+      if (here == null
+          || here.isOrphan(now)
+          || seen + (halfOpen ? 0 : Entry.SETTLE_NANOS) > here.seen) {
         Entry _ = table.put(flow, server, c.state(), seen);
       }
       entered.put(flow, new Mark(server, c.state(), 0, now, true));

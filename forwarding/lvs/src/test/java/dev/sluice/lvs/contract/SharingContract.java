@@ -23,6 +23,7 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.contract.PlaneContract.Subject;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -161,6 +162,29 @@ public abstract class SharingContract {
       long _ = store(s).look();
       assertThat(store(s).halfOpen()).isEmpty();
       assertThat(changed(s, 0)).containsExactly(20000);
+    }
+  }
+
+  @Test
+  void aLostPeersHandshakeKeepsItsTimeAtAThirdDirectorAndGivesWayToNews() {
+    List<SharedConnection> orphans;
+    try (Subject s = open()) {
+      s.apply(web("rr", 1, 1));
+      assertThat(s.tcp(20000, SYN)).isEqualTo(12);
+      assertThat(s.tcp(20001, SYN)).isEqualTo(11);
+      s.advance(10);
+      store(s).keepOrphans(Duration.ofSeconds(9), Duration.ofSeconds(11));
+      long _ = store(s).look();
+      orphans = store(s).changed(0, 0).connections();
+    }
+    try (Subject s = open()) {
+      s.apply(web("rr", 1, 1));
+      assertThat(store(s).enter(orphans).taken()).isEqualTo(2);
+      var _ = store(s).enter(foreign(20001, 12, 0));
+      s.advance(120);
+
+      assertThat(s.tcp(20000, ACK)).isEqualTo(12);
+      assertThat(s.tcp(20001, ACK)).isEqualTo(12);
     }
   }
 

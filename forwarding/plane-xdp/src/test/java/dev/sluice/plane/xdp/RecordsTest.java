@@ -364,6 +364,24 @@ class RecordsTest {
     });
   }
 
+  /** During a handover, scans send handshakes, too, and may overtake their records. */
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void aRecordThatFollowsAScansCopyLetsItsClientThroughAResetHold(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      long next = open(r, r.master, 1).synAck().sequence() + 1;
+      var copy = r.master.plane.connectionStore().halfOpen();
+      assertThat(r.backup.plane.connectionStore().enter(copy).taken()).isOne();
+      assertThat(r.share()).hasSize(1);
+
+      r.backup.plane.setClock(1003);
+      r.backup.plane.awaitConnections(true);
+      Segment data = r.request(1, ACK, next, DATA);
+      assertThat(r.forward(r.backup, data)).isEqualTo(r.forward(r.master, data));
+    });
+  }
+
   @Test
   void aHandshakeThatAPeerSendsBackChangesNothing() {
     run(r -> {

@@ -98,6 +98,18 @@ class TakeoverStoriesTest {
         .isPositive();
   }
 
+  /** With seeds 25 and 38, a scan of the handover overtakes the last connection's record. */
+  @Test
+  void aMasterThatFailsDuringAResetHoldStallsNoClientWithNat() {
+    var _ =
+        Stories.assertHolds(
+            Story.of(
+                20,
+                pair(Option.NAT, Option.FAST_ADVERTS),
+                Fault.of(Kind.SWITCHOVER, 0, FROM, Double.POSITIVE_INFINITY),
+                Fault.of(Kind.POWER_CUT, 1, FROM + 1, FROM + 15)));
+  }
+
   @Test
   void aPlaneThatResetsAtOnceBreaksConnectionsWhoseRecordsAreUnderWay() {
     assertJudgeObjects(pair(), Kind.KILL, inPlanes(plane -> plane.waitBeforeResets(false)));
