@@ -68,7 +68,9 @@ record Comparison(List<Difference> differences, Set<Kind> gains) {
     }
     if (to.election().standby() != null) {
       String remedy = ": run 'sluice undrain director' there first";
-      all.add(new Difference(to.election().standby(), to.name() + " is drained", remedy));
+      Kind kind = to.election().standby();
+      String state = kind == Kind.DRAINED ? " is drained" : " is on standby after a switchover";
+      all.add(new Difference(kind, to.name() + state, remedy));
     }
     if (to.election().routers().stream()
         .anyMatch(router -> Masters.isLowered(router, from.election().routers()))) {

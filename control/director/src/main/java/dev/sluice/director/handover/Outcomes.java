@@ -81,7 +81,12 @@ final class Outcomes {
       return new SwitchoverAnswer("done", then.names(), then.master(), millis, null);
     }
     if (then.master() == null) {
-      return then.answer("stays", "it is " + first.state());
+      String remedy =
+          first.state() == VrrpState.FAULT
+              ? ": fix the interface or the tracker that 'sluice why instance %s' shows"
+                  .formatted(first.name())
+              : "";
+      return then.answer("stays", "it is " + first.state() + remedy);
     }
     return then.answer(
         "stays",

@@ -175,7 +175,7 @@ final class PeerStates {
     }
     return backsUp && summary.standing() != null && summary.standing().drained()
         ? new Diagnosis(
-            peer.label() + " is drained, so it may not be ready to take over",
+            peer.label() + " is drained or on standby, so it may not be ready to take over",
             "run 'sluice undrain director' there when the work on it is done")
         : null;
   }

@@ -75,6 +75,22 @@ class AvoidableStoriesTest {
         .anyMatch(line -> line.contains("refused: a (10.1.0.1) is drained: run 'sluice undrain"));
   }
 
+  @Test
+  void aDrainIsRefusedBesideAStandbyAndDoesNotCallItDrained() {
+    Fault[] faults = {
+      Fault.of(Kind.SWITCHOVER, A, 10, FOR_GOOD), Fault.of(Kind.DRAIN, B, 18, FOR_GOOD)
+    };
+    assertThat(Stories.told(Story.of(1, PAIR, faults)))
+        .anyMatch(line -> line.contains("refused: a (10.1.0.1) is on standby after a switchover"));
+  }
+
+  @Test
+  void anUndrainInFaultSaysWhatToFix() {
+    Fault[] faults = {Fault.of(Kind.DRAIN, A, 10, 20), Fault.of(Kind.TRACKED_LINK, A, 15, 30)};
+    assertThat(Stories.told(Story.of(1, PAIR, faults)))
+        .anyMatch(line -> line.contains("it is FAULT: fix the interface or the tracker"));
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"UNICAST", "SYNC_GROUP"})
   void switchoversGoThereAndBack(Option option) {
