@@ -127,7 +127,7 @@ public final class Handover {
     advanced = !Objects.equals(stage, before);
     reasons.reconcile(
         () -> stage != null || !now.instances().isCurrent() || now.isOffering(), time);
-    now.instances().explainMoves(reasons.forVrrp(now.peers().all()));
+    now.instances().explainMoves(reasons.forVrrp(now.peers().ofElection()));
     // With --no-wait and a long advert_int, the offer outlasts the command.
     if (lingers && now.isOffering()) {
       lingersUntil = time.nanos() + Contest.FOLLOWING_NANOS;
@@ -251,7 +251,7 @@ public final class Handover {
       now.instances().move(plan.move(), names);
       // Until our next advert, a third router may follow the last one of the former master. If it
       // cannot forward, it would then take an offer of ours ahead of the fit backups.
-      boolean unsure = plan.comesBack() && now.peers().all().size() > 1;
+      boolean unsure = plan.comesBack() && now.peers().ofElection().size() > 1;
       followedAt = time.nanos() + (unsure ? interval * 5 / 4 : 0);
     }
     return new Moving(plan, time.nanos(), time.nanos() + 5 * interval + VRRP_NANOS, Map.of());

@@ -10,6 +10,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.Effect;
 import dev.sluice.director.port.Input;
 import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;
@@ -17,6 +18,7 @@ import dev.sluice.director.testing.TestDirector;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.VrrpState;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -70,6 +72,19 @@ class SiteElectionTest {
     n1.pass(4_000);
     SwitchoverAnswer said = ((Order.Switched) Objects.requireNonNull(answer.get())).answer();
     assertThat(said.result()).as(said.reason()).isEqualTo("possible");
+  }
+
+  @Test
+  void aSwitchoverInAnotherSiteDoesNotExplainAFailoverHere() {
+    for (TestDirector master : List.of(n1, s1)) {
+      var _ =
+          master.order(new Order.Switchover(new SwitchoverOrder("web", null, false, true), false));
+      assertThat(master.told().handover()).isNotNull();
+    }
+    n2.hear(at("10.2.0.11", s1));
+    assertThat(n2.last(Effect.HoldVrrp.class).holds().move()).isNull();
+    n2.hear(at("10.2.0.11", s1), at("10.1.0.11", n1));
+    assertThat(n2.last(Effect.HoldVrrp.class).holds().move()).isNotNull();
   }
 
   @Test
