@@ -24,17 +24,6 @@ record Health(
     List<Problem> problems,
     boolean overridden,
     List<SiteReport.Address> site) {
-
-  /** Of a director without a site. */
-  Health(
-      boolean serves,
-      List<String> livePeers,
-      List<StatusReport.Service> services,
-      List<Problem> problems,
-      boolean overridden) {
-    this(serves, livePeers, services, problems, overridden, List.of());
-  }
-
   static Health of(StatusReport status) {
     return new Health(
         status.vrrp().stream().anyMatch(instance -> instance.state().equals("MASTER"))

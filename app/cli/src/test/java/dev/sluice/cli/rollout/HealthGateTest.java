@@ -93,7 +93,7 @@ class HealthGateTest {
             "standby",
             0,
             0);
-    return new Health(false, List.of(), List.of(service), List.of(problems), false);
+    return new Health(false, List.of(), List.of(service), List.of(problems), false, List.of());
   }
 
   @ParameterizedTest
