@@ -34,7 +34,7 @@ record DirectorProblems(Parts parts) {
             parts.floatingRules().problems(),
             parts.handover().afterRestart().problems(),
             parts.site().problems(),
-            parts.otherSites().problems(),
+            parts.sites().problems(),
             parts.shared().problems(),
             parts.standing().problems(),
             parts.drift().problems(),

@@ -30,6 +30,7 @@ import dev.sluice.director.floating.FloatingAddresses;
 import dev.sluice.director.handover.Fitness;
 import dev.sluice.director.handover.FloatingRules;
 import dev.sluice.director.handover.Handover;
+import dev.sluice.director.handover.Programs;
 import dev.sluice.director.handover.Situation;
 import dev.sluice.director.handover.StopRules;
 import dev.sluice.director.plane.PlaneLoader;
@@ -39,6 +40,7 @@ import dev.sluice.director.port.Outbox;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.director.readiness.Readiness;
 import dev.sluice.director.readiness.Waits;
+import dev.sluice.director.site.Reach;
 import dev.sluice.director.site.SiteHealth;
 import dev.sluice.director.site.Sites;
 import dev.sluice.sync.ChangeVersion;
@@ -108,7 +110,10 @@ record Parts(
     var quorums = new QuorumTracking(catalog, services, addresses, readiness, peers);
     var instances = new Instances(options, addresses, loader, plane, readiness, quorums, out);
     var announcements = new Announcements(readiness, drains, peers, out);
-    var site = new SiteHealth(addresses, catalog, loader, readiness, drains, peers, out);
+    var reach =
+        new Reach(
+            running, announcements::offered, () -> Programs.areAllDown(running.get(), instances));
+    var site = new SiteHealth(addresses, catalog, loader, readiness, drains, peers, reach, out);
     var siteClients = new SiteClients(addresses, catalog, loader, survey, peers, drains, instances);
     var floating = new FloatingAddresses(peers, out);
     var situation =

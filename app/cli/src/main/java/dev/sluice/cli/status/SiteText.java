@@ -49,7 +49,7 @@ final class SiteText {
         switch (site.state()) {
           case "drained" -> "until 'sluice undrain site " + site.name() + "'";
           case "unknown" -> "an older sluice reports no more";
-          default -> Boolean.FALSE.equals(site.healthy()) ? "clients are sent to other sites" : "";
+          default -> Boolean.FALSE.equals(site.healthy()) ? "clients should use other sites" : "";
         };
     return Stream.of(names(site, true), silent.isEmpty() ? "" : "no answer from " + silent, meaning)
         .filter(part -> !part.isEmpty())

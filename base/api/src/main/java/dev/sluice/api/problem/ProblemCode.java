@@ -95,7 +95,7 @@ public enum ProblemCode {
       "fix the condition that 'sluice why vip ADDRESS' marks"),
   ALL_SITES_DRAINED(
       CRITICAL,
-      "Every site is drained, so name servers find none healthy.",
+      "Every site is drained, or the remaining ones are down or unreachable.",
       "run 'sluice undrain site NAME' for one of them"),
   SERVICE_UNREACHABLE(
       CRITICAL,

@@ -1,8 +1,5 @@
 package dev.sluice.director.drain;
 
-import dev.sluice.api.problem.Problem;
-import dev.sluice.api.problem.ProblemCode;
-import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.director.readiness.Drains;
 import dev.sluice.sync.DirectorSummary;
@@ -74,16 +71,5 @@ public final class OtherSites {
             .filter(drains.orders()::drained)
             .flatMap(name -> networks.getOrDefault(name, List.of()).stream())
             .toList();
-  }
-
-  /** That no site is left, if so. */
-  public List<Problem> problems() {
-    return drains.isSiteDrained() && areAllDrained()
-        ? List.of(
-            ProblemCode.ALL_SITES_DRAINED.of(
-                Subject.DIRECTOR,
-                "every site is drained (%s, %s): name servers find none healthy, and routers none to prefer"
-                    .formatted(drains.siteName(), String.join(", ", names()))))
-        : List.of();
   }
 }

@@ -5,8 +5,10 @@ import dev.sluice.config.model.track.TrackedObject;
 import dev.sluice.config.model.track.Tracking;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.config.model.vrrp.VrrpSyncGroup;
+import dev.sluice.director.election.Instances;
 import dev.sluice.director.election.Masters;
 import dev.sluice.sync.DirectorSummary.Router;
+import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.util.Collections;
 import java.util.Comparator;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * What {@code track_program} means for a move. A program serves the clients itself, so a director
  * fails them while it is down. Other trackers may fail by design, and only change the election.
  */
-final class Programs {
+public final class Programs {
   private Programs() {}
 
   /**
@@ -28,14 +30,28 @@ final class Programs {
    * @param routers the group's instances on that director
    */
   static @Nullable String down(Situation now, Group group, List<Router> routers) {
+    return down(now.configuration().get(), group, routers);
+  }
+
+  private static @Nullable String down(Configuration file, Group group, List<Router> routers) {
     if (routers.stream().allMatch(router -> router.priority() >= router.fullPriority())) {
       return null;
     }
-    return tracked(now.configuration().get(), group.names())
+    return tracked(file, group.names())
         .filter(program -> routers.stream().anyMatch(router -> hasLost(router, program)))
         .max(Comparator.comparingInt(program -> Math.abs(program.weight())))
         .map(TrackedObject::name)
         .orElse(null);
+  }
+
+  /** Whether this director has instances, and each has lost a program or is in FAULT. */
+  public static boolean areAllDown(Configuration file, Instances instances) {
+    List<Group> groups = Group.of(instances.all());
+    return !groups.isEmpty()
+        && groups.stream()
+            .allMatch(group ->
+                group.members().stream().anyMatch(one -> one.state() == VrrpState.FAULT)
+                    || down(file, group, group.among(instances.routers())) != null);
   }
 
   private static Stream<TrackedObject> tracked(Configuration file, List<String> instances) {

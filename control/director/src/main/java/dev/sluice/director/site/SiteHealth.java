@@ -45,6 +45,7 @@ public final class SiteHealth {
   private final Readiness readiness;
   private final Drains drains;
   private final Peers peers;
+  private final Reach reach;
   private final Outbox out;
   private Readiness.@Nullable Basis basis;
   private boolean atHome;
@@ -65,6 +66,7 @@ public final class SiteHealth {
       Readiness readiness,
       Drains drains,
       Peers peers,
+      Reach reach,
       Outbox out) {
     this.addresses = addresses;
     this.catalog = catalog;
@@ -72,6 +74,7 @@ public final class SiteHealth {
     this.readiness = readiness;
     this.drains = drains;
     this.peers = peers;
+    this.reach = reach;
     this.out = out;
   }
 
@@ -220,7 +223,23 @@ public final class SiteHealth {
 
   /** How the site stands, a second ago at most; null: there is no site. */
   public @Nullable SiteState state() {
-    return state;
+    return state == null || !state.healthy() || canServe()
+        ? state
+        : new SiteState(
+            state.hasClients(),
+            state.standby(),
+            state.borrows(),
+            false,
+            state.serversUp(),
+            state.servers());
+  }
+
+  /** Healthy servers are of no use without a route, nor is a VIP without its program. */
+  private boolean canServe() {
+    return health.isEmpty()
+        ? reach.isAnyRouted() && !(judged.isEmpty() && reach.programsDown().getAsBoolean())
+        : health.stream()
+            .anyMatch(a -> a.healthy() && reach.isRouted(InetAddress.ofLiteral(a.address())));
   }
 
   /** The problems of this site. */

@@ -1,5 +1,8 @@
 package dev.sluice.director.site;
 
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.global.Cluster;
@@ -21,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +43,8 @@ public record Sites(
       Comparator.comparing(SiteState::hasClients)
           .thenComparing(SiteState::healthy)
           .thenComparingInt(SiteState::serversUp);
+
+  private static final Set<String> NOT_SERVING = Set.of("drained", "unreachable", "down");
 
   /** A director, and how it sees its site; null: it does not say. */
   private record Witness(SiteReport.Director director, @Nullable SiteState state) {}
@@ -98,6 +105,35 @@ public record Sites(
             .sorted(Comparator.comparing(SiteReport.Other::name))
             .toList(),
         lines);
+  }
+
+  /** That a site is drained while no other is known to serve, if so. */
+  public List<Problem> problems() {
+    SiteReport report = drains.orders().bySite().isEmpty() ? null : report();
+    List<SiteReport.Line> all = report == null ? List.of() : report.sites();
+    List<String> drained =
+        all.stream().map(SiteReport.Line::name).filter(drains.orders()::drained).toList();
+    if (drained.isEmpty()
+        || all.size() == 1
+        || !all.stream().allMatch(site -> NOT_SERVING.contains(site.state()))) {
+      return List.of();
+    }
+    if (drained.size() == all.size()) {
+      return List.of(
+          ProblemCode.ALL_SITES_DRAINED.of(
+              Subject.DIRECTOR,
+              "every site is drained (%s): name servers find none healthy, and routers none to prefer"
+                  .formatted(String.join(", ", drained))));
+    }
+    return List.of(
+        ProblemCode.ALL_SITES_DRAINED.of(
+            Subject.DIRECTOR,
+            all.stream()
+                .map(site -> site.name() + " is " + site.state())
+                .collect(Collectors.joining(", ", "no site is known to serve: ", "")),
+            // An unreachable site may only be cut off from this one.
+            "unless clients still reach another site, run 'sluice undrain site %s'"
+                .formatted(drained.getFirst())));
   }
 
   private SiteReport.Other other(SiteReport.Line site) {

@@ -5,7 +5,9 @@ import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.announce.router.RouterView;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -16,6 +18,7 @@ import dev.sluice.director.port.Order;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -168,5 +171,40 @@ class SitesTest {
     InetAddress peer = Blocks.ip("10.2.0.11");
     assertThat(north.view().isForeign(peer, WEB, UNLISTED)).isTrue();
     assertThat(north.view().isForeign(peer, WEB, SOUTHERN)).isFalse();
+  }
+
+  @Test
+  void aSiteWithoutARouteIsDown() {
+    String rest = Blocks.ANNOUNCE_BLOCK + SERVICE;
+    var pair = new TestPair(Blocks.site("north", "") + rest, SOUTH + rest);
+    List.of(pair.a, pair.b).forEach(director -> director.check(true, SOUTHERN));
+    pair.pass(15_000);
+    assertNorth(pair, "serving 2/2");
+    var trouble =
+        new RouterView.Trouble(RouterView.Trouble.Kind.SESSION_DOWN, "tor", Diagnosis.of("idle"));
+    pair.a.give(new Input.RoutingDaemon(new RouterView(true, List.of(), List.of(trouble))));
+    assertNorth(pair, "down 2/2");
+    pair.a.give(new Input.RoutingDaemon(new RouterView(true, List.of(), List.of())));
+    assertNorth(pair, "serving 2/2");
+  }
+
+  @Test
+  void aDrainedSiteBesideADarkOneIsTrouble() {
+    TestDirector north = ofOneFile();
+    TestDirector south = TestDirector.of(Blocks.SYNC + SOUTH + SERVICE);
+    south.check(true, ONE, TWO, SOUTHERN);
+    Peer serving = at("10.2.0.11", TestDirector.peer(Stage.IN_STEP, south.told()));
+    north.hear(serving);
+    var _ = north.order(new Order.DrainSite("north", new DirectorOrder(false, true, false, false)));
+    north.pass(15_000);
+    assertThat(north.warnings(ProblemCode.ALL_SITES_DRAINED)).isEmpty();
+    north.hear(at("10.2.0.11", TestDirector.peer(Stage.APART, null)));
+    assertThat(north.warnings(ProblemCode.ALL_SITES_DRAINED))
+        .singleElement()
+        .asString()
+        .contains("no site is known to serve: north is drained, south is unreachable")
+        .contains("'sluice undrain site north'");
+    north.hear(serving);
+    assertThat(north.warnings(ProblemCode.ALL_SITES_DRAINED)).isEmpty();
   }
 }

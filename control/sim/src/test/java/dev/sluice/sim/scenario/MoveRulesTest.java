@@ -26,6 +26,7 @@ import dev.sluice.vrrp.machine.MachineEvent;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -162,6 +163,25 @@ class MoveRulesTest {
     nginx(pair.a, -100);
     assertThat(switchOver(pair.a).result()).isEqualTo("done");
     staysWith(pair.b);
+  }
+
+  @Test
+  void aSiteIsDownWhileItsProgramIsDownOnAllDirectors() {
+    String site = "site north {\nnetwork 192.0.2.0/24\n}\n";
+    start(site + proxy(150), site + proxy(100));
+    nginx(pair.a, -100);
+    assertThat(siteState(pair.a)).isEqualTo("serving");
+    nginx(pair.b, -100);
+    assertThat(siteState(pair.a)).isEqualTo("down");
+    nginx(pair.b, 0);
+    assertThat(siteState(pair.a)).isEqualTo("serving");
+  }
+
+  private static String siteState(Machine on) {
+    return Objects.requireNonNull(Objects.requireNonNull(on.view()).site())
+        .sites()
+        .getFirst()
+        .state();
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.sluice.sim.invariant;
 
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.status.SiteReport;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sim.cluster.Machine;
@@ -78,8 +79,8 @@ final class SiteInvariant extends Witness implements Watcher {
       }
       boolean warns = view.problems().stream().anyMatch(p -> p.is(ProblemCode.ALL_SITES_DRAINED));
       require(
-          warns == (drained.size() == 2),
-          machine + (warns ? " reports" : " does not report") + " that every site is drained");
+          warns == (drained.size() == 2 || showsLostSite(view, drained)),
+          machine + (warns ? " reports" : " does not report") + " that no site serves");
     }
     // Those of an announced address go on through the other site.
     List<Connection> open = layout.usesVrrp() ? connections.now() : List.of();
@@ -89,6 +90,15 @@ final class SiteInvariant extends Witness implements Watcher {
         requireEmpty(machine, site, open);
       }
     }
+  }
+
+  /** Whether the status shows the site that is not drained as down or unreachable. */
+  private static boolean showsLostSite(DirectorView view, Set<String> drained) {
+    SiteReport report = view.site();
+    return report != null
+        && report.sites().stream()
+            .filter(site -> !drained.contains(site.name()))
+            .anyMatch(site -> site.state().equals("down") || site.state().equals("unreachable"));
   }
 
   private void judgeBorrowing(Machine machine, DirectorView view, boolean lenderIsDrained) {
