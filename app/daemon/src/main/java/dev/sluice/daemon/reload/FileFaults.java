@@ -8,6 +8,8 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.hooks.script.ScriptFaults;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Lists the parts of the file in force that the daemon does not run. */
@@ -39,6 +41,25 @@ public final class FileFaults {
     }
     faults.addAll(ProblemCode.SCRIPT_NOT_RUN.ofEach(Subject.Kind.SETTING, ScriptFaults.of(loaded)));
     return List.copyOf(faults);
+  }
+
+  /** A line for each warning that the running file does not have, wherever it is in the file. */
+  static List<String> newWarnings(LoadResult running, LoadResult next) {
+    Set<String> known =
+        running.diagnostics().stream().map(Diagnostic::message).collect(Collectors.toSet());
+    List<String> all =
+        next.diagnostics().stream()
+            .filter(d -> d.severity() == Diagnostic.Severity.WARNING)
+            .filter(
+                d -> !d.code().equals(LoadResult.IGNORED_BY_IPVS) && !known.contains(d.message()))
+            .map(d -> "warning: " + problem(d).sentence())
+            .toList();
+    return all.size() <= MOST
+        ? all
+        : Stream.concat(
+                all.stream().limit(MOST),
+                Stream.of((all.size() - MOST) + " more warnings; 'sluice check' shows all"))
+            .toList();
   }
 
   private static Problem problem(Diagnostic d) {

@@ -112,6 +112,7 @@ public final class RolloutPreview {
     changes.addAll(KeyFiles.of(next).changesSince(running.keys()));
     List<String> remarks = new ArrayList<>(target.overridden(loaded));
     FileFaults.of(loaded, candidate.name()).forEach(fault -> remarks.add(fault.sentence()));
+    remarks.addAll(FileFaults.newWarnings(running.loaded(), loaded));
     List<String> peers = unicastPeers(next);
     ServicePlan planBefore = plan(before);
     ServicePlan planAfter = plan(next);

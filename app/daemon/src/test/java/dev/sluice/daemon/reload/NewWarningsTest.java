@@ -1,0 +1,42 @@
+package dev.sluice.daemon.reload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.LoadResult;
+import org.junit.jupiter.api.Test;
+
+/** The warnings that {@code apply --all} prints. */
+class NewWarningsTest {
+  private static final String FILE =
+      """
+      cluster {
+        director n1 10.1.0.11 site north
+        director s1 10.2.0.11 site south
+      }
+      announce {
+        virtual_ipaddress {
+          198.51.100.10
+        }
+      }
+      virtual_server 198.51.100.10 80 {
+        real_server 10.1.0.21 80 { }
+      }
+      """;
+
+  private static LoadResult load(String text) {
+    return ConfigLoader.parse("new.conf", text, ConfigEnvironment.ofDirector("n1"));
+  }
+
+  @Test
+  void onlyTheChangeThatBringsAWarningPrintsIt() {
+    String wrong = FILE.replace("0.21 80", "0.21 81");
+    assertThat(FileFaults.newWarnings(load(FILE), load(wrong)))
+        .singleElement()
+        .asString()
+        .startsWith("warning: new.conf:11:")
+        .contains("with DR the port cannot change: 81 is not 80; 80 is used");
+    assertThat(FileFaults.newWarnings(load(wrong), load("# moved\n" + wrong))).isEmpty();
+  }
+}
