@@ -431,4 +431,14 @@ final class ClusterSitesTest {
     assertThat(loaded.configuration().vrrpInstances()).hasSize(1);
     assertThat(codes(loaded)).doesNotContain("election-across-networks");
   }
+
+  @Test
+  void aMisspelledSiteIsNamed() {
+    String text = ANYCAST.replace("10.2.0.12 site south", "10.2.0.12 site suoth");
+    assertThat(load(text, N1).diagnostics())
+        .singleElement()
+        .satisfies(d ->
+            assertThat(d.message())
+                .startsWith("s1 of site south and s2 of site suoth share the network 10.2.0.0/24"));
+  }
 }

@@ -7,7 +7,7 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Verb;
-import java.util.List;
+import dev.sluice.cli.command.WaitProgress;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +28,7 @@ final class ServerWaitCall {
       ServerWait.Until until, ServiceChangeCall call, Verb.Context context, @Nullable Long nanos) {
     var request = new Request.Wait(new ServerWait(until, call.service(), call.real(), 1));
     long begun = System.nanoTime();
-    List<String> before = List.of();
+    var progress = new WaitProgress(context.terminal().err()::println);
     while (true) {
       ServerWaitAnswer answer = ask(context, request).orElse(null);
       if (answer == null) {
@@ -39,10 +39,7 @@ final class ServerWaitCall {
         answer.notes().forEach(context.terminal()::complain);
         return OptionalInt.of(end(until, answer, context));
       }
-      if (!answer.waitingFor().equals(before)) {
-        before = answer.waitingFor();
-        before.forEach(context.terminal().err()::println);
-      }
+      progress.show(answer.waitingFor());
     }
   }
 

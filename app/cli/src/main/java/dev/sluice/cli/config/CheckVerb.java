@@ -120,6 +120,7 @@ public final class CheckVerb implements Verb {
     }
     result = CheckWarnings.addTo(result, file, CheckCommand.isIpvs(result, plane));
     result = remote == null ? withPorts(result, context) : result;
+    result = director == null && !expand ? OtherSitesCheck.addTo(result, file, plane) : result;
     int status =
         line.hasMatchedOption("--strict")
             ? result.verdict().strictExitStatus(result.diagnostics())

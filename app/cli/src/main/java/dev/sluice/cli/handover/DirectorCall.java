@@ -12,6 +12,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonQuestion;
 import dev.sluice.cli.command.Output;
 import dev.sluice.cli.command.Verb;
+import dev.sluice.cli.command.WaitProgress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -133,7 +134,7 @@ public final class DirectorCall {
       Verb.Context context, String site, DirectorAnswer drained, long end) {
     var request = new Request.Wait(new ServerWait(ServerWait.Until.DRAINED, null, null, 1, site));
     DirectorAnswer answer = drained;
-    List<String> told = List.of();
+    var progress = new WaitProgress(context.terminal().err()::println);
     while (end - System.nanoTime() > 0) {
       ServerWaitAnswer clients =
           DaemonQuestion.ask(context.runtime(), request, ServerWaitAnswer.class);
@@ -141,10 +142,7 @@ public final class DirectorCall {
       if (clients.done() || clients.futile()) {
         break;
       }
-      if (!clients.waitingFor().equals(told)) {
-        told = clients.waitingFor();
-        told.forEach(context.terminal().err()::println);
-      }
+      progress.show(clients.waitingFor());
     }
     return answer;
   }

@@ -56,7 +56,7 @@ public final class InitVerb implements Verb {
             .type(String.class)
             .description("the file to write (default: sluice.conf in the current directory)")
             .build());
-    option(spec, "--director", "NAME=ADDRESS", "a director; repeat it, the preferred master first");
+    option(spec, "--director", "NAME=ADDRESS", "a director; repeat it, highest priority first");
     option(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
     option(spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
     option(spec, "--server", "ADDRESS", "a real server; may be repeated");

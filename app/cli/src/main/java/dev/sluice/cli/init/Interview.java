@@ -44,7 +44,7 @@ final class Interview {
     var directors =
         value(
             "--director",
-            "Directors, the preferred master first (lb1=192.0.2.11 lb2=192.0.2.12)",
+            "Directors, highest priority first (lb1=192.0.2.11 lb2=192.0.2.12)",
             "",
             this::directors);
     var vip =

@@ -182,7 +182,7 @@ public final class RealServerSetup {
                         + module
                         + " module, or it may not be loaded from here; try 'modprobe "
                         + module
-                        + "', or let the director use lb_kind DR"));
+                        + "', or leave out --tunnel and let the directors use DR in this network, and 'lvs_method FNAT' from others"));
     if (!up) {
       memory.links().add(link);
       file.write(memory);

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -84,8 +85,9 @@ public final class Simulation {
    */
   public static int run(Request request, PrintStream out) {
     SequencedMap<String, Configuration> files = load(request.files());
+    Optional<String> option = FOR_ANNOUNCED.stream().filter(request.given()::contains).findFirst();
     boolean announced =
-        FOR_ANNOUNCED.stream().anyMatch(request.given()::contains)
+        option.isPresent()
             || (files.values().stream().anyMatch(file -> file.vrrpInstances().isEmpty())
                 && files.values().stream().anyMatch(file -> file.announce() != null));
     int place = 0;
@@ -99,7 +101,12 @@ public final class Simulation {
                   .orElse("");
       if (announced && file.announce() == null) {
         throw CommandException.failed(
-            "announced addresses are simulated, and there is no block announce in " + source);
+            option
+                    .map(name -> name + " applies only to announced addresses")
+                    .orElse("announced addresses are simulated")
+                + ", and there is no block announce in "
+                + source
+                + (option.isPresent() ? "; with VRRP, try --stop or --kill" : ""));
       }
       if (!announced && file.vrrpInstances().isEmpty()) {
         throw CommandException.failed("there is no vrrp_instance in " + source);

@@ -3,6 +3,9 @@ package dev.sluice.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.cli.CommandLine;
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.LoadResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -115,5 +118,31 @@ class ClusterSitesVerbsTest {
     assertThat(drained.exitCode()).as(drained.out() + drained.err()).isZero();
     assertThat(drained.out()).contains("through a change of director), 0 reset, 0 lost");
     assertThat(CommandLine.run("simulate", file, "--kill", "north@30s").exitCode()).isZero();
+  }
+
+  private LoadResult checkOnN1(String text) throws IOException {
+    Path file = Path.of(write("sluice.conf", text));
+    return OtherSitesCheck.addTo(
+        ConfigLoader.load(file, ConfigEnvironment.ofDirector("n1")), file, null);
+  }
+
+  @Test
+  void theLinesOfOtherSitesAreCheckedToo() throws IOException {
+    assertThat(checkOnN1(DNS).diagnostics()).isEmpty();
+    assertThat(checkOnN1(DNS.replace("=10.2.0.10", "=10.1.0.10")).diagnostics())
+        .singleElement()
+        .satisfies(d -> assertThat(d.message()).startsWith("on s1: ").contains("of site north"));
+    LoadResult typo = checkOnN1(DNS.replace("lb_kind DR", "lb_kind DR\n@south delay_lop 5"));
+    assertThat(typo.diagnostics()).hasSize(1);
+    assertThat(typo.verdict().exitStatus()).isEqualTo(5);
+    assertThat(checkOnN1(DNS.replace("lb_kind DR", "lb_kind DR\ndelay_lop 5")).diagnostics())
+        .as("a common line is reported once")
+        .hasSize(1);
+  }
+
+  @Test
+  void aDrainIsSimulatedOnlyForAnnouncedAddresses() throws IOException {
+    assertThat(CommandLine.run("simulate", write("a.conf", DNS), "--drain", "north@5s").err())
+        .contains("--drain applies only to announced addresses", "--stop");
   }
 }

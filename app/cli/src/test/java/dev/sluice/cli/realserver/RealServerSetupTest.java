@@ -191,7 +191,8 @@ class RealServerSetupTest {
   void noTunnelInThisKernel() {
     assertThatThrownBy(() -> setup().add(List.of(SIX), true))
         .hasMessageContaining("there is no ip6tnl0 here")
-        .hasMessageContaining("modprobe ip6_tunnel");
+        .hasMessageContaining("modprobe ip6_tunnel")
+        .hasMessageContaining("lvs_method FNAT");
     assertThat(machine.modules).containsExactly("ip6_tunnel");
     assertThat(machine.held).isEmpty();
   }

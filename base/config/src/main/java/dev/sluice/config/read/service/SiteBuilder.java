@@ -198,6 +198,7 @@ public final class SiteBuilder {
       SiteDefaults defaults, List<VirtualServer> services, TextSpan at, Diagnostics diagnostics) {
     Site site = defaults.own();
     List<Net> own = site.tiers().networks();
+    String overlap = defaults.overlap();
     services.stream()
         .flatMap(service -> service.realServers().stream())
         .filter(real -> !defaults.isPlaced(real.address()))
@@ -206,14 +207,18 @@ public final class SiteBuilder {
             diagnostics.lint(
                 at,
                 "server-without-site",
-                "the directors' addresses do not tell whether real_server %s is in site %s"
-                    .formatted(Addresses.text(real.address()), site.name()),
+                "%sthe directors' addresses do not tell whether real_server %s is in site %s"
+                    .formatted(
+                        overlap == null ? "" : overlap + ": ",
+                        Addresses.text(real.address()),
+                        site.name()),
                 own.isEmpty()
                     ? "all servers count as this site's own"
                     : "only servers in "
                         + own.stream().map(Net::toString).collect(Collectors.joining(", "))
                         + " count as this site's own",
-                "name the networks of each site's servers: site "
+                (overlap == null ? "" : "correct a misspelled site, or ")
+                    + "name the networks of each site's servers: site "
                     + site.name()
                     + " { network NET }"));
   }

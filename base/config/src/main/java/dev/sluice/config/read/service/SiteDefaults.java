@@ -27,10 +27,16 @@ import org.jspecify.annotations.Nullable;
  * @param own the site of the director that the file is read for
  * @param written whether the file states its networks, so that all other servers are remote
  * @param others the networks of the other sites
+ * @param overlap which sites share a network, in words; null: none do
  * @param ipvs whether the file asks for the kernel's IPVS, which lacks maglev and full NAT
  */
 public record SiteDefaults(
-    Site own, boolean written, List<Net> others, Set<InetAddress> announced, boolean ipvs) {
+    Site own,
+    boolean written,
+    List<Net> others,
+    @Nullable String overlap,
+    Set<InetAddress> announced,
+    boolean ipvs) {
 
   /** With these, a director accepts the connections that routers move to it. */
   private static final List<String> ANNOUNCED_SETTINGS = List.of("sloppy_tcp", "schedule_icmp");
@@ -76,6 +82,7 @@ public record SiteDefaults(
             block.applyTo(config),
             isWritten || otherSites.isEmpty(),
             otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
+            networks.overlap(),
             announced,
             config.global.wantsIpvs());
     if (!announced.isEmpty()) {

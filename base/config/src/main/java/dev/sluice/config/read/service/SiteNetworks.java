@@ -8,6 +8,8 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The networks of a cluster's sites. They follow from the file alone, so every director, {@code
@@ -44,11 +46,30 @@ record SiteNetworks(List<Director> directors, Map<String, List<Net>> written) {
         : choices.stream().map(List::getFirst).distinct().toList();
   }
 
+  /** Two sites that cannot be told apart, as after a typo in a name, in words; null: none. */
+  @Nullable String overlap() {
+    for (Director one : directors) {
+      Net network = Net.around(one.address(), lengths(one.address()).getLast());
+      for (Director other : directors) {
+        if (!Objects.equals(one.site(), other.site())
+            && network.contains(other.address())
+            && written.getOrDefault(one.site(), List.of()).isEmpty()) {
+          return "%s of site %s and %s of site %s share the network %s"
+              .formatted(one.name(), one.site(), other.name(), other.site(), network);
+        }
+      }
+    }
+    return null;
+  }
+
+  private static List<Integer> lengths(InetAddress director) {
+    return director instanceof Inet4Address ? IPV4_LENGTHS : IPV6_LENGTHS;
+  }
+
   private static List<Net> free(InetAddress director, List<Net> taken) {
-    return (director instanceof Inet4Address ? IPV4_LENGTHS : IPV6_LENGTHS)
-        .stream()
-            .map(bits -> Net.around(director, bits))
-            .filter(network -> taken.stream().noneMatch(network::overlaps))
-            .toList();
+    return lengths(director).stream()
+        .map(bits -> Net.around(director, bits))
+        .filter(network -> taken.stream().noneMatch(network::overlaps))
+        .toList();
   }
 }

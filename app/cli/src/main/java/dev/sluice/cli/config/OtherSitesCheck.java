@@ -1,0 +1,67 @@
+package dev.sluice.cli.config;
+
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.Diagnostic;
+import dev.sluice.config.LoadResult;
+import dev.sluice.config.LoadVerdict;
+import dev.sluice.config.model.global.Cluster;
+import dev.sluice.daemon.process.RunOptions.PlaneKind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** A director skips the lines of other sites, so {@code check} also reads the file as theirs. */
+final class OtherSitesCheck {
+  private OtherSitesCheck() {}
+
+  /** Adds what only the directors of other sites find. */
+  static LoadResult addTo(LoadResult here, Path file, @Nullable PlaneKind plane) {
+    Cluster cluster = here.configuration().cluster();
+    if (cluster == null || cluster.self() == null || !Files.isRegularFile(file)) {
+      return here;
+    }
+    List<Diagnostic> all = new ArrayList<>(here.diagnostics());
+    Set<String> known = new HashSet<>(all.stream().map(OtherSitesCheck::identity).toList());
+    LoadVerdict verdict = here.verdict();
+    for (Cluster.Director director : cluster.directors()) {
+      if (!cluster.election().contains(director)) {
+        LoadResult there =
+            CheckCommand.forPlane(
+                ConfigLoader.load(file, ConfigEnvironment.ofDirector(director.name())), plane);
+        for (Diagnostic d : there.diagnostics()) {
+          if (known.add(identity(d))) {
+            all.add(on(director, d));
+          }
+        }
+        verdict =
+            new LoadVerdict(
+                verdict.exitStatus() == 0 ? there.verdict().exitStatus() : verdict.exitStatus(),
+                verdict.startable() && there.verdict().startable());
+      }
+    }
+    return new LoadResult(
+        here.configuration(), all, verdict, here.positions(), here.onIpvs(), here.text());
+  }
+
+  private static String identity(Diagnostic d) {
+    return d.position() + " " + d.message();
+  }
+
+  private static Diagnostic on(Cluster.Director director, Diagnostic d) {
+    return new Diagnostic(
+        d.severity(),
+        d.code(),
+        d.position(),
+        d.sourceLine(),
+        "on " + director.name() + ": " + d.message(),
+        d.consequence(),
+        d.remedy(),
+        d.counted(),
+        d.notes());
+  }
+}
