@@ -293,7 +293,7 @@ final class ServerExcuses extends Witness {
         client,
         at,
         Math.max(hiddenSince, reloaded),
-        windows.fall + (layout.usesVrrp() ? windows.rise + windows.giveWay : windows.follow));
+        windows.fall + (layout.usesVrrp() ? windows.rise + windows.giveWay : 0));
   }
 
   /** The earliest of such faults that has been the case since then; null: none. */

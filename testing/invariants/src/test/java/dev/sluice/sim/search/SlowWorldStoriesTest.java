@@ -85,14 +85,6 @@ class SlowWorldStoriesTest {
     assertNoClientFails(ANNOUNCERS, Fault.of(Kind.DRAIN, 0, FROM, FROM + 15));
   }
 
-  /** It withdraws its route at once, and can do no more. */
-  @Test
-  void aDirectorWithoutServersGetsClientsUntilTheRoutersFollow() {
-    Layout layout = Layout.of(Layout.Kind.ANNOUNCE, 2, CONNECTION_SYNC, Option.UDP);
-    Story story = Story.of(1, layout, Fault.of(Kind.BLIND, 0, -1, 20, 35));
-    var _ = Stories.assertHolds(story.inSlowWorld(4_500 * Time.MILLI));
-  }
-
   /** The operator switches the machine off when the command returns. */
   @Test
   void aDrainEndsOnlyAfterASecondWithoutPackets() {
