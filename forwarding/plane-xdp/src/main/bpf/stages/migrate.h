@@ -120,13 +120,19 @@ static __always_inline int is_handshake(const struct migrated_conn *h)
 	return h->kind == MIGRATED_HALF_OPEN || h->kind == MIGRATED_RECORDED;
 }
 
-/* Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? */
+/*
+ * Has a peer's handshake been completed here, and perhaps been closed, about when the peer heard of it? In a handover
+ * both directors send, so the copy of an established connection may cross its end, too.
+ */
 __noinline int has_opened(struct flow *f, struct migrated_conn *h)
 {
 	__u32 meta;
-	struct conn *c = f && h && h->kind == MIGRATED_RECORDED ? find_conn(MAIN, f, &meta) : 0;
+	int crossing = h && h->kind == MIGRATED_FOREIGN && config.knobs & KNOB_AWAITING && is_active(h->state);
+	struct conn *c = f && h && (crossing || h->kind == MIGRATED_RECORDED) ? find_conn(MAIN, f, &meta) : 0;
 
-	return c && !is_template(h->state) && (meta & REAL_MASK) == h->real && !is_orphan(c, meta, f->now) &&
+	if (!c || (crossing && is_active(state_of(meta))))
+		return 0;
+	return !is_template(h->state) && (meta & REAL_MASK) == h->real && !is_orphan(c, meta, f->now) &&
 	       (__s32)(f->since - READ(c->seen)) <= (__s32)config.settle;
 }
 

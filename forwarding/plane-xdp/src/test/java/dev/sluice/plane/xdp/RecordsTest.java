@@ -426,6 +426,37 @@ class RecordsTest {
     });
   }
 
+  /** A new master sends its whole table, with the copies that it has just got from the old one. */
+  @ParameterizedTest
+  @EnumSource(names = {"DR", "NAT", "FULLNAT"})
+  void norDoesACopyThatCrossesItsEndInAHandover(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      long next = 501;
+      if (method.translates()) {
+        next = open(r, r.master, 1).synAck().sequence() + 1;
+      } else {
+        byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      }
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.master, r.request(1, ACK, next));
+      ConnectionStore store = r.master.plane.connectionStore();
+      long _ = store.look();
+      List<SharedConnection> echo = store.changed(0, 0).connections();
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, next));
+      List<String> closing = states(r.master);
+      r.master.plane.awaitConnections(true);
+      r.master.plane.setClock(1000.05);
+
+      assertThat(store.enter(echo).taken()).isOne();
+      assertThat(states(r.master)).isEqualTo(closing);
+
+      r.master.plane.setClock(1001);
+      assertThat(store.enter(echo).taken()).isOne();
+      assertThat(states(r.master)).as("a later one is new").containsExactly("ESTABLISHED");
+    });
+  }
+
   @Test
   void whatSyncSkipsHasNoRecordAndDoesNotWait() {
     run(r -> {
