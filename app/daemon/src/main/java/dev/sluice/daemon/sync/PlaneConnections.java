@@ -21,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class PlaneConnections implements ConnectionAccess {
 
   private final ExecutorService core;
+  private final LongSupplier clock;
   private final MissingServers missing;
 
   private final Supplier<@Nullable Plane> plane;
@@ -43,15 +45,18 @@ final class PlaneConnections implements ConnectionAccess {
    * Creates it.
    *
    * @param core the thread that owns the plane
+   * @param clock as {@link System#nanoTime}
    * @param lacks whether the configuration has no such server of a service
    * @param foreign whether only a peer's site is meant to have it
    */
   PlaneConnections(
       ExecutorService core,
+      LongSupplier clock,
       Supplier<@Nullable Plane> plane,
       BiPredicate<VirtualServer.Key, RealKey> lacks,
       BiPredicate<InetAddress, Server> foreign) {
     this.core = core;
+    this.clock = clock;
     this.plane = plane;
     this.missing = new MissingServers(lacks, foreign);
   }
@@ -150,6 +155,7 @@ final class PlaneConnections implements ConnectionAccess {
     if (plane.get() == null && !sharing.idle()) {
       return null;
     }
+    long arrived = clock.getAsLong();
     try {
       return core.submit(
               () -> {
@@ -157,9 +163,11 @@ final class PlaneConnections implements ConnectionAccess {
                 if (store == null) {
                   return null;
                 }
+                long now = clock.getAsLong();
+                List<SharedConnection> aged = aged(connections, now - arrived);
                 return peer == null
-                    ? store.enter(connections)
-                    : missing.enter(peer, connections, System.nanoTime(), store::enter);
+                    ? store.enter(aged)
+                    : missing.enter(peer, aged, now, store::enter);
               })
           .get();
     } catch (RejectedExecutionException e) {
@@ -171,5 +179,14 @@ final class PlaneConnections implements ConnectionAccess {
       throw new IllegalStateException(
           "connections of another director were not entered: " + e.getCause(), e);
     }
+  }
+
+  /**
+   * Adds the wait for the plane's thread to their idle times. Else a handshake would look newer
+   * than the end of its connection, which is reported only once.
+   */
+  private static List<SharedConnection> aged(List<SharedConnection> all, long waitedNanos) {
+    int waited = (int) (waitedNanos / 10_000_000);
+    return waited == 0 ? all : all.stream().map(c -> c.older(waited)).toList();
   }
 }

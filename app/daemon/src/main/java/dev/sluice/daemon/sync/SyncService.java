@@ -50,6 +50,7 @@ public final class SyncService implements SyncSource, AutoCloseable {
     this.connections =
         new PlaneConnections(
             core,
+            System::nanoTime,
             plane,
             director.view()::lacks,
             (peer, to) -> director.view().isForeign(peer, to.service(), to.real()));

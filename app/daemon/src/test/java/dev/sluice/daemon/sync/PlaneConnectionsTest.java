@@ -14,11 +14,13 @@ import dev.sluice.lvs.connection.SharedConnection;
 import dev.sluice.lvs.connection.SharedConnection.Server;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,18 +38,17 @@ class PlaneConnectionsTest {
   private final PlaneConnections connections =
       new PlaneConnections(
           core,
-          PlaneConnectionsTest::plane,
+          System::nanoTime,
+          () -> plane(new NoConnections()),
           (_, server) -> !server.equals(OURS),
           (peer, _) -> otherSite.contains(peer));
 
-  /** A plane without connections. */
-  private static Plane plane() {
+  private static Plane plane(ConnectionStore store) {
     return (Plane)
         Proxy.newProxyInstance(
             Plane.class.getClassLoader(),
             new Class<?>[] {Plane.class},
-            (_, method, _) ->
-                method.getName().equals("connectionStore") ? new NoConnections() : null);
+            (_, method, _) -> method.getName().equals("connectionStore") ? store : null);
   }
 
   @AfterEach
@@ -68,6 +69,29 @@ class PlaneConnectionsTest {
 
   private void receive(SharedConnection... all) {
     var _ = connections.enter(PEER, List.of(all));
+  }
+
+  @Test
+  void theWaitForABusyPlaneCountsAsIdleTime() {
+    List<Object> entered = new ArrayList<>();
+    var store =
+        (ConnectionStore)
+            Proxy.newProxyInstance(
+                ConnectionStore.class.getClassLoader(),
+                new Class<?>[] {ConnectionStore.class},
+                (_, _, arguments) -> {
+                  entered.addAll((List<?>) arguments[0]);
+                  return new ConnectionStore.Entered(1, 0, 0);
+                });
+    Thread caller = Thread.currentThread();
+    LongSupplier clock = () -> caller.equals(Thread.currentThread()) ? 0 : 2_000_000_000L;
+    var busy =
+        new PlaneConnections(core, clock, () -> plane(store), (_, _) -> false, (_, _) -> false);
+
+    var _ = busy.enter(List.of(to(OURS, false)));
+    var _ = busy.enter(PEER, List.of(to(OURS, false)));
+
+    assertThat(entered).extracting(c -> ((SharedConnection) c).idle()).containsExactly(200, 200);
   }
 
   @Test

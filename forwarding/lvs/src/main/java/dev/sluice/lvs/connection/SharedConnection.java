@@ -28,6 +28,12 @@ public record SharedConnection(
     int idle,
     @Nullable Detail detail) {
 
+  /** The same after so many hundredths of a second without a packet. */
+  public SharedConnection older(int hundredths) {
+    return new SharedConnection(
+        server, clientHigh, clientLow, clientPort, state, idle + hundredths, detail);
+  }
+
   /**
    * A real server of a service.
    *
