@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -78,7 +79,7 @@ class SwitchoverTest {
       done(a.verb("switchover", "web"), "10.98.0.2 is MASTER of web after ");
       lab.await("b to have the address", () -> b.holds(VIP));
       assertThat(a.holds(VIP)).isFalse();
-      done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
+      done(backOnceInSync(a), "this director is MASTER of web after ");
       assertThat(a.holds(VIP)).isTrue();
       awaitAnswers(probes, 300);
     }
@@ -94,7 +95,7 @@ class SwitchoverTest {
     b.process().awaitLog("BACKUP -> MASTER (priority 100): switchover by ", Lab.PATIENCE);
     a.process().awaitLog("MASTER -> BACKUP (priority 150): switchover by ", Lab.PATIENCE);
     standsBackUntilItIsCalled(a);
-    done(a.verb("switchover", "web", "--back"), "this director is MASTER of web after ");
+    done(backOnceInSync(a), "this director is MASTER of web after ");
     assertThat(holder.kept()).containsExactly(Map.entry(HELD_PORT, HELD));
 
     a.awaitSuccessor();
@@ -151,6 +152,17 @@ class SwitchoverTest {
     lab.await("keepalived to have the address", () -> b.holds(VIP) && !a.holds(VIP));
     done(a.verb("switchover", "web", "--back"), "this director is MASTER of web");
     lab.await("keepalived to yield", () -> a.holds(VIP) && !b.holds(VIP));
+  }
+
+  /** The clients can starve sync for seconds, and a return is refused while it lags. */
+  private static Command.Result backOnceInSync(Director director) {
+    return Await.value(
+        "sync to catch up",
+        Lab.PATIENCE,
+        () ->
+            Optional.of(director.verb("switchover", "web", "--back"))
+                .filter(result -> !result.err().contains("not all in sync")),
+        () -> director.verb("get", "peers").out());
   }
 
   private static void awaitAnswers(List<Probe> probes, int count) {
