@@ -90,6 +90,8 @@ static __always_inline void *value_at(void *map, __u32 number)
 #define LOCK_MASK 0x5eed0010
 #define OWN_MASK 0x5eed0011
 #define WAY_FLAGS_MASK 0x5eed0012
+#define CLIENT6_MASK 0x5eed0020
+#define EMBRYO6_MASK 0x5eed0021
 
 const __u32 service_mask = SERVICE_MASK;
 const __u32 nat_mask = NAT_MASK;
@@ -98,6 +100,8 @@ const __u32 pool_mask = POOL_MASK;
 const __u32 real_mask = REALS_MASK;
 const __u32 conn_mask = CONN_MASK;
 const __u32 embryo_mask = EMBRYO_MASK;
+const __u32 client6_mask = CLIENT6_MASK;
+const __u32 embryo6_mask = EMBRYO6_MASK;
 const __u32 test_clock = TEST_CLOCK;
 const __u32 processor_mask = PROCESSOR_MASK;
 const __u32 traffic_row = TRAFFIC_ROW; /* bytes of the totals that a processor has */
@@ -142,12 +146,12 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 #define CUT_TO_streaks(n) CUT(n, REALS_MASK)
 #define CUT_TO_handshakes(n) CUT(n, HANDSHAKES - 1)
 #define CUT_TO_conns(n) CUT(n, CONN_MASK)
-#define CUT_TO_clients6(n) CUT(n, CONN_MASK)
+#define CUT_TO_clients6(n) CUT(n, CLIENT6_MASK)
 #define CUT_TO_presence(n) CUT(n, PRESENCE_MASK)
 #define CUT_TO_way_flags(n) CUT(n, WAY_FLAGS_MASK)
 #define CUT_TO_block_flags(n) CUT(n, BLOCK_WORDS - 1)
 #define CUT_TO_embryos(n) CUT(n, EMBRYO_MASK)
-#define CUT_TO_embryos6(n) CUT(n, EMBRYO_MASK)
+#define CUT_TO_embryos6(n) CUT(n, EMBRYO6_MASK)
 #define CUT_TO_owns(n) CUT(n, OWN_MASK)
 #define CUT_TO_locks(n) CUT(n, LOCK_MASK)
 #define CUT_TO_sources(n) CUT(n, SOURCE_MASK)
@@ -279,7 +283,7 @@ struct {
 	__type(value, struct trail);
 } fragments SEC(".maps");
 
-/* set number -> the IPv6 clients of its connections; who has locked the connection's key. */
+/* set number -> the IPv6 clients of its connections; who has locked the key. Small until a service needs them. */
 TABLE(clients6, struct client_set);
 TABLE(embryos6, struct client_set);
 

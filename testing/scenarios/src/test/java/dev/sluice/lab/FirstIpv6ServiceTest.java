@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A reload adds the first IPv6 service, whose programs are loaded while IPv4 clients go on. */
+/**
+ * A reload adds the first IPv6 service, for which a larger plane takes over while IPv4 clients go
+ * on.
+ */
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)

@@ -133,7 +133,11 @@ public final class ClusterServices {
         ofFile.fullNat()
             || settings.method() != Kubernetes.Method.DIRECT
             || !settings.podNetworks().isEmpty(),
-        ofFile.ipv6() || addresses.stream().anyMatch(Inet6Address.class::isInstance),
+        ofFile.ipv6()
+            || addresses.stream().anyMatch(Inet6Address.class::isInstance)
+            || settings.pools().stream()
+                .flatMap(pool -> pool.ranges().stream())
+                .anyMatch(range -> range.first() instanceof Inet6Address),
         ofFile.virtualAddresses(),
         ofFile.nativeXdp());
   }

@@ -143,6 +143,29 @@ class Ipv6StagesTest {
     }
   }
 
+  @Test
+  void anIpv6ServiceWaitsForAPlaneWithRoomWhichThenStays() {
+    Options without = OPTIONS.withIpv6(false);
+    try (DetachedPlane plane = DetachedPlane.pinned(without)) {
+      assertThat(plane.plane().apply(table(WEB, DNS6)).leftOut())
+          .extracting(LeftOut::service)
+          .containsExactly(DNS6.key());
+      assertThat(plane.plane().outgrown()).isTrue();
+      plane.apply(table(WEB, DNS6));
+      assertForwardsIpv4(plane, Hook.TC, Frame.SYN);
+    }
+    try (DetachedPlane plane = DetachedPlane.pinned(OPTIONS)) {
+      plane.apply(table(WEB, DNS6));
+      assertForwardsIpv4(plane, Hook.TC, Frame.ACK);
+      assertForwardsIpv6(plane, Hook.TC);
+    }
+    // As at a start whose file does not name the service.
+    try (DetachedPlane plane = DetachedPlane.pinned(without.withTables(1 << 16, 1 << 12))) {
+      plane.apply(table(WEB, DNS6));
+      assertThat(plane.plane().connections(10)).hasSize(2);
+    }
+  }
+
   /** Its replies are IPv6 packets. */
   @Test
   void anIpv6ServerOfAnIpv4ServiceNeedsThem() {

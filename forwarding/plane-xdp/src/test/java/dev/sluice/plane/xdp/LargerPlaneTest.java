@@ -272,7 +272,8 @@ class LargerPlaneTest {
         assertThat(after.plane().apply(table(120)).leftOut()).isEmpty();
         assertThat(after.plane().outgrown()).isFalse();
         assertThat(after.plane().size())
-            .isEqualTo(new PlaneSize(was.connections(), was.services(), 1023, was.slots()));
+            .isEqualTo(
+                new PlaneSize(was.connections(), was.services(), 1023, was.slots(), false, true));
       }
     }
   }

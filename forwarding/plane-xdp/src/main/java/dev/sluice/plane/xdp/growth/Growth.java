@@ -28,7 +28,7 @@ final class Growth {
       connections = Math.min(FACTOR * connections, most.connections());
     }
     return new PlaneSize(
-        (int) connections, now.services(), now.reals(), now.slots(), now.fullNat());
+        (int) connections, now.services(), now.reals(), now.slots(), now.fullNat(), now.ipv6());
   }
 
   /**
@@ -39,14 +39,17 @@ final class Growth {
     long reals = 0;
     long slots = 0;
     boolean fullNat = now.fullNat();
+    boolean ipv6 = now.ipv6();
     for (ServiceTable.Service s : wanted.services()) {
       fullNat |= s.reals().stream().anyMatch(r -> r.method() == ForwardingMethod.FULLNAT);
       fullNat |= s.features().synProxy().wanted();
+      ipv6 |= s.key().ipv6();
       reals += s.reals().size();
       slots += PlaneSpec.slots(s.scheduler(), s.reals().size());
     }
     boolean known =
         fullNat != now.fullNat()
+            || ipv6 != now.ipv6()
             || 2 * services > now.services()
             || 2 * reals > now.reals()
             || 2 * slots > now.slots();
@@ -56,14 +59,20 @@ final class Growth {
         larger(now.services(), factor, 2 * services, most.services()),
         larger(now.reals(), factor, 2 * reals, most.reals()),
         larger(now.slots(), factor, 2 * slots, most.slots()),
-        fullNat);
+        fullNat,
+        ipv6);
   }
 
   /** The size for a configuration, for which a new plane would have the size {@code least}. */
   static PlaneSize forSpec(PlaneSize now, PlaneSpec spec, PlaneSize least) {
     var needed =
         new PlaneSize(
-            now.connections(), spec.services(), spec.reals(), spec.slots(), spec.fullNat());
+            now.connections(),
+            spec.services(),
+            spec.reals(),
+            spec.slots(),
+            spec.fullNat(),
+            spec.ipv6());
     return now.covers(needed)
         ? now
         : new PlaneSize(
@@ -71,7 +80,8 @@ final class Growth {
             Math.max(now.services(), least.services()),
             Math.max(now.reals(), least.reals()),
             Math.max(now.slots(), least.slots()),
-            now.fullNat() || least.fullNat());
+            now.fullNat() || least.fullNat(),
+            now.ipv6() || least.ipv6());
   }
 
   private static int larger(int now, int factor, long needed, int most) {

@@ -19,9 +19,9 @@ import java.nio.file.Path;
  * @param spec how many services, servers and slots there are
  */
 record Sizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSpec spec) {
-  /** Nearly everybody's: a plane takes 50 MB with it. */
+  /** Nearly everybody's: a plane takes 40 MB with it. */
   private static final PlaneSize FIRST =
-      new PlaneSize(1 << 19, (1 << 12) - 1, (1 << 14) - 1, 1 << 20);
+      new PlaneSize(1 << 19, (1 << 9) - 1, (1 << 11) - 1, 1 << 17);
 
   private static final int LEAST = 1 << 16;
   private static final int MOST = 1 << 22;
@@ -32,11 +32,13 @@ record Sizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSp
   /** One real server for so many: 131,071 with 8 GiB. */
   private static final int BYTES_PER_REAL = 65536;
 
+  private static final int LEAST_REALS = (1 << 14) - 1;
   private static final int MOST_REALS = (1 << 17) - 1;
 
   /** One slot in a schedule, of four bytes, for so many: four million with 8 GiB. */
   private static final int BYTES_PER_SLOT = 2048;
 
+  private static final int LEAST_SLOTS = 1 << 20;
   private static final int MOST_SLOTS = 1 << 22;
 
   /** Reads the sizes from the configuration. */
@@ -78,21 +80,23 @@ record Sizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSp
         Math.min(Math.max(2 * spec.services(), FIRST.services()), most.services()),
         Math.min(Math.max(2 * spec.reals(), FIRST.reals()), most.reals()),
         Math.min(Math.max(2 * spec.slots(), FIRST.slots()), most.slots()),
-        spec.fullNat());
+        spec.fullNat(),
+        spec.ipv6());
   }
 
   /** The most room that a plane may get, by the machine's memory. */
   PlaneSize most() {
     long memory = memoryBytes("MemTotal");
     int mostReals =
-        Math.max(2 * spec.reals(), Math.clamp(memory / BYTES_PER_REAL, FIRST.reals(), MOST_REALS));
+        Math.max(2 * spec.reals(), Math.clamp(memory / BYTES_PER_REAL, LEAST_REALS, MOST_REALS));
     int mostSlots =
-        Math.max(2 * spec.slots(), Math.clamp(memory / BYTES_PER_SLOT, FIRST.slots(), MOST_SLOTS));
+        Math.max(2 * spec.slots(), Math.clamp(memory / BYTES_PER_SLOT, LEAST_SLOTS, MOST_SLOTS));
     return new PlaneSize(
         connections == 0 ? byMemory(memory) : connections,
         Options.MOST_SERVICES,
         Math.min(Options.MOST_REALS, mostReals),
         mostSlots,
+        true,
         true);
   }
 
@@ -102,6 +106,7 @@ record Sizing(boolean ipvsOrder, boolean udpIsInactive, int connections, PlaneSp
         .withTables(size.connections(), Math.max(LEAST / 4, size.connections() / 4))
         .withLimits(size.services(), size.reals(), size.slots(), plain.ringPicks())
         .withFullNat(size.fullNat())
+        .withIpv6(size.ipv6())
         .withCompatibility(new Compatibility(ipvsOrder, udpIsInactive, IpvsSysctls.SLUICE));
   }
 

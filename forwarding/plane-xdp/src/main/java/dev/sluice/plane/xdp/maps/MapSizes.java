@@ -18,7 +18,8 @@ public final class MapSizes {
         maps.serviceLimit() - 1,
         maps.realLimit() - 1,
         (int) (maps.pool.byteSize() / Integer.BYTES),
-        maps.hasFullNat());
+        maps.hasFullNat(),
+        maps.hasIpv6());
   }
 
   /** These options, with the room that a plane of another layout has grown to. */
@@ -35,7 +36,8 @@ public final class MapSizes {
             Math.clamp(had.applyAsInt("reals") - 1L, wanted.reals(), Options.MOST_REALS),
             Math.max(wanted.poolPicks(), had.applyAsInt("pool") * Layout.POOL_LINE),
             wanted.ringPicks())
-        .withFullNat(wanted.fullNat() || had.applyAsInt("sources") > PlaneMaps.NO_FULL_NAT);
+        .withFullNat(wanted.fullNat() || had.applyAsInt("sources") > PlaneMaps.UNUSED)
+        .withIpv6(wanted.ipv6() || had.applyAsInt("clients6") > PlaneMaps.UNUSED);
   }
 
   /**
@@ -63,6 +65,7 @@ public final class MapSizes {
         }
       }
       PlaneMaps.matchFullNat(wanted);
+      PlaneMaps.matchIpv6(wanted, wanted.getOrDefault("clients6", 0) > PlaneMaps.UNUSED);
       PlaneMaps.matchProcessors(wanted, wanted.getOrDefault("owns", 0) / Layout.OWN_SLOTS);
     }
     return suffices;

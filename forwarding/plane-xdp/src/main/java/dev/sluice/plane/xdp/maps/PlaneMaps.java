@@ -36,8 +36,8 @@ public final class PlaneMaps implements AutoCloseable {
   /** The prefix of the files of pinned maps. */
   static final String PIN = "map-";
 
-  /** Entries of the tables of full NAT where no server needs it. */
-  static final int NO_FULL_NAT = 16;
+  /** Entries of the tables of full NAT and IPv6 where no service needs them. */
+  static final int UNUSED = 16;
 
   /** So a lock is as seldom taken with many processors as with few. */
   private static final int LOCKS_PER_PROCESSOR = 2048;
@@ -290,11 +290,16 @@ public final class PlaneMaps implements AutoCloseable {
     return masks(result, sizes);
   }
 
-  /** The tables' sizes for the programs; of those that are not named the least. */
+  /**
+   * The tables' sizes for the programs; of those that are not named the least. An object gets only
+   * the constants that it has.
+   */
   public static BpfSpec masks(BpfSpec spec, Map<String, Integer> sizes) {
     BpfSpec result = spec;
     for (var constant : constants(sizes).entrySet()) {
-      result = result.withConstant(constant.getKey(), constant.getValue());
+      if (spec.hasMap(constant.getKey())) {
+        result = result.withConstant(constant.getKey(), constant.getValue());
+      }
     }
     return result;
   }
@@ -316,6 +321,8 @@ public final class PlaneMaps implements AutoCloseable {
     constants.put("presence_mask", sizes.getOrDefault("presence", 16) - 1L);
     constants.put("way_flags_mask", sizes.getOrDefault("way_flags", 16) - 1L);
     constants.put("embryo_mask", sizes.getOrDefault("embryos", 16) - 1L);
+    constants.put("client6_mask", sizes.getOrDefault("clients6", 16) - 1L);
+    constants.put("embryo6_mask", sizes.getOrDefault("embryos6", 16) - 1L);
     constants.put("source_mask", sizes.getOrDefault("sources", 16) - 1L);
     constants.put("given_mask", sizes.getOrDefault("given_ports", 16) - 1L);
     constants.put("given_embryo_mask", sizes.getOrDefault("given_embryos", 16) - 1L);
@@ -346,11 +353,10 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put("presence", 2 * (2 * o.connections() / Layout.WAYS) / Long.BYTES);
     sizes.put("way_flags", KernelTables.power(2 * o.connections() / Long.SIZE));
     sizes.put("block_flags", Layout.BLOCK_WORDS);
-    sizes.put("clients6", 2 * o.connections() / Layout.WAYS);
     sizes.put("hints", o.connections() / Layout.WAYS);
-    sizes.put("embryos6", o.embryonic() / Layout.WAYS);
+    matchIpv6(sizes, o.ipv6());
     sizes.put("devices", Layout.DEVICES);
-    sizes.put("sources", o.fullNat() ? reals : NO_FULL_NAT);
+    sizes.put("sources", o.fullNat() ? reals : UNUSED);
     sizes.put("local_addresses", Layout.LOCALS);
     matchFullNat(sizes);
     return sizes;
@@ -374,14 +380,20 @@ public final class PlaneMaps implements AutoCloseable {
 
   /** Gives the tables of full NAT the sizes that belong to the others', if there is any. */
   static void matchFullNat(Map<String, Integer> sizes) {
-    boolean any = sizes.getOrDefault("sources", 0) > NO_FULL_NAT;
+    boolean any = sizes.getOrDefault("sources", 0) > UNUSED;
     int sets = sizes.getOrDefault("conns", 16);
-    sizes.put("sources", any ? sizes.getOrDefault("reals", 16) : NO_FULL_NAT);
-    sizes.put("given_ports", any ? sets : NO_FULL_NAT);
-    sizes.put("given_embryos", any ? sizes.getOrDefault("embryos", 16) : NO_FULL_NAT);
-    int ports = any ? sets * Layout.WAYS / 2 : NO_FULL_NAT;
+    sizes.put("sources", any ? sizes.getOrDefault("reals", 16) : UNUSED);
+    sizes.put("given_ports", any ? sets : UNUSED);
+    sizes.put("given_embryos", any ? sizes.getOrDefault("embryos", 16) : UNUSED);
+    int ports = any ? sets * Layout.WAYS / 2 : UNUSED;
     sizes.put("local_ports", ports);
     sizes.put("proxied_ports", ports);
+  }
+
+  /** Sizes the tables of IPv6 clients, which have an entry beside each of a connection. */
+  static void matchIpv6(Map<String, Integer> sizes, boolean any) {
+    sizes.put("clients6", any ? sizes.getOrDefault("conns", 16) : UNUSED);
+    sizes.put("embryos6", any ? sizes.getOrDefault("embryos", 16) : UNUSED);
   }
 
   /** The memory that the tables of such a plane take. */
@@ -528,6 +540,11 @@ public final class PlaneMaps implements AutoCloseable {
   /** Whether there is room for the ports of full NAT. */
   public boolean hasFullNat() {
     return sources.byteSize() == (long) realLimit() * Layout.SOURCE_BYTES;
+  }
+
+  /** Whether there is room for the addresses of IPv6 clients. */
+  public boolean hasIpv6() {
+    return clients6.byteSize() == connections.byteSize();
   }
 
   public int serviceLimit() {

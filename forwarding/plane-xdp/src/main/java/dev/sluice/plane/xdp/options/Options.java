@@ -24,6 +24,7 @@ import java.util.List;
  * @param ringPicks the longest sequence of one service; beyond it the programs look at each server
  * @param compatibility what to do as the kernel does it
  * @param fullNat with room for the ports of {@code lb_kind FNAT}, at 96 bytes a connection
+ * @param ipv6 with room for the addresses of IPv6 clients
  */
 public record Options(
     String instance,
@@ -36,7 +37,8 @@ public record Options(
     int poolPicks,
     int ringPicks,
     Compatibility compatibility,
-    boolean fullNat) {
+    boolean fullNat,
+    boolean ipv6) {
   /** So many services have a number in the keys of connections. */
   public static final int MOST_SERVICES = Layout.MAX_SERVICES - 1;
 
@@ -60,7 +62,7 @@ public record Options(
     }
   }
 
-  /** Without full NAT. */
+  /** With IPv6, and without full NAT. */
   public Options(
       String instance,
       XdpMode mode,
@@ -83,7 +85,8 @@ public record Options(
         poolPicks,
         ringPicks,
         compatibility,
-        false);
+        false,
+        true);
   }
 
   /** With room for full NAT, or without. */
@@ -99,6 +102,24 @@ public record Options(
         poolPicks,
         ringPicks,
         compatibility,
+        wanted,
+        ipv6);
+  }
+
+  /** With room for IPv6 clients, or without. */
+  public Options withIpv6(boolean wanted) {
+    return new Options(
+        instance,
+        mode,
+        interfaces,
+        connections,
+        embryonic,
+        services,
+        reals,
+        poolPicks,
+        ringPicks,
+        compatibility,
+        fullNat,
         wanted);
   }
 
@@ -136,7 +157,8 @@ public record Options(
         poolPicks,
         ringPicks,
         compatibility,
-        fullNat);
+        fullNat,
+        ipv6);
   }
 
   /** With other limits of the tables of services and servers. */
@@ -152,7 +174,8 @@ public record Options(
         pool,
         ring,
         compatibility,
-        fullNat);
+        fullNat,
+        ipv6);
   }
 
   /** The options with these differences from the kernel's IPVS. */
@@ -168,7 +191,8 @@ public record Options(
         poolPicks,
         ringPicks,
         other,
-        fullNat);
+        fullNat,
+        ipv6);
   }
 
   private static String instanceOf(Path runtimeDir) {

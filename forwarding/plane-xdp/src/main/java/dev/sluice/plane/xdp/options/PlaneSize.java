@@ -9,15 +9,17 @@ package dev.sluice.plane.xdp.options;
  * @param reals real servers of all services, removed ones with connections included
  * @param slots in the schedules of all services
  * @param fullNat whether there is room for the ports of {@code lb_kind FNAT}
+ * @param ipv6 whether there is room for the addresses of IPv6 clients
  */
-public record PlaneSize(int connections, int services, int reals, int slots, boolean fullNat) {
+public record PlaneSize(
+    int connections, int services, int reals, int slots, boolean fullNat, boolean ipv6) {
   public PlaneSize {
     connections = Options.power(connections);
   }
 
-  /** Without full NAT. */
+  /** Without full NAT and IPv6. */
   public PlaneSize(int connections, int services, int reals, int slots) {
-    this(connections, services, reals, slots, false);
+    this(connections, services, reals, slots, false, false);
   }
 
   /** Whether there is no less of anything than in the other one. */
@@ -26,6 +28,7 @@ public record PlaneSize(int connections, int services, int reals, int slots, boo
         && services >= other.services
         && reals >= other.reals
         && slots >= other.slots
-        && (fullNat || !other.fullNat);
+        && (fullNat || !other.fullNat)
+        && (ipv6 || !other.ipv6);
   }
 }

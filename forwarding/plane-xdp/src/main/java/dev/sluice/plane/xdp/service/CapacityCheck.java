@@ -31,6 +31,10 @@ final class CapacityCheck {
       "this plane has no room for the ports of lb_kind FNAT, and the log says why no other"
           + " took its place; a restart of the daemon makes one";
 
+  static final String IPV6 =
+      "this plane has no room for IPv6 clients, and the log says why no other took its place; a"
+          + " restart of the daemon makes one";
+
   private final RealServerRecords lines;
   private final ScheduleMemory pool;
   private final List<LeftOut> leftOut = new ArrayList<>();
@@ -61,6 +65,7 @@ final class CapacityCheck {
     return reason.endsWith(AGAIN)
         || reason.equals(SCHEDULES)
         || reason.equals(FULL_NAT)
+        || reason.equals(IPV6)
         || reason.equals(ServiceIndex.FULL);
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.Trace;
+import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.maps.Programs;
 import java.net.Inet6Address;
 import java.util.List;
@@ -22,11 +23,15 @@ public final class Ipv6Stages {
 
   private final Programs programs;
 
+  /** Whether the tables can hold IPv6 clients; if not, their services wait for a larger plane. */
+  private final boolean room;
+
   /** Why the last attempt failed; null: it did not. */
   private @Nullable String refusal;
 
-  Ipv6Stages(Programs programs) {
-    this.programs = programs;
+  Ipv6Stages(PlaneMaps maps) {
+    programs = maps.programs();
+    room = maps.hasIpv6();
   }
 
   /**
@@ -48,15 +53,29 @@ public final class Ipv6Stages {
     }
   }
 
-  /** Loads the stages for a server that only another plane or director has, if it needs them. */
-  void prepare(VirtualServer.Key service, RealKey server) {
+  /**
+   * Loads the stages for a server that only another plane or director has, if it needs them.
+   *
+   * @return false: there is no room for its clients
+   */
+  boolean prepare(VirtualServer.Key service, RealKey server) {
+    if (service.ipv6() && !room) {
+      return false;
+    }
     if (refusal == null && (service.ipv6() || isIpv6(server))) {
       load();
     }
+    return true;
   }
 
   /** Loads the stages if these services need them, or else takes out what needs them. */
   void prepare(Map<VirtualServer.Key, ServiceTable.Service> services, CapacityCheck capacity) {
+    if (!room) {
+      for (var key : services.keySet().stream().filter(VirtualServer.Key::ipv6).toList()) {
+        capacity.leaveOut(key, CapacityCheck.IPV6);
+        services.remove(key);
+      }
+    }
     if (refusal == null && services.values().stream().anyMatch(Ipv6Stages::hasIpv6)) {
       load();
     }

@@ -82,7 +82,7 @@ public final class ServiceTables {
     this.capacity = new CapacityCheck(realLines, pool, maps.hasFullNat());
     this.access = new AccessLists(maps.map("access"), maps.adopted());
     this.ipsec = new Ipsec(policies, access);
-    this.ipv6 = new Ipv6Stages(maps.programs());
+    this.ipv6 = new Ipv6Stages(maps);
     this.forwarding = new ServerForwarding(maps, realLines, hops, ipsec);
     this.reals = new RealServers(realLines, forwarding, counting, maps.map("streaks").mmap());
     this.servers = new ServerChange(lines, rings, reals, options.compatibility());
@@ -354,10 +354,9 @@ public final class ServiceTables {
    */
   public void remember(VirtualServer.Key key, RealKey server, ForwardingMethod method, int now) {
     Service service = services.get(key);
-    if (reals.full() || (service == null && lines.full())) {
+    if (reals.full() || (service == null && lines.full()) || !ipv6.prepare(key, server)) {
       return;
     }
-    ipv6.prepare(key, server);
     if (service == null) {
       int number = lines.allocate(key);
       service = new Service(number, key, Scheduling.of(""), SchedulerKind.LC);

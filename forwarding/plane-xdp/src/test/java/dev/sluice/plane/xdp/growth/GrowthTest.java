@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -92,7 +93,19 @@ class GrowthTest {
                 new ServiceTable.Service(
                     key, "rr", List.of(new Real(server, 1, ForwardingMethod.FULLNAT)))));
     assertThat(Growth.forTable(FIRST, one, MOST))
-        .isEqualTo(new PlaneSize(1 << 19, 4095, 16383, 1 << 20, true));
+        .isEqualTo(new PlaneSize(1 << 19, 4095, 16383, 1 << 20, true, false));
+  }
+
+  @Test
+  void theFirstIpv6ServiceGetsRoomForItsClients() {
+    var key = new VirtualServer.Key(InetAddress.ofLiteral("2001:db8::1"), 80, Protocol.TCP);
+    var one = new ServiceTable(List.of(new ServiceTable.Service(key, "rr", List.of())));
+    var spec = new PlaneSpec(List.of(), 1, 0, 16, false, true, List.of(), List.of());
+    var roomy = new PlaneSize(1 << 19, 4095, 16383, 1 << 20, false, true);
+    assertThat(Growth.forTable(FIRST, one, MOST)).isEqualTo(roomy);
+    assertThat(Growth.forSpec(FIRST, spec, roomy)).isEqualTo(roomy);
+    assertThat(Growth.forSpec(roomy, PlaneSpec.NONE, FIRST)).isEqualTo(roomy);
+    assertThat(Growth.forConnections(roomy, 300_000, FIRST, MOST).ipv6()).isTrue();
   }
 
   /** It is full of what was removed. */

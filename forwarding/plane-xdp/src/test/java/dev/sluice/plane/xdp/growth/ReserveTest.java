@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @Lane.Apart
 class ReserveTest {
   @Test
-  void ipv6NeedsProgramsButNoLargerPlane() {
+  void aPlaneWithRoomForIpv6OnlyLoadsItsPrograms() {
     Assumptions.assumeTrue(XdpPlane.lacking().isEmpty(), "needs BPF");
     Options options =
         Options.of(Path.of("/reserve"), XdpMode.TC, List.of()).withTables(1 << 12, 1 << 10);
