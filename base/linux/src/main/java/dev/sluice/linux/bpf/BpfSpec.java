@@ -73,8 +73,7 @@ public final class BpfSpec {
   /**
    * A copy with another initial value of a global variable of 1, 2, 4 or 8 bytes; for {@code const
    * volatile} ones the verifier then takes it as a constant. Where the variable begins with a
-   * {@linkplain ElfVariables#isMark mark}, the instructions that load this number get the value,
-   * too.
+   * {@linkplain ElfVariables#MARK mark}, the instructions that load this number get the value, too.
    *
    * @throws IllegalArgumentException when the object has no such variable
    */
@@ -123,7 +122,9 @@ public final class BpfSpec {
   MemorySegment patchedElf(Arena arena) {
     MemorySegment copy = arena.allocateFrom(JAVA_BYTE, elf);
     ByteBuffer bytes = copy.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN);
-    constants.forEach((variable, value) -> ElfVariables.bake(bytes, variable(variable), value));
+    Map<Variable, Long> values = new LinkedHashMap<>();
+    constants.forEach((variable, value) -> values.put(variable(variable), value));
+    ElfVariables.bake(bytes, values);
     // libbpf has memory of its own for each section, and gives back as much as the map's value has.
     reused.forEach((map, existing) -> {
       if (map.startsWith(".bss")) {

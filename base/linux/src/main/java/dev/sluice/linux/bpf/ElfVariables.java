@@ -2,8 +2,10 @@ package dev.sluice.linux.bpf;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.IntBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -13,7 +15,9 @@ final class ElfVariables {
   private static final int SHT_PROGBITS = 1;
   private static final int SHT_NOBITS = 8;
   private static final int SHF_EXECINSTR = 4;
-  private static final int INSTRUCTION_BYTES = 8;
+
+  /** The upper half of a number that stands for a constant which is known at loading. */
+  static final int MARK = 0x5eed;
 
   /**
    * BPF's {@code r1 = 42} and {@code w1 = 42} but for these bits; the number is the last four
@@ -96,33 +100,39 @@ final class ElfVariables {
     throw new IllegalArgumentException("no section without contents: " + section);
   }
 
-  /** Whether a number stands for a constant that is known when the programs are loaded. */
-  static boolean isMark(int number) {
-    return number >>> 16 == 0x5eed;
+  /** Has instructions load these values instead of their variables' marks, if any; in place. */
+  static void bake(ByteBuffer elf, Map<Variable, Long> values) {
+    Map<Integer, Long> byMark = new HashMap<>();
+    for (int at : sections(elf)) {
+      if (elf.getInt(at + 4) == SHT_PROGBITS) {
+        String section = sectionName(elf, at);
+        int start = Math.toIntExact(elf.getLong(at + 24));
+        values.forEach((variable, value) -> {
+          if (variable.size == 4 && variable.section.equals(section)) {
+            byMark.put(elf.getInt(start + variable.offset), value);
+          }
+        });
+      }
+    }
+    for (int at : sections(elf)) {
+      if ((elf.getLong(at + 8) & SHF_EXECINSTR) != 0) {
+        int start = Math.toIntExact(elf.getLong(at + 24));
+        int bytes = Math.toIntExact(elf.getLong(at + 32));
+        bakeCode(elf.slice(start, bytes).order(elf.order()).asIntBuffer(), byMark);
+      }
+    }
   }
 
-  /** Has instructions load this value instead of the variable's mark, if it has one; in place. */
-  static void bake(ByteBuffer elf, Variable variable, long value) {
-    int mark = 0;
-    for (int at : sections(elf)) {
-      if (variable.size == 4
-          && elf.getInt(at + 4) == SHT_PROGBITS
-          && sectionName(elf, at).equals(variable.section)) {
-        mark = elf.getInt(Math.toIntExact(elf.getLong(at + 24)) + variable.offset);
-      }
-    }
-    if (!isMark(mark)) {
-      return;
-    }
-    for (int at : sections(elf)) {
-      if ((elf.getLong(at + 8) & SHF_EXECINSTR) == 0) {
-        continue;
-      }
-      int start = Math.toIntExact(elf.getLong(at + 24));
-      int end = start + Math.toIntExact(elf.getLong(at + 32));
-      for (int i = start; i < end; i += INSTRUCTION_BYTES) {
-        if (elf.getInt(i + 4) == mark && takesConstant(elf.get(i) & 0xff)) {
-          elf.putInt(i + 4, (int) value);
+  /** In an array: a start waits for this loop, which is over before it would be compiled. */
+  private static void bakeCode(IntBuffer code, Map<Integer, Long> byMark) {
+    int[] words = new int[code.limit()];
+    code.get(0, words);
+    // An instruction is two words: the operation in the lowest byte, and the number.
+    for (int i = 1; i < words.length; i += 2) {
+      if (words[i] >>> 16 == MARK && takesConstant(words[i - 1] & 0xff)) {
+        Long value = byMark.get(words[i]);
+        if (value != null) {
+          code.put(i, value.intValue());
         }
       }
     }
