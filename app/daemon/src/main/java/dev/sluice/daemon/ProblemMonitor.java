@@ -16,6 +16,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Collects this daemon's problems now and then, for the events and for the peers. */
 final class ProblemMonitor {
@@ -35,6 +36,7 @@ final class ProblemMonitor {
 
   private volatile long dueAt = System.nanoTime() + LEAST_PAUSE_NANOS;
   private volatile boolean stopped;
+  private volatile Input.@Nullable OwnProblems posted;
 
   /**
    * Connects the parts.
@@ -84,11 +86,15 @@ final class ProblemMonitor {
       }
       history.advance(all).forEach(journal);
       if (hasListener()) {
-        director.accept(
+        var next =
             new Input.OwnProblems(
                 Version.CURRENT,
                 Problems.fold(all).stream().limit(PeerReport.MOST_WARNINGS).toList(),
-                all.size()));
+                all.size());
+        if (!next.equals(posted)) {
+          posted = next;
+          director.accept(next);
+        }
       }
       pause = Math.clamp(all.size() * PAUSE_NANOS_PER_PROBLEM, pause, MOST_PAUSE_NANOS);
     } catch (BusyException | RejectedExecutionException _) {

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads {@link HostAddresses} from the kernel every second, and computes the result only when the
@@ -66,6 +67,9 @@ public final class HostAddressReader {
   private Set<InetAddress> asked = Set.of();
   private Set<InetAddress> local = Set.of();
 
+  /** Stays open: closing one interrupts every thread of the JVM. */
+  private @Nullable RouteNetlink socket;
+
   /**
    * Reads the addresses: two lists from the kernel, however many there are.
    *
@@ -74,7 +78,9 @@ public final class HostAddressReader {
    * @throws dev.sluice.linux.SyscallException when the kernel does not answer
    */
   public HostAddresses now(Set<InetAddress> asked, Collection<InetAddress> awaited) {
-    try (var netlink = RouteNetlink.open()) {
+    RouteNetlink netlink = socket == null ? RouteNetlink.open() : socket;
+    socket = netlink;
+    try {
       Lists next = Lists.of(netlink.addresses(), netlink.localRoutes());
       if (!next.equals(lists) || !asked.equals(this.asked)) {
         local = next.local(asked);
@@ -82,6 +88,11 @@ public final class HostAddressReader {
         this.asked = asked;
       }
       return new HostAddresses(next.held, local, nowhere(netlink, awaited, local));
+    } catch (RuntimeException e) {
+      // The rest of a list may still wait in it.
+      socket = null;
+      netlink.close();
+      throw e;
     }
   }
 

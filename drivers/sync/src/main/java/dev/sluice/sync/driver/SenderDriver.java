@@ -19,6 +19,10 @@ final class SenderDriver implements Runnable {
   private final DriverContext shared;
   private final Socket accepted;
   private final Runnable known;
+  private @Nullable Derived derived;
+
+  /** The key of the last request for records, which the peer repeats every second. */
+  private record Derived(PeerTls from, long channel, @Nullable Secret key) {}
 
   /**
    * Serves a connection that was accepted.
@@ -106,10 +110,7 @@ final class SenderDriver implements Runnable {
   private void onRequest(PeerLink link, long director, Message.WantRecords request) {
     long now = System.nanoTime();
     PeerTls keys = shared.keys.known();
-    Secret key =
-        keys == null || request.channel() == 0
-            ? null
-            : keys.recordKey(link.secured(), request.channel());
+    Secret key = keys == null || request.channel() == 0 ? null : key(link, keys, request.channel());
     boolean changed =
         key == null
             ? shared.recipients.remove(link)
@@ -117,6 +118,15 @@ final class SenderDriver implements Runnable {
     if (changed) {
       shared.onRecordingChanged();
     }
+  }
+
+  private @Nullable Secret key(PeerLink link, PeerTls keys, long channel) {
+    Derived last = derived;
+    if (last == null || last.channel != channel || !last.from.equals(keys)) {
+      last = new Derived(keys, channel, keys.recordKey(link.secured(), channel));
+      derived = last;
+    }
+    return last.key;
   }
 
   /** Records go where the link comes from, to the port that all directors have. */

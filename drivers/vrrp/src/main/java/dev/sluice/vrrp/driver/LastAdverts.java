@@ -68,7 +68,6 @@ final class LastAdverts implements AutoCloseable {
   private final String[] keys = new String[PLACES];
   private final BitSet taken = new BitSet(PLACES);
   private final Thread writer;
-  private final long[] copied = new long[WORDS];
   private final ByteBuffer image = ByteBuffer.allocate(SIZE).order(ByteOrder.nativeOrder());
 
   /** Null: not opened yet. */
@@ -76,6 +75,9 @@ final class LastAdverts implements AutoCloseable {
 
   /** Whether the file has other keys than we. */
   private final AtomicBoolean renamed = new AtomicBoolean(true);
+
+  /** Only the words of the places below this one change: the last that was ever taken, plus one. */
+  private volatile int used;
 
   /** Why the file cannot be written; null: it can. */
   private volatile @Nullable String fault;
@@ -102,6 +104,7 @@ final class LastAdverts implements AutoCloseable {
     words = arena.allocate(8L * WORDS, 8);
     Arrays.fill(keys, "");
     read();
+    MemorySegment.copy(words, 0, MemorySegment.ofArray(image.array()), HEAD, words.byteSize());
     // It takes its room now: a disk may be full later.
     changed = !save();
     writer = Supervisor.start("sluice-adverts", () -> closed, this::write);
@@ -228,7 +231,7 @@ final class LastAdverts implements AutoCloseable {
       }
     }
     if (same >= 0) {
-      taken.set(same);
+      take(same);
       return same;
     }
     byte[] text = key.getBytes(StandardCharsets.UTF_8);
@@ -237,10 +240,17 @@ final class LastAdverts implements AutoCloseable {
     }
     WORD.setVolatile(words, 16L * free, 0L);
     keys[free] = key;
-    taken.set(free);
+    take(free);
     renamed.set(true);
     tell();
     return free;
+  }
+
+  private void take(int place) {
+    taken.set(place);
+    if (place >= used) {
+      used = place + 1;
+    }
   }
 
   /** The last advert of the instance of this place; null: it was not MASTER. */
@@ -335,14 +345,14 @@ final class LastAdverts implements AutoCloseable {
         channel = to;
       }
       // Words before keys: a key is there before its first word.
-      for (int i = 0; i < WORDS; i++) {
-        copied[i] = (long) WORD.getVolatile(words, 8L * i);
+      int count = 2 * used;
+      for (int i = 0; i < count; i++) {
+        image.putLong(HEAD + 8 * i, (long) WORD.getVolatile(words, 8L * i));
       }
-      image.position(HEAD).slice().order(ByteOrder.nativeOrder()).asLongBuffer().put(copied);
       if (renamed.getAndSet(false) || to.size() != SIZE) {
         saveAll(to);
       } else {
-        write(to, image.array(), HEAD, KEYS);
+        write(to, image.array(), HEAD, HEAD + 8 * count);
       }
       say(null);
       return true;

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The questions of one check to the kernel. Each may throw a {@link SyscallException}. */
@@ -35,13 +36,22 @@ interface Kernel extends AutoCloseable {
   @Override
   void close();
 
-  /** The kernel of the calling thread's network namespace. */
+  /**
+   * The kernel of the calling thread's network namespace, for one check after the other. Its socket
+   * stays open: closing one interrupts every thread of the JVM.
+   */
   final class Live implements Kernel {
     /** The tables default, main and local are 253 to 255. */
     private static final Set<Integer> STANDARD_TABLES = Set.of(253, 254, 255);
 
     private @Nullable RouteNetlink socket;
     private @Nullable List<Link> links;
+
+    /** The same one for each check. */
+    static Supplier<Kernel> reused() {
+      var one = new Live();
+      return () -> one;
+    }
 
     @Override
     public List<Link> links() {
@@ -109,9 +119,7 @@ interface Kernel extends AutoCloseable {
 
     @Override
     public void close() {
-      if (socket != null) {
-        socket.close();
-      }
+      links = null;
     }
   }
 }

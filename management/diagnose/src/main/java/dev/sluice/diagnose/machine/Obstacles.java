@@ -55,7 +55,7 @@ public final class Obstacles {
         getsClients,
         director,
         journal,
-        Kernel.Live::new,
+        Kernel.Live.reused(),
         Executors.newCachedThreadPool(
             Thread.ofPlatform().name("sluice-sample").daemon().factory()));
   }
