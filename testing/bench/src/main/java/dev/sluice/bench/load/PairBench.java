@@ -9,21 +9,72 @@ import dev.sluice.bench.rig.SyntheticClients.Kind;
 import dev.sluice.bench.rig.SyntheticClients.Load;
 import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.Usage;
+import dev.sluice.bench.sync.EchoServer;
 import dev.sluice.lab.Director;
+import dev.sluice.lab.Host;
 import dev.sluice.lab.LabProcess;
+import dev.sluice.linux.NetworkNamespace;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 
-/** The CPU time of an idle pair, and the memory and pauses of one with many persistent clients. */
+/**
+ * The start and the CPU time of an idle pair, and the memory and pauses of one with many persistent
+ * clients.
+ */
 public final class PairBench {
+  private static final int CONNECT_MILLIS = 50;
+
   private PairBench() {}
 
-  /** One service, no checks and no clients, after a minute's warm-up. */
+  /** The README's file: a start on a fresh machine, and the master without clients. */
   public static void idle(Run run) {
-    try (var pair = new DaemonPair(run);
-        Table table = run.figures("idle pair, each director")) {
-      pair.start("", DaemonPair.service(DaemonPair.VIP, 80, "TCP"));
-      measureIdle(run, pair.both()).rows(table);
+    try (Table table = run.figures("master with the README's file")) {
+      var starts = new Figures();
+      for (int round = 0; run.includes("start") && round < run.number(7, 3); round++) {
+        try (var pair = new DaemonPair(run)) {
+          starts.add("start until the VIP answers, ms", startFirst(pair));
+        }
+      }
+      starts.rows(table);
+      if (run.includes("idle")) {
+        try (var pair = new DaemonPair(run)) {
+          double _ = startFirst(pair);
+          pair.b.start();
+          pair.both().forEach(Director::awaitInStep);
+          measureIdle(run, List.of(pair.a)).rows(table);
+        }
+      }
     }
+  }
+
+  /** Starts the first director alone; returns the milliseconds until a client is connected. */
+  private static double startFirst(DaemonPair pair) {
+    pair.configureAsInReadme();
+    var _ = EchoServer.start(pair.server, 80);
+    return Run.millis(() -> {
+      pair.a.start();
+      pair.lab.await("the VIP to answer", () -> connects(pair.client));
+    });
+  }
+
+  private static boolean connects(Host client) {
+    try (Socket socket = NetworkNamespace.in(client.namespaceFile(), PairBench::socket)) {
+      socket.connect(new InetSocketAddress(DaemonPair.VIP, 80), CONNECT_MILLIS);
+      return true;
+    } catch (IOException _) {
+      return false;
+    } catch (Exception e) {
+      throw new IllegalStateException("no socket in " + client, e);
+    }
+  }
+
+  /** Binding creates its descriptor, in the namespace of this thread. */
+  private static Socket socket() throws IOException {
+    var socket = new Socket();
+    socket.bind(null);
+    return socket;
   }
 
   /** The cost of daemons that nobody talks to. */

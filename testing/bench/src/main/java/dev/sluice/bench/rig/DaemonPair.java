@@ -108,6 +108,31 @@ public final class DaemonPair implements AutoCloseable {
         .formatted(priority, self, peer, instanceLines, VIP, LOAD_VIP, key, API_PORT);
   }
 
+  /** Writes the README's file on both, with this network's addresses. */
+  public void configureAsInReadme() {
+    String text =
+        """
+        cluster {
+          key %1$s
+          director lb1 10.99.0.1
+          director lb2 10.99.0.2
+        }
+        vrrp_instance web {
+          virtual_router_id 51
+          virtual_ipaddress {
+            %2$s/16
+          }
+        }
+        virtual_server %2$s 80 {
+          lb_kind DR
+          real_server %3$s 80 { }
+          real_server %4$s 80 { }
+        }
+        """
+            .formatted(key, VIP, SERVER, SECOND_SERVER);
+    both().forEach(director -> director.configure(text));
+  }
+
   /** Configures and starts both, and waits until a is the master and they are in sync. */
   public void start(String instanceLines, String blocks) {
     configure(instanceLines, blocks);
