@@ -69,6 +69,7 @@ static __always_inline __u32 hook_read(struct __sk_buff *skb, __u32 at, __u8 *to
 #include "hooks/tc_record.h"
 #include "hooks/tc_virtual_mac.h"
 #include "hooks/tc_write.h"
+#include "hooks/tc_burst.h"
 
 #define PACKET_HOST 0
 #define PACKET_OTHERHOST 3
@@ -114,7 +115,8 @@ static __always_inline __u32 tc_reply(struct __sk_buff *skb, struct packet *p, i
 	if (verdict != VERDICT_REPLY)
 		return verdict;
 	change_source(p);
-	if (!leaving) {
+	/* The kernel counts the hop of what it routes. */
+	if (!leaving && found != ROUTE_LOCAL) {
 		decrement_hops(p);
 		if (is_ipv6(p))
 			tc_sum_hop_limit(skb);
@@ -124,10 +126,10 @@ static __always_inline __u32 tc_reply(struct __sk_buff *skb, struct packet *p, i
 	tc_record(skb, 1);
 	if (leaving)
 		*action = go_on(skb);
-	else if (p->fragment_bytes && found == BPF_FIB_LKUP_RET_SUCCESS)
-		*action = send_fragments(skb, p->fragment_bytes, device);
+	else if (!is_ipv6(p) && p->fragment_bytes && found == BPF_FIB_LKUP_RET_SUCCESS)
+		*action = tc_send_too_long(skb, p->fragment_bytes, device, 0);
 	else if (found == BPF_FIB_LKUP_RET_NO_NEIGH)
-		*action = bpf_redirect_neigh(device, 0, 0, 0);
+		*action = tc_send_by_route(skb, device);
 	else
 		*action = bpf_redirect(device, found == ROUTE_LOCAL ? BPF_F_INGRESS : 0);
 	return VERDICT_REPLY;
@@ -166,7 +168,7 @@ static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *p)
 	if (verdict != VERDICT_NEIGHBOUR)
 		return VERDICT_PASSES(verdict) ? TC_ACT_UNSPEC : TC_ACT_SHOT;
 	if (out.back)
-		return bpf_redirect_neigh(out.ifindex, 0, 0, 0);
+		return tc_send_by_route(skb, out.ifindex);
 	return tc_neighbour(out.real_number);
 }
 
@@ -259,7 +261,9 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 		tc_translate(skb, &p);
 	} else {
 		tc_record(skb, 0);
-		if (p.nat && !tc_wrap(skb, p.real_number, p.fragment_bytes))
+		if (family == FAMILY_IPV4 && p.nat && p.fragment_bytes && verdict == VERDICT_FORWARDED && p.hop)
+			return tc_send_too_long(skb, p.fragment_bytes, p.hop->ifindex, p.real_number);
+		if (p.nat && !tc_wrap(skb, p.real_number, 0))
 			return TC_ACT_SHOT;
 	}
 	if (verdict == VERDICT_LOCAL)
@@ -270,9 +274,8 @@ static __always_inline int tc_serve(struct __sk_buff *skb, __u32 family)
 	}
 	if (verdict == VERDICT_NEIGHBOUR || !p.hop)
 		return tc_neighbour(p.real_number);
-	if (p.fragment_bytes)
-		return send_fragments(skb, p.fragment_bytes + skb->len - p.frame_bytes,
-				      p.hop->ifindex);
+	if (family == FAMILY_IPV4 && p.fragment_bytes)
+		return tc_send_too_long(skb, p.fragment_bytes, p.hop->ifindex, 0);
 	return bpf_redirect(p.hop->ifindex, 0);
 }
 
@@ -423,7 +426,7 @@ int sluice_send(struct __sk_buff *skb)
 	if (h.next == NEXT_BY_ANSWER)
 		return tc_hand_answer(skb);
 	if (h.next == NEXT_BY_ROUTE)
-		return bpf_redirect_neigh(h.ifindex, 0, 0, 0);
+		return tc_send_by_route(skb, h.ifindex);
 	if (h.next)
 		return tc_neighbour(h.next);
 	if (h.ifindex == LOOPBACK)

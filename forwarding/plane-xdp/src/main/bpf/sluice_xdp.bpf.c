@@ -95,7 +95,10 @@ static __always_inline __u32 xdp_reply(struct xdp_md *ctx, struct device *device
 	if (found != BPF_FIB_LKUP_RET_SUCCESS && found != ROUTE_BY_TC && found != ROUTE_LOCAL &&
 	    !next)
 		return VERDICT_NO_ROUTE;
-	set_source(p);
+	/* The kernel counts the hop of what it routes. */
+	if (found != ROUTE_LOCAL)
+		decrement_hops(p);
+	change_source(p);
 	if (p->nat)
 		xdp_translate(p);
 	write_macs(p->eth, route->dmac);

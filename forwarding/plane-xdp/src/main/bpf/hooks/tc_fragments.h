@@ -1,89 +1,13 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * Fragments of packets that full NAT has made too long: by a header of IPv6 (RFC 7915, 4.1), or by the client's
- * address. The director is their source, so it may fragment IPv6, too (RFC 8200, 4.5).
+ * Fragments of IPv4 packets without DF, and of packets that full NAT has made too long: by a header of IPv6
+ * (RFC 7915, 4.1), or by the client's address. The director is their source, so it may fragment IPv6, too (RFC 8200, 4.5).
  */
 #ifndef SLUICE_TC_FRAGMENTS_H
 #define SLUICE_TC_FRAGMENTS_H
 
-#include "../stages/client_address.h"
 #include "../stages/fragment_send.h"
-
-/* A checksum is computed in pieces of this size, for at most a jumbo frame. */
-#define SUM_BYTES 512
-#define SUM_STEPS 20
-
-struct packet_piece {
-	__u64 word[SUM_BYTES / 8];
-};
-
-/* 0 -> a processor has one packet at a time. */
-PERCPU_MAP(packet_pieces, struct packet_piece, 1);
-
-static __always_inline struct packet_piece *piece_space(void)
-{
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&packet_pieces, &first);
-}
-
-/* Is the device to complete the checksum at this place? Then the kernel's helper ignores changes of the data. */
-__noinline int tc_is_offloaded(struct __sk_buff *skb, __u32 check)
-{
-	__u16 before = 0, after = 0;
-
-	if (bpf_skb_load_bytes(skb, check, &before, sizeof(before)) || bpf_l4_csum_replace(skb, check, 0, 0x1234, 0) ||
-	    bpf_skb_load_bytes(skb, check, &after, sizeof(after)))
-		return 0;
-	bpf_skb_store_bytes(skb, check, &before, sizeof(before), 0);
-	return before == after;
-}
-
-/* The sum over one piece of the packet, which ends at `end`. */
-__noinline int tc_sum_piece(struct __sk_buff *skb, __u32 at, __u32 end)
-{
-	struct packet_piece *piece = piece_space();
-	__u64 bytes = length_within(end - at > SUM_BYTES ? SUM_BYTES : end - at, SUM_BYTES);
-
-	if (!piece || !bytes)
-		return 0;
-	__builtin_memset(piece, 0, sizeof(*piece));
-	if (bpf_skb_load_bytes(skb, at, piece, bytes))
-		return 0;
-	return in_16_bits((__u32)bpf_csum_diff(0, 0, (__be32 *)piece, sizeof(*piece), 0));
-}
-
-/* Completes a checksum that has only the sum of the pseudo header, as a device would. 0: it could not be written. */
-__noinline int tc_complete_checksum(struct __sk_buff *skb, __u32 l4, __u32 check)
-{
-	__u32 sum = 0, end = skb->len;
-	__u16 value;
-
-#pragma nounroll
-	for (int i = 0; i < SUM_STEPS && l4 < end; i++, l4 += SUM_BYTES)
-		sum += tc_sum_piece(skb, l4, end);
-	value = (__u16)~in_16_bits(sum) ?: 0xffff;
-	return l4 >= end && !bpf_skb_store_bytes(skb, check, &value, sizeof(value), 0);
-}
-
-/*
- * A device cannot complete a checksum over several fragments, so this does. No helper ends an offload, but the kernel
- * forgets it when the place where the sum begins is cut out (skb_postpull_rcsum); those bytes are put back at once.
- */
-__noinline int tc_end_offload(struct __sk_buff *skb, __u32 l4, __u32 check)
-{
-	struct packet_piece *piece = piece_space();
-	__u64 bytes = length_within(l4 + 2, SUM_BYTES);
-
-	if (!tc_is_offloaded(skb, check))
-		return 1;
-	if (!piece || !bytes || bpf_skb_load_bytes(skb, sizeof(struct ethhdr), piece, bytes) ||
-	    bpf_skb_adjust_room(skb, -(int)bytes, BPF_ADJ_ROOM_MAC, 0) ||
-	    bpf_skb_adjust_room(skb, bytes, BPF_ADJ_ROOM_MAC, 0) ||
-	    bpf_skb_store_bytes(skb, sizeof(struct ethhdr), piece, bytes, 0))
-		return 0;
-	return tc_complete_checksum(skb, l4, check);
-}
+#include "tc_write.h"
 
 struct fragment6_headers {
 	struct ipv6hdr ip;
@@ -138,18 +62,55 @@ static __always_inline int tc_send_fragments(struct __sk_buff *skb, __u32 mtu, _
 	return version >> 4 == 6 ? send_fragments6(skb, mtu, ifindex) : send_fragments(skb, mtu, ifindex);
 }
 
-/* Sends a finished request to its server: whole, or in fragments of at most `mtu` bytes. */
-__noinline int tc_send_request(struct __sk_buff *skb, struct outgoing *o, __u32 mtu)
+/* How the packets of a finished frame leave. */
+struct departure {
+	__u32 ifindex;
+	__u32 next;   /* the server whose next hop is to be resolved; 0: the frame has its MAC */
+	__u32 mtu;    /* longer ones leave in fragments; 0: none does */
+	__u32 tunnel; /* the server whose header they have yet to get, which the MTU leaves room for; 0: none */
+	__u32 l4;
+	__u32 protocol;
+	__u32 bytes;   /* out: of the last packet's frame */
+	__u32 wrapped; /* out: and of the tunnel's header that it has got in addition */
+};
+
+static __always_inline __u32 checksum_at(struct departure *d)
 {
-	if (!o)
+	return d->l4 + (d->protocol == IPPROTO_UDP ? 6 : 16);
+}
+
+static __always_inline int leaves_whole(struct departure *d, __u32 frame_bytes)
+{
+	return !d->mtu || frame_bytes - sizeof(struct ethhdr) <= d->mtu;
+}
+
+/* Completes the checksum where the device cannot: over several fragments, or behind our header. 0: that failed. */
+__noinline int tc_finish_packet(struct __sk_buff *skb, struct departure *d)
+{
+	if (!d)
+		return 0;
+	d->bytes = skb->len;
+	if ((leaves_whole(d, d->bytes) && !d->tunnel) || !tc_is_offloaded(skb))
+		return 1;
+	return d->protocol != IPPROTO_SCTP && tc_end_offload(skb) && tc_complete_checksum(skb, d->l4, checksum_at(d));
+}
+
+__noinline int tc_send_finished(struct __sk_buff *skb, struct departure *d)
+{
+	if (!d)
 		return TC_ACT_SHOT;
-	if (o->next)
-		return tc_neighbour(o->next);
-	if (!mtu)
-		return bpf_redirect(o->ifindex, 0);
-	if (!tc_end_offload(skb, o->l4, place_of_checksum(o)))
+	if (d->next)
+		return tc_neighbour(d->next);
+	d->wrapped = skb->len - d->bytes;
+	return leaves_whole(d, d->bytes) ? bpf_redirect(d->ifindex, 0) : tc_send_fragments(skb, d->mtu + d->wrapped, d->ifindex);
+}
+
+/* Sends one packet: whole, or in fragments. Three calls, as the stack has no room for a function above tc_wrap(). */
+static __always_inline int tc_send_packet(struct __sk_buff *skb, struct departure *d)
+{
+	if (!tc_finish_packet(skb, d) || (d->tunnel && !tc_wrap(skb, d->tunnel, 1)))
 		return TC_ACT_SHOT;
-	return tc_send_fragments(skb, mtu, o->ifindex);
+	return tc_send_finished(skb, d);
 }
 
 #endif

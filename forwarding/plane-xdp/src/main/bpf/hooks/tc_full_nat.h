@@ -4,7 +4,7 @@
 #define SLUICE_TC_FULL_NAT_H
 
 #include "../stages/full_nat.h"
-#include "tc_fragments.h"
+#include "tc_burst.h"
 
 /* Corrects TCP's checksum by a change of what it covers, unless the device is to compute it. */
 static __always_inline void tc_correct(struct __sk_buff *skb, __u32 l4, __u32 change)
@@ -118,11 +118,7 @@ static __always_inline int tc_source(struct __sk_buff *skb, __u32 family)
 		return TC_ACT_SHOT;
 	}
 	count_outgoing(g, VERDICT_FORWARDED);
-	if (g->next)
-		return tc_neighbour(g->next);
-	if (g->fragment)
-		return send_fragments(skb, g->fragment + skb->len - p.frame_bytes, g->ifindex);
-	return bpf_redirect(g->ifindex, 0);
+	return tc_send_request(skb, g, g->fragment);
 }
 
 SEC("tc")
@@ -173,8 +169,7 @@ static __always_inline __u32 tc_return_across(struct __sk_buff *skb, struct pack
 	tc_correct(skb, place_of_segment(), count_for_client(skb, at, 0));
 	tc_record(skb, 1);
 	if (tc_cross(skb))
-		*action = verdict == VERDICT_REPLY ? bpf_redirect(c->ifindex, 0)
-						   : bpf_redirect_neigh(c->ifindex, 0, 0, 0);
+		*action = verdict == VERDICT_REPLY ? bpf_redirect(c->ifindex, 0) : tc_send_by_route(skb, c->ifindex);
 	return VERDICT_REPLY;
 }
 

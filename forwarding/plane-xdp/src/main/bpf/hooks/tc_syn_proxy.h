@@ -166,6 +166,15 @@ __noinline int is_proxied_record_due(struct local_port *at)
 	return find_vip(at->real) && make_record_due(&f, 1);
 }
 
+/* Tells Java whether the server keeps our promise to the client (RFC 7323, 3.2). */
+static __always_inline void note_stamps(struct local_port *at, struct proxied_port *proxied, struct segment *s)
+{
+	struct source *source = AT(sources, at->real);
+
+	if (source && proxied->offer & OFFER_STAMPS)
+		WRITE_IF_OTHER(source->unstamped, !s->stamped);
+}
+
 /* A server's SYN-ACK: the server gets the end of the handshake, and its client may send. */
 static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 {
@@ -192,6 +201,7 @@ static __always_inline int tc_answer(struct __sk_buff *skb, __u32 family)
 	}
 	note_cookie(skb, at, h->l4);
 	if (proxy_state(proxied) == PROXY_WAITING) {
+		note_stamps(at, proxied, s);
 		connect_sides(at, proxied, s);
 		note_accepted(at);
 	}

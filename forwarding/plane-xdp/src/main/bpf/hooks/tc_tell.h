@@ -64,10 +64,12 @@ int sluice_tc_tell(struct __sk_buff *skb)
 		return tc_drop_untold(o);
 	tc_correct(skb, o->l4, make_room_for_toa(skb, o));
 	if (divided && (o->protocol == IPPROTO_UDP || o->tells == TELLS_TOA)) {
-		if (!tc_save_burst(skb, o) || !tc_put_header(skb, o, h, 1))
+		struct departure d = departure_of(o, fragment_size(o, o->headers + divided));
+
+		if (!tc_save_burst(skb, &d) || !tc_put_header(skb, o, h, 1))
 			return tc_drop_untold(o);
 		count_outgoing(o, VERDICT_FORWARDED);
-		return tc_send_burst(skb, o);
+		return tc_send_burst(skb, &d, skb->len);
 	}
 	/* Many segments in one frame cannot be moved; they go behind a header that was probably received. */
 	if (divided && o->tells != TELLS_BARE && was_sent(o) && !o->next)

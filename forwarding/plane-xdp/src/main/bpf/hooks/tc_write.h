@@ -7,9 +7,11 @@
 #define SLUICE_TC_WRITE_H
 
 #include "../stages/icmp_send.h"
+#include "../stages/route.h"
 #include "../stages/tunnel_error.h"
 #include "../stages/tunnel.h"
 #include "../stages/udp.h"
+#include "tc_offload.h"
 
 /* An ICMP error quotes at most so many bytes of a frame, its header included. */
 #define QUOTED_AT_MOST (14 + ERROR6_AT_MOST)
@@ -48,6 +50,45 @@ __noinline int tc_neighbour(__u32 number)
 	next.nh_family = hop->flags & HOP_GATEWAY6 ? FAMILY_IPV6 : FAMILY_IPV4;
 	__builtin_memcpy(next.ipv6_nh, gateway, sizeof(next.ipv6_nh));
 	return bpf_redirect_neigh(hop->ifindex, &next, sizeof(next), 0);
+}
+
+/*
+ * The same for the next hop towards the packet's destination. It is looked up once more, as the helper alone would
+ * route the packet as one of this machine's own, to which other rules apply.
+ */
+__noinline int tc_send_by_route(struct __sk_buff *skb, __u32 ifindex)
+{
+	struct bpf_fib_lookup *fib = fib_space();
+	struct bpf_redir_neigh next = {};
+	union {
+		struct iphdr ip;
+		struct ipv6hdr ip6;
+	} h = {};
+	int found;
+
+	if (!fib || bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &h.ip, sizeof(h.ip)))
+		return TC_ACT_SHOT;
+	if (h.ip.version == 4) {
+		fib->family = FAMILY_IPV4;
+		fib->l4_protocol = h.ip.protocol;
+		fib->tos = h.ip.tos;
+		fib->ipv4_src = h.ip.saddr;
+		fib->ipv4_dst = h.ip.daddr;
+	} else if (!bpf_skb_load_bytes(skb, sizeof(struct ethhdr), &h.ip6, sizeof(h.ip6))) {
+		fib->family = FAMILY_IPV6;
+		fib->l4_protocol = h.ip6.nexthdr;
+		fib->flowinfo = *(__be32 *)&h.ip6 & bpf_htonl(IP6_FLOWINFO);
+		__builtin_memcpy(fib->ipv6_src, &h.ip6.saddr, sizeof(fib->ipv6_src));
+		__builtin_memcpy(fib->ipv6_dst, &h.ip6.daddr, sizeof(fib->ipv6_dst));
+	}
+	fib->ifindex = skb->ifindex;
+	fib->tot_len = 1; /* the caller has seen to the MTU */
+	found = find_next_hop(skb, fib);
+	if (found != BPF_FIB_LKUP_RET_SUCCESS && found != BPF_FIB_LKUP_RET_NO_NEIGH)
+		return bpf_redirect_neigh(ifindex, 0, 0, 0);
+	next.nh_family = fib->family;
+	__builtin_memcpy(next.ipv6_nh, fib->ipv6_dst, sizeof(next.ipv6_nh));
+	return bpf_redirect_neigh(fib->ifindex, &next, sizeof(next), 0);
 }
 
 /*
@@ -190,9 +231,11 @@ __noinline int tc_send_error(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 	end = (void *)(long)skb->data_end;
 	if (!plan_error(&e, data, end, verdict, detail) || !within_rate_limit())
 		return 0;
+	/* Else the device would complete the quoted packet's checksum, and so falsify the error's. */
+	if (bpf_skb_change_tail(skb, sizeof(struct ethhdr) + e.quoted, 0) || (tc_is_offloaded(skb) && !tc_end_offload(skb)))
+		return 0;
 	/* Behind the frame's header, which a device without Ethernet takes off. */
-	if (bpf_skb_change_tail(skb, sizeof(struct ethhdr) + e.quoted, 0) ||
-	    bpf_skb_adjust_room(skb, e.headers, BPF_ADJ_ROOM_MAC, 0))
+	if (bpf_skb_adjust_room(skb, e.headers, BPF_ADJ_ROOM_MAC, 0))
 		return 0;
 	hook_pull(skb, sizeof(struct ethhdr) + ERROR6_AT_MOST);
 	data = (void *)(long)skb->data;
@@ -217,7 +260,7 @@ __noinline int tc_tunnel_error(struct __sk_buff *skb)
 		return TC_ACT_SHOT;
 	found = route_tunnel_error(skb, fib, skb->ifindex);
 	if (found == BPF_FIB_LKUP_RET_NO_NEIGH)
-		return bpf_redirect_neigh(fib->ifindex, 0, 0, 0);
+		return tc_send_by_route(skb, fib->ifindex);
 	if (found != BPF_FIB_LKUP_RET_SUCCESS || !write_fib(skb, fib))
 		return TC_ACT_SHOT;
 	return bpf_redirect(fib->ifindex, 0);

@@ -71,4 +71,23 @@ static __always_inline struct bpf_fib_lookup *fib_space(void)
 	return fib;
 }
 
+/*
+ * Looks up where a packet is sent; returns BPF_FIB_LKUP_RET_…. The helper takes a stale neighbour without probing it,
+ * so Java has the kernel do that for those that are marked here (UsedHops.java).
+ */
+static __always_inline int find_next_hop(void *ctx, struct bpf_fib_lookup *fib)
+{
+	int found = bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	__u32 address;
+	__u64 *used;
+
+	if (found != BPF_FIB_LKUP_RET_SUCCESS)
+		return found;
+	address = fib->family == FAMILY_IPV6 ? fib->ipv6_dst[3] : fib->ipv4_dst;
+	used = AT(used_hops, bpf_ntohl(address) + fib->ifindex * USED_HOP_STRIDE);
+	if (used)
+		WRITE_IF_OTHER(*used, 1);
+	return found;
+}
+
 #endif

@@ -161,6 +161,7 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 #define CUT_TO_proxied_ports(n) CUT(n, LOCAL_MASK)
 #define CUT_TO_local_addresses(n) ((__u64)(n) & (LOCALS - 1))
 #define CUT_TO_busy_marks(n) CUT(n, OWN_SLOTS - 1)
+#define CUT_TO_used_hops(n) CUT(n, USED_HOPS - 1)
 #define CUT_TO_devices(n) ((__u64)(n) & (DEVICES - 1))
 
 #define PERCPU_MAP(name, value_type, entries)                                                     \
@@ -311,6 +312,9 @@ TABLE(proxied_ports, struct proxied_port);
 
 /* Number -> an address of ours that servers see; Java. */
 TABLE_OF(local_addresses, struct address, LOCALS);
+
+/* hash of a next hop -> 1: something was sent to it; programs (include/hook.h), and Java clears it. */
+TABLE_OF(used_hops, __u64, USED_HOPS);
 
 /* ifindex % DEVICES -> the device's MAC; Java. */
 TABLE_OF(devices, struct device, DEVICES);

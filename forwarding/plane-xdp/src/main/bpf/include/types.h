@@ -422,7 +422,8 @@ struct source {
 	__u32 range; /* the first of the addresses | how many << 16 */
 	__u32 tells; /* TELLS_… */
 	__u16 room;  /* the most bytes that it takes */
-	__u16 narrow; /* also programs: the path has no room for them in a packet of 1280 bytes */
+	__u8 narrow; /* also programs: the path has no room for them in a packet of 1280 bytes */
+	__u8 unstamped; /* programs: it has declined timestamps that the SYN proxy had agreed with the client */
 };
 
 /* How a server learns who its client is: stages/client_address.h */
@@ -667,6 +668,10 @@ enum signal {
 	SIGNAL_REFUSED_PROXY = 1, /* below it the place of a port whose SYN is due now */
 	SIGNAL_REFUSED_DATAGRAM = 2, /* below it the server */
 };
+
+/* Slots of `used_hops`. Neighbours with the same address on different devices get different ones. */
+#define USED_HOPS 4096
+#define USED_HOP_STRIDE 1021
 
 #define DEVICE_TX 1   /* send out of the same device with XDP_TX */
 #define DEVICE_XMIT 2 /* it takes frames that XDP redirects */

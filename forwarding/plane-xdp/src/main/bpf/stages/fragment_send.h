@@ -8,8 +8,8 @@
  * verdicts: none; the packet's own verdict is counted
  *
  * Only tc can clone a packet, so XDP hands such packets to it (handover.h). All that follows the first
- * fragment is copied to a map; then the packet itself becomes one fragment after the other. Not for
- * frames with segmentation or checksum offload: they come from this machine, which knows the MTU.
+ * fragment is copied to a map; then the packet itself becomes one fragment after the other. Offloads
+ * must have been ended (hooks/tc_burst.h).
  * Writes with helpers only: the kernel copies every packet of a program that writes directly while a
  * socket listens on the device.
  */
@@ -24,6 +24,12 @@
 /* A jumbo frame has at most so many bytes behind the first fragment. A power of two. */
 #define TAIL_BYTES 8192
 #define FRAGMENTS_AT_MOST 16
+
+/*
+ * No frame can be cut short of the kernel's transport header. That may lie behind a tunnel's header and the one
+ * inside, so a last fragment that is shorter gets padding up to this length.
+ */
+#define PADDED_BYTES 128
 
 struct fragment_tail {
 	__u8 bytes[2 * TAIL_BYTES];
@@ -83,7 +89,10 @@ __noinline int fill_fragment(struct __sk_buff *skb, __u32 headers, __u32 bytes, 
 	__u64 length;
 
 	length = length_within(bytes, TAIL_BYTES);
-	if (!tail || !length || bpf_skb_change_tail(skb, headers + length, 0))
+	if (!tail || !length)
+		return 0;
+	if (bpf_skb_change_tail(skb, headers + length, 0) &&
+	    (headers + length >= PADDED_BYTES || bpf_skb_change_tail(skb, PADDED_BYTES, 0)))
 		return 0;
 	return !bpf_skb_store_bytes(skb, headers, tail->bytes + (place & (TAIL_BYTES - 1)), length, 0);
 }

@@ -192,7 +192,7 @@ static __always_inline __u32 error_back(HOOK_CTX *ctx, struct error *e, struct i
 	fib->ipv4_src = address;
 	fib->ipv4_dst = e->ip->daddr;
 	fib->ifindex = out->ingress;
-	found = bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	found = find_next_hop(ctx, fib);
 	if (found != BPF_FIB_LKUP_RET_SUCCESS && found != BPF_FIB_LKUP_RET_NO_NEIGH)
 		return VERDICT_NO_ROUTE;
 	if (may_need_ipsec(&e->ip->daddr, FAMILY_IPV4, IPSEC_TO))

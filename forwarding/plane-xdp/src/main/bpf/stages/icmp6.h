@@ -186,7 +186,7 @@ static __always_inline __u32 error_back6(HOOK_CTX *ctx, struct error6 *e, __u8 p
 	__builtin_memcpy(fib->ipv6_src, &a->vip.address, sizeof(fib->ipv6_src));
 	__builtin_memcpy(fib->ipv6_dst, &e->ip->daddr, sizeof(fib->ipv6_dst));
 	fib->ifindex = out->ingress;
-	found = bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	found = find_next_hop(ctx, fib);
 	if (found != BPF_FIB_LKUP_RET_SUCCESS && found != BPF_FIB_LKUP_RET_NO_NEIGH)
 		return VERDICT_NO_ROUTE;
 	if (may_need_ipsec(&e->ip->daddr, FAMILY_IPV6, IPSEC_TO))

@@ -19,6 +19,7 @@
 #include "../include/cursor.h"
 #include "../include/maps.h"
 #include "ipsec.h"
+#include "parse.h"
 #include "tunnel.h"
 
 #define ERRORS_PER_SECOND 1000
@@ -51,9 +52,10 @@ struct icmp_error {
 /* Does the sender get an ICMP error? */
 static __always_inline int sends_icmp_error(__u32 verdict, __u32 detail)
 {
-	if (verdict == VERDICT_TTL_EXPIRED || verdict == VERDICT_TOO_BIG)
+	if (verdict == VERDICT_TOO_BIG)
 		return detail;
-	return verdict == VERDICT_NO_SERVER || (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
+	return verdict == VERDICT_TTL_EXPIRED || verdict == VERDICT_NO_SERVER ||
+	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
 }
 
 static __always_inline int within_rate_limit(void)
@@ -129,6 +131,9 @@ static __always_inline int plan_error(struct icmp_error *e, void *data, void *en
 		bytes = 40 + bpf_ntohs(ip6->payload_len);
 		most = ERROR6_AT_MOST - ERROR6_HEADERS;
 	} else {
+		/* RFC 1812, 4.3.2.7 */
+		if (ip->frag_off & bpf_htons(IP_OFFSET_BITS))
+			return 0;
 		e->from.word[0] = ip->daddr;
 		e->to.word[0] = ip->saddr;
 		e->tos = (ip->tos & 0x1e) | 0xc0;

@@ -151,7 +151,7 @@ __noinline int plan_way_across(HOOK_CTX *ctx, __u32 ingress, __u32 bytes)
 	fib->tot_len = bytes + differ;
 	__builtin_memcpy(fib->ipv6_src, &c->source, sizeof(fib->ipv6_src));
 	__builtin_memcpy(fib->ipv6_dst, &c->destination, sizeof(fib->ipv6_dst));
-	found = bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	found = find_next_hop(ctx, fib);
 	c->mtu = fib->mtu_result - differ;
 	if (found == BPF_FIB_LKUP_RET_FRAG_NEEDED)
 		return VERDICT_TOO_BIG;

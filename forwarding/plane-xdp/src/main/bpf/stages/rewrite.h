@@ -106,7 +106,7 @@ static __always_inline int may_be_fragmented(struct packet *p)
 	__u32 number = p->real_number;
 	struct tunnel *t;
 
-	if (is_ipv6(p) || p->segment)
+	if (is_ipv6(p))
 		return 0;
 	if (p->nat == NAT_TUNNEL) {
 		t = AT(tunnels, number);
@@ -207,7 +207,7 @@ static __always_inline __u32 rewrite(struct packet *p)
 		return VERDICT_UNRESOLVED;
 	if (p->real->method == METHOD_TUN)
 		p->nat = NAT_TUNNEL;
-	if (p->ip_bytes > p->mtu && may_be_fragmented(p)) {
+	if (!fits_mtu(p, p->mtu) && may_be_fragmented(p)) {
 		p->fragment_bytes = p->mtu;
 	} else if (is_too_big(p)) {
 		if (!is_ipv6(p) && !(p->ip->frag_off & bpf_htons(IP_DF)))

@@ -120,7 +120,7 @@ static __always_inline int look_up_route(void *ctx, struct packet *p, struct rou
 		fib->ipv4_src = route->source.word[0];
 		fib->ipv4_dst = route->client.word[0];
 	}
-	found = bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	found = find_next_hop(ctx, fib);
 	route->mtu = fib->mtu_result - longer;
 	if (longer && (found == BPF_FIB_LKUP_RET_SUCCESS || found == BPF_FIB_LKUP_RET_NO_NEIGH))
 		return enter_kernel(route);

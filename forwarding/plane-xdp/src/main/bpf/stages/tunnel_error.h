@@ -110,7 +110,7 @@ static __always_inline int route_tunnel_error(HOOK_CTX *ctx, struct bpf_fib_look
 	fib->ipv4_src = ip->saddr;
 	fib->ipv4_dst = ip->daddr;
 	fib->ifindex = ifindex;
-	return bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
+	return find_next_hop(ctx, fib);
 }
 
 /* Writes both MACs of the route. */

@@ -23,7 +23,9 @@ public record PlaneWarning(Kind kind, String key, Diagnosis diagnosis, List<Entr
     /** The key is the file. */
     STATE_NOT_STORED,
     /** The key is empty. */
-    FOREIGN_ENTRIES
+    FOREIGN_ENTRIES,
+    /** Of servers behind a SYN proxy; the key is empty. */
+    NO_TIMESTAMPS
   }
 
   /** A service, or one server of it. */

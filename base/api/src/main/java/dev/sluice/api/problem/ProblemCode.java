@@ -245,6 +245,10 @@ public enum ProblemCode {
       WARNING,
       "Full NAT has few free local ports left to a server.",
       "add a local_address and reload"),
+  SYN_PROXY_NO_TIMESTAMPS(
+      WARNING,
+      "A server behind the SYN proxy sends no TCP timestamps, which the proxy has already agreed with the client. Clients that follow RFC 7323 strictly drop its segments; Linux and FreeBSD accept them.",
+      "turn timestamps on at the server (Linux: net.ipv4.tcp_timestamps=1), or remove syn_proxy"),
   SCRIPT_NOT_RUN(
       WARNING, "A script of the configuration cannot be run.", "fix its path, mode or user"),
   SOURCE_FAILED(

@@ -17,6 +17,7 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
@@ -50,6 +51,7 @@ import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import dev.sluice.plane.xdp.route.IpsecRules;
 import dev.sluice.plane.xdp.route.NextHops;
+import dev.sluice.plane.xdp.route.UsedHops;
 import dev.sluice.plane.xdp.service.ServiceTables;
 import dev.sluice.plane.xdp.service.TrafficCounters;
 import dev.sluice.plane.xdp.service.UnsupportedServices;
@@ -88,6 +90,7 @@ public final class XdpPlane implements Plane {
   private final PinDirectory pins;
   private final PlaneMaps maps;
   private final NextHops hops;
+  private final UsedHops usedHops;
 
   /** Null: the kernel has none. */
   private final @Nullable XfrmPolicies policies;
@@ -159,6 +162,7 @@ public final class XdpPlane implements Plane {
     floods = new FloodMonitor(maps.services);
     migration = new Migration(maps, pins.fs(), pins.path(), clock::now);
     hops = new NextHops(RouteNetlink.open(), RouteMonitor.open(), this::hopChanged);
+    usedHops = new UsedHops(maps.map("used_hops").mmap());
     devices = setting.attached ? new PlaneDevices(hooks, maps, pins, hops) : null;
     // A plane taken over learns here where its servers are: by which devices must be known.
     policies = setting.attached ? XfrmPolicies.open() : null;
@@ -562,6 +566,11 @@ public final class XdpPlane implements Plane {
   }
 
   @Override
+  public List<PlaneWarning> warnings() {
+    return synProxies.warnings();
+  }
+
+  @Override
   public TableUse tableUse() {
     return new TableUse(main.entries(), 2 * connectionTableSize(), full.lately());
   }
@@ -606,6 +615,7 @@ public final class XdpPlane implements Plane {
     }
     tables.tick();
     hops.tick();
+    hops.confirm(usedHops);
     if (maps.hasFullNat()) {
       tables.refreshPorts();
     }

@@ -583,7 +583,7 @@ class ClientAddressTest {
         HexFormat.of().parseHex(HexFormat.of().formatHex(family.option(4000)) + ownOptions);
     assertThat(seen).allSatisfy(s -> assertThat(s.options()).isEqualTo(options));
     assertThat(seen).extracting(Segment::sequence).containsExactly(FIRST, FIRST + 1400);
-    assertThat(seen).extracting(Segment::flags).containsExactly(DATA, DATA | Frame.FIN);
+    assertThat(seen).extracting(Segment::flags).containsExactly(Frame.ACK, DATA | Frame.FIN);
     assertThat(seen.getFirst().data()).isEqualTo(Arrays.copyOf(request, 1400));
     assertThat(seen.getLast().data()).isEqualTo(Arrays.copyOfRange(request, 1400, 1900));
   }

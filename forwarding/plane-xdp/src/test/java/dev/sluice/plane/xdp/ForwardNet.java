@@ -6,13 +6,18 @@ import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.Sockaddr;
+import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.Sockets;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -29,11 +34,16 @@ final class ForwardNet implements AutoCloseable {
   private static final int IPV4 = 0x0800;
   private static final int IPV6 = 0x86dd;
   private static final int BUFFER = 4096;
+  private static final int SOL_PACKET = 263;
+  private static final int PACKET_VNET_HDR = 15;
+  private static final int PACKET_IGNORE_OUTGOING = 23;
 
   private final Lab lab = Lab.open();
   private final Arena arena = Arena.ofShared();
   private final ExecutorService inside;
   final Host director;
+  final Host clients;
+  final Host servers;
 
   /** The number of the director's device towards the clients. */
   final int toClients;
@@ -45,12 +55,17 @@ final class ForwardNet implements AutoCloseable {
 
   /** An outer machine: its only device, and the director's device at the other end. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Side(PacketSocket socket, int ifindex, byte[] header, MemorySegment buffer) {}
+  private record Side(
+      PacketSocket socket,
+      PacketSocket offloading,
+      int ifindex,
+      byte[] header,
+      MemorySegment buffer) {}
 
   ForwardNet() {
     director = lab.host("d");
-    Host clients = lab.host("c");
-    Host servers = lab.host("s");
+    clients = lab.host("c");
+    servers = lab.host("s");
     inside =
         Executors.newSingleThreadExecutor(task ->
             Thread.ofPlatform()
@@ -96,10 +111,19 @@ final class ForwardNet implements AutoCloseable {
       PacketSocket socket =
           NetworkNamespace.in(
               host.namespaceFile(), () -> PacketSocket.listen(ifindex, PacketSocket.ALL));
-      return new Side(socket, ifindex, header, arena.allocate(BUFFER));
+      PacketSocket offloading = NetworkNamespace.in(host.namespaceFile(), PacketSocket::open);
+      set(offloading, PACKET_VNET_HDR);
+      set(socket, PACKET_IGNORE_OUTGOING);
+      socket.forceReceiveBuffer(1 << 26); // each packet of a burst may count as much as all of it
+      return new Side(socket, offloading, ifindex, header, arena.allocate(BUFFER));
     } catch (Exception e) {
       throw new IllegalStateException("cannot listen on " + device, e);
     }
+  }
+
+  private static void set(PacketSocket socket, int option) {
+    int result = Sockets.intOption(socket.fd(), SOL_PACKET, option, 1);
+    Sockets.check(result, "setsockopt", "set option " + option + " of a packet socket");
   }
 
   private static String command(String name) {
@@ -177,6 +201,9 @@ final class ForwardNet implements AutoCloseable {
   static final class Heard {
     final List<byte[]> client = new ArrayList<>();
     final List<byte[]> server = new ArrayList<>();
+
+    /** The last byte of the MAC that each was sent to. */
+    final IdentityHashMap<byte[], Integer> macs = new IdentityHashMap<>();
   }
 
   void send(boolean byServer, byte[] ip) {
@@ -190,6 +217,26 @@ final class ForwardNet implements AutoCloseable {
     int sent = from.socket.send(from.ifindex, frame, 14 + ip.length);
     if (sent < 0) {
       throw new IllegalStateException("cannot send a frame: " + -sent);
+    }
+  }
+
+  /**
+   * Sends a packet that leaves work to the card.
+   *
+   * @param offloads a {@code struct virtio_net_hdr}
+   */
+  void send(boolean byServer, byte[] offloads, byte[] ip) {
+    Side from = byServer ? server : client;
+    ByteBuffer frame = ByteBuffer.allocate(offloads.length + 14 + ip.length);
+    frame.put(offloads).put(from.header);
+    int type = Reassembly.isIpv6(ip) ? IPV6 : IPV4;
+    frame.putShort((short) type).put(ip);
+    try (Arena call = Arena.ofConfined()) {
+      MemorySegment bytes = call.allocateFrom(ValueLayout.JAVA_BYTE, frame.array());
+      // Without the type the kernel takes each burst of UDP for IPv4.
+      int address = Sockaddr.packet(ThreadBuffers.mine().address, from.ifindex, type);
+      int sent = Sockets.sendTo(from.offloading.fd(), bytes, frame.capacity(), address);
+      Sockets.check(sent, "sendto", "send a frame with offloads");
     }
   }
 
@@ -208,8 +255,8 @@ final class ForwardNet implements AutoCloseable {
         "frames routed by the director arrive",
         PATIENCE,
         () -> {
-          passed[0] |= drain(server, heard.server);
-          passed[1] |= drain(client, heard.client);
+          passed[0] |= drain(server, heard.server, heard);
+          passed[1] |= drain(client, heard.client, heard);
           return passed[0] && passed[1];
         });
   }
@@ -220,15 +267,15 @@ final class ForwardNet implements AutoCloseable {
         toClient + " packets to the client and " + toServer + " to the server",
         PATIENCE,
         () -> {
-          boolean _ = drain(server, heard.server);
-          boolean _ = drain(client, heard.client);
+          boolean _ = drain(server, heard.server, heard);
+          boolean _ = drain(client, heard.client, heard);
           return heard.client.size() >= toClient && heard.server.size() >= toServer;
         },
         () -> heard.client.size() + " and " + heard.server.size());
   }
 
   /** Whether the last barrier came, too. */
-  private boolean drain(Side side, List<byte[]> into) {
+  private boolean drain(Side side, List<byte[]> into, Heard heard) {
     boolean passed = false;
     while (true) {
       int length = side.socket.receive(side.buffer);
@@ -242,6 +289,7 @@ final class ForwardNet implements AutoCloseable {
         passed |= ip[28] == (byte) barriers;
       } else if (type == IPV4 || (type == IPV6 && !isChatter(ip))) {
         into.add(trim(ip));
+        heard.macs.put(into.getLast(), frame[5] & 0xff);
       }
     }
   }
@@ -279,6 +327,8 @@ final class ForwardNet implements AutoCloseable {
     inside.shutdown();
     client.socket.close();
     server.socket.close();
+    client.offloading.close();
+    server.offloading.close();
     lab.close();
     arena.close();
   }

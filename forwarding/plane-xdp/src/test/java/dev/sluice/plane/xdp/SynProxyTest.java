@@ -127,6 +127,38 @@ class SynProxyTest {
     }
   }
 
+  @Test
+  void aServerThatDeclinesTheAgreedTimestampsIsNamedUntilItHasThem() {
+    try (Rig rig = open()) {
+      accept(rig, 1001, true);
+      assertThat(rig.plane.warnings()).isEmpty();
+      accept(rig, 1002, false);
+      assertThat(rig.plane.warnings())
+          .singleElement()
+          .asString()
+          .contains("timestamps", "10.2.0.11", "tcp_timestamps=1");
+      accept(rig, 1003, true);
+      assertThat(rig.plane.warnings()).isEmpty();
+    }
+  }
+
+  /** A client with timestamps connects, and its server answers the proxy's SYN. */
+  private static void accept(Rig rig, int client, boolean timestamps) {
+    ByteBuffer cookie = ByteBuffer.wrap(rig.send(Hook.TC, syn(client)).bytes());
+    byte[] call = rig.send(Hook.TC, ack(client, cookie)).bytes();
+    byte[] answer =
+        Frame.tcp()
+            .from("10.2.0.11", Ip4.u16(call, 36))
+            .at(LOCAL, Ip4.u16(call, 34))
+            .flags(Frame.SYN | Frame.ACK)
+            .dataOffset(8)
+            .payload(12)
+            .bytes();
+    ByteBuffer at = ByteBuffer.wrap(answer).putInt(42, FIRST + 1);
+    at.putInt(54, timestamps ? 0x0101080a : 0).putInt(58, 77).putInt(62, STAMP + 1);
+    Outcome _ = rig.send(Hook.TC, answer);
+  }
+
   @ParameterizedTest
   @EnumSource
   void aChecksumThatOnlyLooksOffloadedIsStillComputed(Hook hook) {

@@ -184,6 +184,7 @@ public final class ServiceWatch {
       case STATE_NOT_STORED ->
           ProblemCode.STATE_NOT_STORED.of(Subject.of(Subject.Kind.FILE, warning.key()), said);
       case FOREIGN_ENTRIES -> ProblemCode.IPVS_FOREIGN_ENTRIES.of(Subject.DIRECTOR, said);
+      case NO_TIMESTAMPS -> ProblemCode.SYN_PROXY_NO_TIMESTAMPS.of(Subject.DIRECTOR, said);
     };
   }
 

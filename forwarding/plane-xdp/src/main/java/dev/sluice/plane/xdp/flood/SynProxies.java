@@ -1,12 +1,17 @@
 package dev.sluice.plane.xdp.flood;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.service.ProxiedNat;
 import dev.sluice.plane.xdp.service.Service;
@@ -21,6 +26,12 @@ import org.jspecify.annotations.Nullable;
 /** Which services can have a SYN proxy, and how the tables have them then. */
 public final class SynProxies {
   private static final System.Logger LOG = System.getLogger("dev.sluice.plane.xdp");
+
+  private static final Diagnosis NO_TIMESTAMPS =
+      new Diagnosis(
+          "the SYN proxy promises clients TCP timestamps, so strict clients hang at servers that"
+              + " send none",
+          "on these servers: sysctl net.ipv4.tcp_timestamps=1; or remove syn_proxy");
 
   private final PlaneMaps maps;
   private final ServiceTables tables;
@@ -88,6 +99,29 @@ public final class SynProxies {
   /** Whether a service has had a SYN proxy. */
   public boolean isUsed() {
     return used;
+  }
+
+  /** The servers whose last answer declined timestamps that a SYN proxy had agreed to. */
+  public List<PlaneWarning> warnings() {
+    if (!used) {
+      return List.of();
+    }
+    List<PlaneWarning.Entry> servers =
+        tables.services().stream()
+            .filter(service -> !service.removed && service.features.synProxy().wanted())
+            .flatMap(service ->
+                service.reals.values().stream()
+                    .filter(this::lacksTimestamps)
+                    .map(real -> new PlaneWarning.Entry(service.key, real.key)))
+            .toList();
+    return servers.isEmpty()
+        ? List.of()
+        : List.of(new PlaneWarning(PlaneWarning.Kind.NO_TIMESTAMPS, "", NO_TIMESTAMPS, servers));
+  }
+
+  private boolean lacksTimestamps(Service.Real real) {
+    long at = (long) real.number * Layout.SOURCE_BYTES + Layout.SOURCE_UNSTAMPED;
+    return maps.sources.get(JAVA_BYTE, at) != 0;
   }
 
   /** Whether a SYN proxy waits for a plane that has full NAT's tables. */

@@ -6,6 +6,7 @@ import dev.sluice.lvs.Plane;
 import dev.sluice.lvs.PlaneEvent;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServerChoice;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.Trace;
@@ -410,6 +411,11 @@ final class GrowingPlane implements Plane {
   @Override
   public List<LocalPorts> localPorts() {
     return plane.localPorts();
+  }
+
+  @Override
+  public List<PlaneWarning> warnings() {
+    return plane.warnings();
   }
 
   @Override

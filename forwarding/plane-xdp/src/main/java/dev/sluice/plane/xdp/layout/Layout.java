@@ -169,6 +169,7 @@ public final class Layout {
   public static final int SOURCE_RANGE = 4;
   public static final int SOURCE_TELLS = 8;
   public static final int SOURCE_ROOM = 12;
+  public static final int SOURCE_UNSTAMPED = 15;
 
   /** Before the number of a service: its list in {@code access} of clients with a PROXY header. */
   public static final int TRUSTED_LISTS = 0x10000;
@@ -326,6 +327,8 @@ public final class Layout {
   public static final int RECORDING_RECIPIENT = 120;
   public static final int DUE_RECORDS_BYTES = 56;
   public static final int SIGHTING_SET_BYTES = 32;
+  public static final int USED_HOPS = 4096;
+  public static final int USED_HOP_STRIDE = 1021;
 
   public static final int LOCK_BYTES = 8;
 
@@ -503,6 +506,7 @@ public final class Layout {
           table("owns", OWN_BYTES),
           table("busy_marks", BUSY_MARK_BYTES),
           table("hints", HINT_SET_BYTES),
+          table("used_hops", Long.BYTES),
           table("devices", DEVICE_BYTES),
           table("sources", SOURCE_BYTES),
           table("given_ports", GIVEN_SET_BYTES),

@@ -355,6 +355,7 @@ public final class PlaneMaps implements AutoCloseable {
     sizes.put("block_flags", Layout.BLOCK_WORDS);
     sizes.put("hints", o.connections() / Layout.WAYS);
     matchIpv6(sizes, o.ipv6());
+    sizes.put("used_hops", Layout.USED_HOPS);
     sizes.put("devices", Layout.DEVICES);
     sizes.put("sources", o.fullNat() ? reals : UNUSED);
     sizes.put("local_addresses", Layout.LOCALS);

@@ -517,6 +517,21 @@ public final class NextHops implements AutoCloseable {
     }
   }
 
+  /**
+   * Has the kernel confirm the stale neighbours that replies were sent to, as it does for its own
+   * packets. Those beyond a tick's limit have their turn when the others are no longer stale.
+   */
+  public void confirm(UsedHops used) {
+    List<Neighbour> stale = used.takeStale(neighbours.values());
+    for (Neighbour n : stale.subList(0, Math.min(stale.size(), ASKS_AT_ONCE))) {
+      try {
+        netlink.probeNeighbour(n.ifindex(), n.address());
+      } catch (SyscallException e) {
+        LOG.log(System.Logger.Level.DEBUG, "cannot ask for {0}: {1}", n.address(), e.getMessage());
+      }
+    }
+  }
+
   private void lookIfDue(InetAddress address, List<InetAddress> moved) {
     Target target = targets.get(address);
     if (target != null && target.isDue(ticks)) {

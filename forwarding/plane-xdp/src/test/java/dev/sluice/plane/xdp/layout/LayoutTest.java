@@ -75,6 +75,8 @@ class LayoutTest {
             Map.entry("mark", Layout.SERVICE_MARK)));
     put(e, "offsetof(struct service, unshared)", Layout.SERVICE_UNSHARED);
     put(e, "offsetof(struct service, ftp)", Layout.SERVICE_FTP);
+    put(e, "USED_HOPS", Layout.USED_HOPS);
+    put(e, "USED_HOP_STRIDE", Layout.USED_HOP_STRIDE);
     put(e, "RECIPIENTS", Layout.RECIPIENTS);
     put(e, "DEVICE_SENDER", Layout.DEVICE_SENDER);
     put(e, "KNOB_SYNCED", Layout.KNOB_SYNCED);
@@ -158,7 +160,8 @@ class LayoutTest {
             "next", Layout.SOURCE_NEXT,
             "range", Layout.SOURCE_RANGE,
             "tells", Layout.SOURCE_TELLS,
-            "room", Layout.SOURCE_ROOM));
+            "room", Layout.SOURCE_ROOM,
+            "unstamped", Layout.SOURCE_UNSTAMPED));
     put(e, "LOCALS", Layout.LOCALS);
     put(e, "TRUSTED_LISTS", Layout.TRUSTED_LISTS);
     struct(e, "given_set", Layout.GIVEN_SET_BYTES, Map.of("way", 0));
