@@ -188,28 +188,6 @@ static __always_inline struct service *find_fast_client(struct packet *p, struct
 	return service;
 }
 
-/* The route to the client, whose address the packet gets for it; 0: it has its own again. */
-static __always_inline struct route *find_way_back(struct packet *p, const struct address *client)
-{
-	struct address own = {};
-	struct route *route;
-	int found;
-
-	if (is_ipv6(p)) {
-		own = *address_of(&p->ip6->daddr);
-		*address_of(&p->ip6->daddr) = *client;
-	} else {
-		own.word[0] = p->ip->daddr;
-		p->ip->daddr = client->word[0];
-	}
-	route = find_route(p->ctx, p, longest_of(p), &found);
-	if (is_ipv6(p))
-		*address_of(&p->ip6->daddr) = own;
-	else
-		p->ip->daddr = own.word[0];
-	return route && found == BPF_FIB_LKUP_RET_SUCCESS ? route : 0;
-}
-
 /* A server's reply to a local port, or TO_STAGES. The caller's pointer may be void, as far as the verifier knows. */
 static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 {
@@ -234,7 +212,7 @@ static __always_inline int hook_fast_return(HOOK_CTX *ctx, __u32 family)
 		return TO_STAGES;
 	p.translated = &service->address;
 	p.new_address = service->address.word[0];
-	route = find_way_back(&p, &at->client);
+	route = find_fast_route(&p, &at->client);
 	if (!route)
 		return TO_STAGES;
 	count(rewrite_reply(&p));

@@ -7,6 +7,7 @@
 #define SLUICE_FAST_PATH_H
 
 #include "../stages/fast_reply.h"
+#include "../stages/fast_step.h"
 #include "../stages/fast_syn.h"
 #include "../stages/record.h"
 #include "fast_full_nat.h"
@@ -36,6 +37,16 @@ static __always_inline int hook_fast_rewrite(struct packet *p, __u32 number, str
 	return 1;
 }
 
+/* Sends a client's packet that has been counted, and whose server is_reachable(). */
+static __always_inline int hook_fast_send(struct packet *p, __u32 number, struct hop *hop, __u32 method)
+{
+	decrement_hops(p);
+	hook_sum_hops(p->ctx, p->family);
+	if (!hook_fast_rewrite(p, number, hop, method))
+		return HOOK_DROP;
+	return hook_send(p->ctx, hop->ifindex);
+}
+
 /*
  * Forwards a client's packet to its server, by whatever method, or TO_STAGES. c: the entry; 0: the
  * connection is new.
@@ -58,11 +69,7 @@ static __always_inline int hook_fast_request(HOOK_CTX *ctx, void *data, __u32 fa
 	if (!is_reachable(&p, real, hop, method) || (c && !keep_alive(c, meta, clock_now())) ||
 	    !count_request(c, meta, number, p.ip_bytes))
 		return TO_STAGES;
-	decrement_hops(&p);
-	hook_sum_hops(ctx, family);
-	if (!hook_fast_rewrite(&p, number, hop, method))
-		return HOOK_DROP;
-	return hook_send(ctx, hop->ifindex);
+	return hook_fast_send(&p, number, hop, method);
 }
 
 /* Static, like the other functions here: the verifier knows from the caller that the headers are there. */
@@ -74,6 +81,68 @@ static __noinline int hook_fast_request4(HOOK_CTX *ctx, void *data, struct conn 
 static __noinline int hook_fast_request6(HOOK_CTX *ctx, void *data, struct conn *c, __u32 meta)
 {
 	return hook_fast_request(ctx, data, FAMILY_IPV6, c, meta);
+}
+
+/* Sends a segment whose entry has changed. Its headers are read again: before Linux 6.9 the stack has no room for them. */
+static __always_inline int hook_send_step(HOOK_CTX *ctx, __u32 family, __u64 number, struct hop *hop, __u32 method)
+{
+	void *data = (void *)CONTEXT_FIELD(ctx, data), *end = (void *)CONTEXT_FIELD(ctx, data_end);
+	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx), .real = AT_CUT(reals, number) };
+
+	if (!p.real || data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
+		return HOOK_DROP;
+	locate_headers(&p, family, data);
+	p.protocol = IPPROTO_TCP;
+	count_fast_packet(number, p.ip_bytes);
+	return hook_fast_send(&p, number, hop, method);
+}
+
+/* A client's segment without a SYN that may change its entry, or TO_STAGES. The caller has classified it. */
+static __always_inline int hook_fast_step(HOOK_CTX *ctx, __u32 family)
+{
+	void *data = (void *)CONTEXT_FIELD(ctx, data), *end = (void *)CONTEXT_FIELD(ctx, data_end);
+	struct packet p = { .ctx = ctx, .segment = hook_segment(ctx) };
+	struct opening *o = opening_space();
+	__u32 service, meta, method;
+	enum table table;
+	struct conn *c;
+	struct hop *hop;
+	__u64 endpoint;
+
+	if (!o || data + (family == FAMILY_IPV6 ? FAST6_BYTES : FAST_BYTES) > end)
+		return TO_STAGES;
+	locate_headers(&p, family, data);
+	if (p.protocol != IPPROTO_TCP || ((struct tcphdr *)p.l4)->doff < 5)
+		return TO_STAGES;
+	endpoint = destination_key(&p);
+	service = confirm_service(&p, service_near(endpoint));
+	if (!service || is_full_service(endpoint))
+		return TO_STAGES;
+	describe_step(o, &p, service, endpoint);
+	c = find_step_conn(&p, &o->flow, &table, &meta);
+	p.real = c ? AT(reals, meta) : 0;
+	if (!p.real)
+		return TO_STAGES;
+	method = READ(p.real->method);
+	hop = hop_of(p.real);
+	/* Nothing may fail once the entry has changed: the stages would change it again. */
+	if (!is_reachable(&p, p.real, hop, method) || is_expired(meta, o->flow.now - READ(c->seen)) ||
+	    !follow_request(o, table, c, meta, p.real))
+		return TO_STAGES;
+	if (o->ripe)
+		promote(o);
+	return hook_send_step(ctx, family, CUT_TO_reals(meta), hop, method);
+}
+
+/* Not static, so that they are verified once, and not for each caller. */
+__noinline int hook_fast_step4(HOOK_CTX *ctx)
+{
+	return hook_fast_step(ctx, FAMILY_IPV4);
+}
+
+__noinline int hook_fast_step6(HOOK_CTX *ctx)
+{
+	return hook_fast_step(ctx, FAMILY_IPV6);
 }
 
 /* A NAT server's reply, or TO_STAGES. */
@@ -249,6 +318,14 @@ static __always_inline int hook_or_stages(HOOK_CTX *ctx, __u32 family, int actio
 	return action != TO_STAGES ? action : hook_stages(ctx, family);
 }
 
+/* The same for a client's packet, which may only have to change its entry. */
+static __always_inline int hook_or_step(HOOK_CTX *ctx, __u32 family, int action)
+{
+	if (action == TO_STAGES)
+		action = family == FAMILY_IPV6 ? hook_fast_step6(ctx) : hook_fast_step4(ctx);
+	return hook_or_stages(ctx, family, action);
+}
+
 /* A data packet of this entry: sent here with direct routing, else by a call. */
 static __always_inline int hook_fast_direct(HOOK_CTX *ctx, struct packet *p, struct conn *c, __u32 meta,
 					    __u32 now)
@@ -263,9 +340,9 @@ static __always_inline int hook_fast_direct(HOOK_CTX *ctx, struct packet *p, str
 	plain = &real->plain;
 	mtu = READ(plain->mtu[HOOK]);
 	if (unlikely(p->ip_bytes > mtu))
-		return hook_or_stages(ctx, family, hook_fast_other(ctx, p->data, family, real, c, meta));
+		return hook_or_step(ctx, family, hook_fast_other(ctx, p->data, family, real, c, meta));
 	if (unlikely(!keep_alive(c, meta, now) || !count_fast_packet(number, p->ip_bytes)))
-		return hook_stages(ctx, family);
+		return hook_or_step(ctx, family, TO_STAGES);
 	plain = BEHIND(plain, mtu);
 	ifindex = READ(plain->ifindex);
 	decrement_hops(p);
@@ -317,6 +394,8 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 
 		if (kind == NOT_FAST)
 			return hook_stages(ctx, family);
+		if (kind == FAST_END)
+			return hook_or_step(ctx, family, TO_STAGES);
 		action = family == FAMILY_IPV6 ? hook_fast_syn6(ctx, data) : hook_fast_syn4(ctx, data);
 		if (has_local_ports() && action == TO_SOURCE)
 			return hook_source(ctx, family);
@@ -331,7 +410,7 @@ static __always_inline int hook_fast(HOOK_CTX *ctx, void *data, __u32 family)
 		return hook_fast_full(ctx, data, family, service, endpoint);
 	c = find_request_conn(&p, service, endpoint, &meta);
 	if (unlikely(!c))
-		return hook_stages(ctx, family);
+		return hook_or_step(ctx, family, TO_STAGES);
 	return hook_fast_direct(ctx, &p, c, meta, now);
 }
 

@@ -253,6 +253,9 @@ static __always_inline struct recording *recording_space(void)
 /* hash of a flow without an entry -> when it was first seen; programs. */
 ARRAY_MAP(sightings, struct sighting_set, SIGHTING_SETS, BPF_F_MMAPABLE);
 
+/* 0: IPv4, 1: IPv6 -> who is behind the default route; Java. */
+ARRAY_MAP(default_routes, struct default_route, 2, BPF_F_MMAPABLE);
+
 /* A client's prefix of a service -> 1: it may come, 0: it may not; Java. */
 struct {
 	__uint(type, BPF_MAP_TYPE_LPM_TRIE);

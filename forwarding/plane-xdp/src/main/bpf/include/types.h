@@ -673,6 +673,18 @@ enum signal {
 #define USED_HOPS 4096
 #define USED_HOP_STRIDE 1021
 
+#define PREFIX_WORDS 1024
+
+/* The clients of one family whose replies have the same route: stages/default_route.h */
+struct default_route {
+	__u32 renewed; /* jiffies: when Java last knew all of this to be true; 0: it is not */
+	__u32 longest; /* bytes of a reply that every path MTU allows */
+	struct address stand_in;
+	/* Bits of the clients that may have another route: by the first 16 bits; IPv6 also by those ^ the next 16. */
+	__u64 wide[PREFIX_WORDS];
+	__u64 narrow[PREFIX_WORDS];
+};
+
 #define DEVICE_TX 1   /* send out of the same device with XDP_TX */
 #define DEVICE_XMIT 2 /* it takes frames that XDP redirects */
 #define DEVICE_XDP 4  /* it has the XDP program, and sluice_send beneath it */

@@ -118,12 +118,6 @@ __noinline int least_in_line(struct least *l)
 	return l && scan_line(l, 1);
 }
 
-/* The same where no processor holds anything back. */
-__noinline int least_alone_in_line(struct least *l)
-{
-	return l && scan_line(l, 0);
-}
-
 static __always_inline int compares_connections(__u32 policy)
 {
 	return (policy & POLICY_MASK) >= POLICY_LC && (policy & POLICY_MASK) <= POLICY_NQ;
@@ -199,22 +193,34 @@ __noinline int keep_share(struct least *l)
 	return 0;
 }
 
-__noinline int choose_least(struct pick *p)
+static __always_inline struct least *begin_search(struct pick *p)
 {
 	__u32 first = 0;
 	struct least *l = bpf_map_lookup_elem(&searches, &first);
+
+	if (l)
+		*l = (struct least){ .at = p->base, .end = p->base + p->count, .policy = p->policy };
+	return l;
+}
+
+/* One line of servers, of which no processor holds anything back. */
+__noinline int choose_least_of_few(struct pick *p)
+{
+	struct least *l = p ? begin_search(p) : 0;
+
+	if (!l)
+		return -VERDICT_BROKEN;
+	scan_line(l, 0);
+	return l->best ? (int)l->best : -VERDICT_NO_SERVER;
+}
+
+__noinline int choose_least(struct pick *p)
+{
+	struct least *l = p ? begin_search(p) : 0;
 	struct own *own;
 
-	if (!p || !l)
+	if (!l)
 		return -VERDICT_BROKEN;
-	__builtin_memset(l, 0, sizeof(*l));
-	l->policy = p->policy;
-	if (opens_alone() && p->count <= POOL_LINE) {
-		l->at = p->base;
-		l->end = p->base + p->count;
-		least_alone_in_line(l);
-		return l->best ? (int)l->best : -VERDICT_NO_SERVER;
-	}
 	l->holder = bpf_get_smp_processor_id() + 1;
 	own = own_at(l->holder - 1, OWN_HOLDING);
 	if (!own || is_hot_plugged(l->holder - 1) || own_tick() - own->tick > 1)

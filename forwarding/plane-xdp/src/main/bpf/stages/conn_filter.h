@@ -30,6 +30,15 @@ static __always_inline __u64 *filter_word(__u64 hash, __u32 filter)
 	return AT(presence, number);
 }
 
+/* Reads a flow's word early, so that its cache miss overlaps with others. */
+static __always_inline void fetch_filter(__u64 hash, __u32 filter)
+{
+	__u64 *word = filter_word(hash, filter);
+
+	if (word)
+		(void)READ(*word);
+}
+
 /* Three bits of a word. With eight entries in each word, 1 of 30 unknown flows looks known. */
 static __always_inline __u64 filter_pattern(__u64 hash)
 {

@@ -131,6 +131,25 @@ static __always_inline int is_stale_handshake(struct opening *o, struct conn *c,
 	       (__s32)(o->flow.now - READ(c->seen)) > (__s32)config.settle;
 }
 
+/*
+ * A client's packet of a usable entry, whose server stays; 0: it is to be dropped, and nothing has changed. The
+ * caller calls promote() if o->ripe is set.
+ */
+static __always_inline int follow_request(struct opening *o, enum table table, struct conn *c, __u32 meta,
+					  struct real *real)
+{
+	o->side = client_side(real);
+	if (table == EMBRYONIC && is_stale_handshake(o, c, meta))
+		return 0;
+	o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
+	if (!o->ripe)
+		follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);
+	if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK &&
+	    is_watched(meta & REAL_MASK))
+		watch_completion(meta & REAL_MASK, o->flow.now);
+	return 1;
+}
+
 /* Results of find_flow() in addition to the real's number, -verdict and FLOW_OPENS. */
 #define FLOW_MOVED -101
 #define FLOW_WITHOUT_SERVER -102
@@ -172,15 +191,7 @@ __noinline int find_flow(struct opening *o)
 		real = AT(reals, number);
 		if (!real || real->flags & REAL_REMOVED || (is_leaving(o, real) && !is_spared(o)))
 			return FLOW_WITHOUT_SERVER;
-		o->side = client_side(real);
-		if (table == EMBRYONIC && is_stale_handshake(o, c, meta))
-			return -VERDICT_CONTENDED;
-		o->ripe = table == EMBRYONIC && is_young(next_state_of(c, o->side, state_of(meta), o->event));
-		if (!o->ripe)
-			follow(c, meta, o->event, o->flow.now, has_states(o->protocol), o->side);
-		if (config.features & FEATURE_REDISPATCH && is_half_open(state_of(meta)) && o->event == EV_ACK)
-			watch_completion(number, o->flow.now);
-		return number;
+		return follow_request(o, table, c, meta, real) ? number : -VERDICT_CONTENDED;
 	}
 	number = o->flow.service;
 	service = AT(services, number);

@@ -2,7 +2,8 @@
 /*
  * fast: recognises packets for the fast path, and finds their connection. IPv4 without options or IPv6
  * without extension headers, TCP or UDP, to a server whose next hop is resolved. fast_syn.h has ordinary
- * SYNs, fast_reply.h replies of NAT servers, hooks/fast_path.h what is done with all of them.
+ * SYNs, fast_step.h segments that change their entry, fast_reply.h replies of NAT servers, hooks/fast_path.h what
+ * is done with all of them.
  *
  * in:       the frame
  * out:      headers; the entry, its time
@@ -10,7 +11,7 @@
  * verdicts: none; 0: not a fast-path packet: process it from the start in the full program
  *
  * The packet is not changed before everything has been checked, so the full program finds it as it came.
- * Rare cases (firewall marks, a service's own timeouts, changes of state, fragments) cost one comparison
+ * Rare cases (firewall marks, a service's own timeouts, fragments) cost one comparison
  * each here, which leaves them to the full program.
  */
 #ifndef SLUICE_FAST_H
@@ -35,6 +36,7 @@ enum fast_kind {
 	NOT_FAST = 0,
 	FAST_DATA, /* a data segment, an acknowledgement, or a datagram */
 	FAST_SYN,
+	FAST_END, /* a FIN or a reset */
 };
 
 /* Type, version and header length: the four bytes before the total length, without TOS. */
@@ -101,6 +103,8 @@ static __always_inline enum fast_kind classify_segment(struct packet *p)
 	/* Like IPVS, leave an impossible header length to the server. */
 	if (likely(flags == 0x10))
 		return FAST_DATA;
+	if (!(flags & 0x02))
+		return flags ? FAST_END : NOT_FAST;
 	return flags == 0x02 && ((struct tcphdr *)p->l4)->doff >= 5 ? FAST_SYN : NOT_FAST;
 }
 
@@ -130,8 +134,16 @@ static __always_inline enum fast_kind classify(struct packet *p)
 	return is_datagram(p) ? FAST_DATA : NOT_FAST;
 }
 
+/* A function, as it is rare. */
+__noinline int note_end_of_silence(struct conn *c)
+{
+	if (c)
+		note_change(c, 0);
+	return 0;
+}
+
 /*
- * Refreshes an entry whose state this packet does not change; 0: leave it to the full program. The _NEW
+ * Refreshes an entry whose state this packet does not change; 0: it needs follow(). The _NEW
  * states are established only after half a second (config.settle). The time is written eight times a second at
  * most: other processors read the entries beside it.
  */
@@ -144,10 +156,12 @@ static __always_inline int keep_alive(struct conn *c, __u32 meta, __u32 now)
 		return 1;
 	state = state_of(meta);
 	if (state == ST_ESTABLISHED || state == ST_UDP) {
-		if (now - seen > config.common || ends_silence(now - seen))
+		if (now - seen > config.common)
 			return 0;
 		if (now - seen > config.settle / 4)
 			WRITE(c->seen, now);
+		if (unlikely(ends_silence(now - seen)))
+			note_end_of_silence(c);
 		return 1;
 	}
 	return (state == ST_ESTABLISHED_NEW || state == ST_UDP_NEW) && now - seen < config.settle;
@@ -159,6 +173,18 @@ static __always_inline __u64 client_key(struct packet *p, void *client, __u16 po
 	__u32 address = is_ipv6(p) ? client_hash(client) : *(__u32 *)client;
 
 	return address | (__u64)port << 32;
+}
+
+/* The flow of a client's packet, for the functions of the stages. */
+static __always_inline void describe_flow(struct flow *f, struct packet *p, __u32 service, __u64 endpoint)
+{
+	f->key = client_key(p, sender_of(p), p->source_port);
+	set_endpoint(f, service, endpoint);
+	f->now = clock_now();
+	f->since = f->now;
+	f->family = p->family;
+	if (is_ipv6(p))
+		f->client = *address_of(&p->ip6->saddr);
 }
 
 /* Can the fast path forward to this server, by this method? Its next hop must be resolved. */
@@ -201,6 +227,13 @@ static __always_inline struct conn *find_fast_conn6(struct flow *f, __u32 number
 	return is_still(BEHIND(c, all_of(beside)), f->key, *meta) ? c : 0;
 }
 
+static __always_inline struct conn *find_exact_conn6(struct flow *f, const struct address *client, __u32 *meta)
+{
+	struct conn *c = find_fast_conn6(f, set_of(MAIN, f->hash, 0), client, meta);
+
+	return c ?: find_fast_conn6(f, set_of(MAIN, f->hash, 1), client, meta);
+}
+
 /*
  * The entry of the client's flow; 0: leave it to the full program. Of an IPv6 client the key has only a
  * hash, so the address is compared, too, for UDP and while two clients have the same key.
@@ -218,8 +251,7 @@ static __always_inline struct conn *find_fast_conn(struct packet *p, struct flow
 		if (!c || !READ(BEHIND(&config, *meta)->key_collisions))
 			return c;
 	}
-	c = find_fast_conn6(f, set_of(MAIN, f->hash, 0), client, meta);
-	return c ?: find_fast_conn6(f, set_of(MAIN, f->hash, 1), client, meta);
+	return find_exact_conn6(f, client, meta);
 }
 
 /* The packet's destination as a service's key. */

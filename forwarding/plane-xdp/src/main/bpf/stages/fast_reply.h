@@ -12,8 +12,8 @@
 #ifndef SLUICE_FAST_REPLY_H
 #define SLUICE_FAST_REPLY_H
 
+#include "default_route.h"
 #include "fast.h"
-#include "route.h"
 
 /* With these a reply may belong to another service than the one found here. */
 #define NO_FAST_REPLY (NO_FAST_PATH | FEATURE_FTP | FEATURE_PORTS | FEATURE_CALLS)
@@ -52,8 +52,7 @@ static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sen
 	struct conn *c;
 	struct route *route;
 	struct flow f;
-	void *client;
-	int found;
+	void *client = receiver_of(p);
 
 	if (config.features & NO_FAST_REPLY || has_no_checksum(p))
 		return 0;
@@ -64,7 +63,6 @@ static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sen
 	service = AT(services, number);
 	if (!service)
 		return 0;
-	client = is_ipv6(p) ? (void *)&p->ip6->daddr : (void *)&p->ip->daddr;
 	f.key = client_key(p, client, p->destination_port);
 	set_endpoint(&f, number, service->key);
 	c = find_fast_conn(p, &f, client, &meta);
@@ -73,8 +71,8 @@ static __always_inline struct route *find_fast_reply(struct packet *p, __u32 sen
 	p->translated = &service->address;
 	p->new_address = service->address.word[0];
 	p->new_port = service->port;
-	route = find_route(p->ctx, p, longest_of(p), &found);
-	if (!route || found != BPF_FIB_LKUP_RET_SUCCESS || !keep_alive(c, meta, now))
+	route = find_fast_route(p, client);
+	if (!route || !keep_alive(c, meta, now))
 		return 0;
 	count(rewrite_reply(p));
 	return route;

@@ -67,25 +67,17 @@ static __always_inline __u32 open_fast(struct packet *p, __u32 number, __u64 end
 		return 0;
 	if (service->flags & SERVICE_REDISPATCH && p->ip_bytes > p->headers)
 		return 0;
-	o->flow.key = client_key(p, sender_of(p), p->source_port);
-	set_endpoint(&o->flow, number, endpoint);
-	o->flow.now = clock_now();
-	o->flow.since = o->flow.now;
-	o->flow.family = p->family;
-	if (is_ipv6(p))
-		o->flow.client = *address_of(&p->ip6->saddr);
+	describe_flow(&o->flow, p, number, endpoint);
 	o->destination = destination_of(p);
 	hashed = hash_syn(service, &o->flow, o->destination);
 	if (hashed)
 		return hashed;
-	if (service->flags & SERVICE_REDISPATCH && config.nat) {
+	fetch_embryo(o->flow.hash);
+	fetch_filter(o->flow.hash, READ(config.filter));
+	if (service->flags & SERVICE_REDISPATCH && config.nat)
 		fetch_handshake(&o->flow);
-		fetch_embryo(o->flow.hash);
-	}
-	if (full_nat) {
-		fetch_embryo(o->flow.hash);
+	if (full_nat)
 		fetch_embryo_port(o->flow.hash);
-	}
 	o->event = EV_SYN;
 	o->protocol = IPPROTO_TCP;
 	o->moved = 0;

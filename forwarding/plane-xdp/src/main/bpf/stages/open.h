@@ -37,9 +37,15 @@ static __always_inline int is_migrating(void)
 }
 
 /* Is a packet that opens a connection certainly without an entry in the main table? Mostly it is. */
+static __always_inline int opens_unknown_flow(struct flow *f, __u32 event)
+{
+	return (event == EV_SYN || event == EV_INIT) && !may_be_present(f->hash);
+}
+
+/* The same as a call, which the stages have the time for. */
 __noinline int is_surely_new(struct flow *f, __u32 event)
 {
-	return f && (event == EV_SYN || event == EV_INIT) && !may_be_present(f->hash);
+	return f && opens_unknown_flow(f, event);
 }
 
 /*
@@ -240,7 +246,7 @@ __noinline int open_conn(struct opening *o)
 	lock = lock_key(&o->flow);
 	if (!lock)
 		return -VERDICT_CONTENDED;
-	absent = is_surely_new(&o->flow, o->event);
+	absent = opens_unknown_flow(&o->flow, o->event);
 	real = look_again(MAIN, o, absent);
 	if (real < 0 && has_states(o->protocol))
 		real = look_again(EMBRYONIC, o, absent);

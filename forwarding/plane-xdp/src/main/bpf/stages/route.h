@@ -46,7 +46,7 @@ struct route {
 	__u8 smac[6];
 };
 
-/* hash of a client -> its route. */
+/* hash of a key -> its route. */
 #define RECENT_ROUTES 256
 PERCPU_MAP(recent_routes, struct route, RECENT_ROUTES);
 
@@ -60,28 +60,29 @@ static __always_inline __u32 traffic_class(struct packet *p)
 }
 
 /* Fills in the key. */
-static __always_inline void begin_route(struct route *route, struct packet *p)
+static __always_inline void begin_route(struct route *route, struct packet *p, const struct address *client,
+					__u32 class)
 {
 	__builtin_memset(route, 0, sizeof(*route));
 	route->ingress = p->ingress;
-	route->traffic_class = traffic_class(p);
+	route->traffic_class = class;
 	if (is_ipv6(p)) {
-		route->client = *address_of(&p->ip6->daddr);
+		route->client = *client;
 		route->source = *p->translated;
 	} else {
-		route->client.word[0] = p->ip->daddr;
+		route->client.word[0] = client->word[0];
 		route->source.word[0] = p->new_address;
 	}
 }
 
-static __always_inline int is_route_of(struct route *route, struct packet *p)
+static __always_inline int is_route_of(struct route *route, struct packet *p, const struct address *client,
+				       __u32 class)
 {
-	if (route->ingress != p->ingress || route->traffic_class != traffic_class(p))
+	if (route->ingress != p->ingress || route->traffic_class != class)
 		return 0;
 	if (is_ipv6(p))
-		return same_address(&route->client, address_of(&p->ip6->daddr)) &&
-		       same_address(&route->source, p->translated);
-	return route->client.word[0] == p->ip->daddr && route->source.word[0] == p->new_address;
+		return same_address(&route->client, client) && same_address(&route->source, p->translated);
+	return route->client.word[0] == client->word[0] && route->source.word[0] == p->new_address;
 }
 
 /* The way into the kernel. */
@@ -131,31 +132,46 @@ static __always_inline int look_up_route(void *ctx, struct packet *p, struct rou
 										: found;
 }
 
-/* The route of a reply of so many bytes; found: what the routing table said, BPF_FIB_LKUP_RET_… */
-static __always_inline struct route *find_route(void *ctx, struct packet *p, __u32 bytes,
-						int *found)
+/* By all of the key, as many routes have a stand-in for their client (default_route.h). */
+static __always_inline __u32 route_slot(struct packet *p, const struct address *client, __u32 class)
 {
-	struct address client = {};
-	struct route *route;
-	__u32 slot, now = clock_now();
+	__u32 to = is_ipv6(p) ? address_hash(client) : client->word[0];
+	__u32 from = is_ipv6(p) ? fold(p->translated) : p->new_address;
 
-	if (is_ipv6(p))
-		client = *address_of(&p->ip6->daddr);
-	else
-		client.word[0] = p->ip->daddr;
-	slot = address_hash(&client) & (RECENT_ROUTES - 1);
-	route = bpf_map_lookup_elem(&recent_routes, &slot);
+	return mix((__u64)(to + p->ingress) << 32 | (from + class)) & (RECENT_ROUTES - 1);
+}
+
+/*
+ * The route of a reply of so many bytes, if it had this client and traffic class. Of an IPv4 client only one word is
+ * read. found: what the routing table said, BPF_FIB_LKUP_RET_…
+ */
+static __always_inline struct route *find_route_to(void *ctx, struct packet *p, const struct address *client,
+						   __u32 class, __u32 bytes, int *found)
+{
+	__u32 slot = route_slot(p, client, class), now = clock_now();
+	struct route *route = bpf_map_lookup_elem(&recent_routes, &slot);
+
 	if (!route)
 		return 0;
 	*found = BPF_FIB_LKUP_RET_SUCCESS;
-	if (route->looked_up == now && !BAKED(test_clock) && is_route_of(route, p) &&
+	if (route->looked_up == now && !BAKED(test_clock) && is_route_of(route, p, client, class) &&
 	    bytes <= route->mtu)
 		return route;
-	begin_route(route, p);
+	begin_route(route, p, client, class);
 	*found = look_up_route(ctx, p, route, bytes);
 	if (*found == BPF_FIB_LKUP_RET_SUCCESS)
 		route->looked_up = now;
 	return route;
+}
+
+static __always_inline void *receiver_of(struct packet *p)
+{
+	return is_ipv6(p) ? (void *)&p->ip6->daddr : (void *)&p->ip->daddr;
+}
+
+static __always_inline struct route *find_route(void *ctx, struct packet *p, __u32 bytes, int *found)
+{
+	return find_route_to(ctx, p, receiver_of(p), traffic_class(p), bytes, found);
 }
 
 /* A program that connects to an address of its own machine mostly does so from that address. */

@@ -65,6 +65,14 @@ static __always_inline void watch_syn(__u32 real, __u32 now, int repeated)
 		sample_syn(real, now, repeated);
 }
 
+/* Has watch_completion() anything to do? */
+static __always_inline int is_watched(__u32 real)
+{
+	struct streak *s = AT(streaks, real);
+
+	return s && READ(s->pending);
+}
+
 /*
  * With direct routing a handshake takes the client's round trip, so several overlap at a healthy server. Each false
  * alarm raises the threshold by one, and each SLACK_PERIOD lowers it.

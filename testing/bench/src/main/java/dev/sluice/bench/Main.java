@@ -18,6 +18,7 @@ import dev.sluice.bench.packet.FloodBench;
 import dev.sluice.bench.packet.FullNatBench;
 import dev.sluice.bench.packet.HooksBench;
 import dev.sluice.bench.packet.PacketBench;
+import dev.sluice.bench.packet.WholeBench;
 import dev.sluice.bench.redispatch.RedispatchBench;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
@@ -63,6 +64,7 @@ public final class Main {
     ALL.put("plane-packet", PacketBench::run);
     ALL.put("plane-methods", PacketBench::methods);
     ALL.put("plane-hooks", HooksBench::run);
+    ALL.put("plane-whole", WholeBench::run);
     ALL.put("plane-fullnat", FullNatBench::run);
     ALL.put("plane-cores", CoresBench::run);
     ALL.put("plane-traffic", TrafficBench::run);

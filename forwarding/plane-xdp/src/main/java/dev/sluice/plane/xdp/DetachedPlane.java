@@ -5,12 +5,14 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.linux.bpf.Jiffies;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.RouteNetlink;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
 import dev.sluice.plane.xdp.layout.XdpDevices;
+import dev.sluice.plane.xdp.maps.ChangeFlags;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.route.NextHops;
@@ -127,6 +129,28 @@ public final class DetachedPlane implements AutoCloseable {
     }
     maps.config.set(JAVA_LONG, Layout.CONFIG_SPILLED, 0);
     maps.drawFactors();
+  }
+
+  /** Has the programs flag changed connections, as they do for connection sync, or stops that. */
+  public void flagChanges(boolean on) {
+    if (on) {
+      plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
+    } else {
+      plane.maps().changes.stop();
+    }
+  }
+
+  /** Clears those flags, as a round of connection sync does; returns how many there were. */
+  public int takeChanges() {
+    int[] count = {0};
+    plane.maps().changes.drain((_, _, _) -> count[0]++);
+    return count[0];
+  }
+
+  /** Follows the kernel's routes as the daemon does each second, but without a sweep. */
+  public void followNetwork() {
+    plane.tickNetwork();
+    resolve();
   }
 
   /** The time in seconds, where it is ours. */

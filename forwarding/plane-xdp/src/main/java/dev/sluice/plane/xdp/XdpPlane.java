@@ -49,6 +49,7 @@ import dev.sluice.plane.xdp.maps.StartRefusal;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import dev.sluice.plane.xdp.options.Options;
 import dev.sluice.plane.xdp.options.PlaneSize;
+import dev.sluice.plane.xdp.route.DefaultRoutes;
 import dev.sluice.plane.xdp.route.IpsecRules;
 import dev.sluice.plane.xdp.route.NextHops;
 import dev.sluice.plane.xdp.route.UsedHops;
@@ -91,6 +92,7 @@ public final class XdpPlane implements Plane {
   private final PlaneMaps maps;
   private final NextHops hops;
   private final UsedHops usedHops;
+  private final DefaultRoutes defaultRoutes;
 
   /** Null: the kernel has none. */
   private final @Nullable XfrmPolicies policies;
@@ -163,6 +165,8 @@ public final class XdpPlane implements Plane {
     migration = new Migration(maps, pins.fs(), pins.path(), clock::now);
     hops = new NextHops(RouteNetlink.open(), RouteMonitor.open(), this::hopChanged);
     usedHops = new UsedHops(maps.map("used_hops").mmap());
+    defaultRoutes = new DefaultRoutes(maps.map("default_routes").mmap(), maps.config, clock::now);
+    hops.onRoutingChanged(defaultRoutes::withdraw);
     devices = setting.attached ? new PlaneDevices(hooks, maps, pins, hops) : null;
     // A plane taken over learns here where its servers are: by which devices must be known.
     policies = setting.attached ? XfrmPolicies.open() : null;
@@ -614,8 +618,7 @@ public final class XdpPlane implements Plane {
       synProxySwitch.tick(tables.services(), clock.now(), clock.perSecond());
     }
     tables.tick();
-    hops.tick();
-    hops.confirm(usedHops);
+    tickNetwork();
     if (maps.hasFullNat()) {
       tables.refreshPorts();
     }
@@ -624,6 +627,13 @@ public final class XdpPlane implements Plane {
       devices.tick();
     }
     followLinks();
+  }
+
+  /** The part of a tick that follows the kernel's routes and neighbours. */
+  void tickNetwork() {
+    hops.tick();
+    hops.confirm(usedHops);
+    defaultRoutes.tick();
   }
 
   /** On the sweeper's thread. */
@@ -815,6 +825,7 @@ public final class XdpPlane implements Plane {
     if (devices != null) {
       devices.close();
     }
+    defaultRoutes.close();
     hops.close();
     if (policies != null) {
       policies.close();

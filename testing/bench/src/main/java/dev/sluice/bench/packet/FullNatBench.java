@@ -94,7 +94,7 @@ public final class FullNatBench {
     }
   }
 
-  private static ServiceTable.Service plain() {
+  static ServiceTable.Service plain() {
     return Frames.fullNat(1, MANY_ADDRESSES, ClientAddress.HIDDEN);
   }
 
@@ -146,7 +146,7 @@ public final class FullNatBench {
   }
 
   /** A plane with one service, and its clients and servers. */
-  private static final class Variant implements AutoCloseable {
+  static final class Variant implements AutoCloseable {
     private final boolean translates;
     private final DetachedPlane plane;
     private final PacketSender sender;
@@ -156,12 +156,17 @@ public final class FullNatBench {
     private int clients;
 
     Variant(ServiceTable.Service service) {
+      this(service, ROOM);
+    }
+
+    /** With tables for so many connections, half of which it can establish. */
+    Variant(ServiceTable.Service service, int room) {
       ForwardingMethod method = service.reals().getFirst().method();
       translates = method.translates();
       boolean fullNat = method == ForwardingMethod.FULLNAT;
-      plane = DetachedPlane.open(Frames.PLANE.withTables(ROOM, ROOM / 4).withFullNat(fullNat));
+      plane = DetachedPlane.open(Frames.PLANE.withTables(room, ROOM / 4).withFullNat(fullNat));
       plane.apply(new ServiceTable(List.of(service)));
-      sender = PacketSender.recording(plane.plane(), CONNECTIONS.getLast());
+      sender = PacketSender.recording(plane.plane(), room / 2);
       rounds = new Rounds(plane, sender, 0);
       byte[] frame = Frames.stamped(Frames.request(method, false));
       request = new Candidate("request", plane.xdp(), Frames.numbered(frame, FIRST + 1, 5001));

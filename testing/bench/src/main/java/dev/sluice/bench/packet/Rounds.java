@@ -183,6 +183,7 @@ final class Rounds {
   }
 
   private double block(Candidate c, int flags, Consumer<BpfProgram> preparation) {
+    plane.followNetwork();
     c.prepare(sender, flags);
     preparation.accept(nothing);
     double own = sender.send(nothing, BLOCK);

@@ -7,8 +7,8 @@ import dev.sluice.linux.process.RealTime;
 import java.util.List;
 
 /**
- * A network namespace for measurements by test-run: the programs ask its routing table, where all
- * of 10.0.0.0/8 and fd00::/8 lies behind one gateway that needs no asking for.
+ * A network namespace for measurements by test-run: the programs ask its routing table, where the
+ * clients are behind the default route, whose gateway needs no asking for.
  */
 final class TestRunNetwork {
   private static final String GATEWAY = "192.0.2.254";
@@ -26,8 +26,8 @@ final class TestRunNetwork {
       for (String gateway : List.of(GATEWAY, GATEWAY6)) {
         host.ip("neigh", "add", gateway, "lladdr", "02:00:00:00:00:fe", "dev", "eth0");
       }
-      host.ip("route", "add", "10.0.0.0/8", "via", GATEWAY);
-      host.ip("-6", "route", "add", "fd00::/8", "via", GATEWAY6);
+      host.ip("route", "add", "default", "via", GATEWAY);
+      host.ip("-6", "route", "add", "default", "via", GATEWAY6);
       Object _ =
           NetworkNamespace.in(
               host.namespaceFile(),

@@ -317,6 +317,13 @@ public final class Layout {
   public static final int RECIPIENT_IFINDEX = 64;
   public static final int RECIPIENT_PORT = 68;
   public static final int RECIPIENT_FAMILY = 70;
+  public static final int PREFIX_WORDS = 1024;
+  public static final int DEFAULT_ROUTE_BYTES = 16408;
+  public static final int DEFAULT_ROUTE_RENEWED = 0;
+  public static final int DEFAULT_ROUTE_LONGEST = 4;
+  public static final int DEFAULT_ROUTE_STAND_IN = 8;
+  public static final int DEFAULT_ROUTE_WIDE = 24;
+  public static final int DEFAULT_ROUTE_NARROW = 8216;
   public static final int RECORDING_BYTES = 1272;
   public static final int RECORDING_ENTERED_AT = 64;
   public static final int RECORDING_ENDED_AT = 68;
@@ -521,6 +528,7 @@ public final class Layout {
           shared("recording", RECORDING_BYTES),
           shared("sightings", SIGHTING_SET_BYTES),
           new MapShape("due_records", "due_records", MapType.PERCPU_ARRAY, 4, DUE_RECORDS_BYTES, 0),
+          shared("default_routes", DEFAULT_ROUTE_BYTES),
           shared("rules", RULE_BYTES),
           new MapShape("places", "places", MapType.LRU_HASH, PLACE_KEY_BYTES, PLACE_BYTES, 0),
           shared("watches", TRACE_FILTER_BYTES),

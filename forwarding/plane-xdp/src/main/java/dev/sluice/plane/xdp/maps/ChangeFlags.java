@@ -12,6 +12,9 @@ import java.util.Arrays;
  * Any thread may {@link #note}; there is one reader.
  */
 public final class ChangeFlags {
+  /** A packet after so long a silence is a change. */
+  public static final int QUIET_SECONDS = 8;
+
   private static final int BLOCK_BYTES = Layout.BLOCK_WAYS / Long.SIZE * Layout.WAY_FLAGS_BYTES;
   private static final long[] NO_BLOCKS = new long[Layout.BLOCK_WORDS];
 

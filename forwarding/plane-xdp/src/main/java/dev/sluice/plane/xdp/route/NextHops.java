@@ -154,6 +154,7 @@ public final class NextHops implements AutoCloseable {
   private final KernelMirror<RouteEvent, List<RouteEvent>> mirror;
   private final Consumer<InetAddress> changed;
   private Runnable linksChanged = () -> {};
+  private Runnable routingChanged = () -> {};
   private Consumer<String> repaired = text -> {};
 
   /** Devices that take frames from XDP; null: all. */
@@ -202,6 +203,11 @@ public final class NextHops implements AutoCloseable {
   /** Sets a listener for devices that appear, go or change. */
   public void onLinksChanged(Runnable listener) {
     linksChanged = listener;
+  }
+
+  /** Sets a listener for routes and rules that have changed, or may have. */
+  public void onRoutingChanged(Runnable listener) {
+    routingChanged = listener;
   }
 
   /** Sets a listener for changes that were found without a notification; it gets a sentence. */
@@ -459,7 +465,9 @@ public final class NextHops implements AutoCloseable {
 
   /** Reads the kernel's notifications since the last call. */
   public void refresh() {
-    boolean _ = mirror.drain();
+    if (!mirror.drain()) {
+      routingChanged.run();
+    }
     asked.clear();
     if (routesDirty) {
       routesDirty = false;
@@ -595,8 +603,13 @@ public final class NextHops implements AutoCloseable {
           linksChanged.run();
         }
         case RouteEvent.AddressAdded _, RouteEvent.AddressRemoved _ -> routesDirty = true;
-        case RouteEvent.RouteChanged _, RouteEvent.RouteRemoved _ -> routesDirty = true;
-        case RouteEvent.RuleChanged _, RouteEvent.RuleRemoved _ -> routesDirty = true;
+        case RouteEvent.RouteChanged _,
+            RouteEvent.RouteRemoved _,
+            RouteEvent.RuleChanged _,
+            RouteEvent.RuleRemoved _ -> {
+          routesDirty = true;
+          routingChanged.run();
+        }
         case RouteEvent.Overrun _ -> {}
       }
     }
@@ -622,6 +635,7 @@ public final class NextHops implements AutoCloseable {
       missed.forEach(this::on);
       if (lost) {
         otherNews = true;
+        routingChanged.run();
         routesMayDiffer();
         linksChanged.run();
       }

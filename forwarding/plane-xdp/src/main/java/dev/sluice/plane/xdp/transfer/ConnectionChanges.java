@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.transfer;
 
+import static dev.sluice.plane.xdp.maps.ChangeFlags.QUIET_SECONDS;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import dev.sluice.lvs.connection.ConnectionState;
@@ -30,8 +31,6 @@ final class ConnectionChanges {
    * of that half is a hash of the key.
    */
   private static final int VERSION_BITS = -1 >>> Layout.STATE_SHIFT;
-
-  private static final int QUIET_SECONDS = 8;
 
   /** Well within the time for which {@link #times} remembers a look. */
   private static final int LONGEST_REFRESH_SECONDS = 600;

@@ -121,6 +121,17 @@ class LayoutTest {
             Layout.RECORDING_COOKIE_KEY,
             "recipient",
             Layout.RECORDING_RECIPIENT));
+    put(e, "PREFIX_WORDS", Layout.PREFIX_WORDS);
+    struct(
+        e,
+        "default_route",
+        Layout.DEFAULT_ROUTE_BYTES,
+        Map.of(
+            "renewed", Layout.DEFAULT_ROUTE_RENEWED,
+            "longest", Layout.DEFAULT_ROUTE_LONGEST,
+            "stand_in", Layout.DEFAULT_ROUTE_STAND_IN,
+            "wide", Layout.DEFAULT_ROUTE_WIDE,
+            "narrow", Layout.DEFAULT_ROUTE_NARROW));
     struct(e, "due_records", Layout.DUE_RECORDS_BYTES, Map.of());
     struct(e, "sighting_set", Layout.SIGHTING_SET_BYTES, Map.of());
     struct(e, "record", ConnectionRecord.BYTES, Map.of());

@@ -1,0 +1,199 @@
+package dev.sluice.plane.xdp;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.linux.bpf.Jiffies;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.Trace;
+import dev.sluice.plane.xdp.Rig.Hook;
+import dev.sluice.plane.xdp.Rig.Outcome;
+import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.maps.ChangeFlags;
+import dev.sluice.plane.xdp.options.IpvsSysctls;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Segments that change their entry stay in the fast path, which does what the stages do. */
+@Tag("xdp")
+class FastStepTest {
+  private static final long SEED = Long.getLong("sluice.seed", 1);
+  private static final int PACKETS = 3000;
+  private static final int FIN = Frame.FIN | Frame.ACK;
+  private static final int[] FLAGS = {
+    Frame.SYN, Frame.SYN, Frame.ACK, Frame.ACK, Frame.ACK, FIN, Frame.FIN, Frame.RST, 0
+  };
+
+  /** Around the times for settling, a silence, a handshake and a closed connection. */
+  private static final double[] PAUSES = {0.3, 0.3, 1, 1, 9, 9, 61, 130};
+
+  /** A service with one server. */
+  private record Kind(String vip, String server, ForwardingMethod method) {
+    String client() {
+      return vip.contains(":") ? "2001:db8:c::7" : "198.51.100.7";
+    }
+
+    ServiceTable.Service service() {
+      boolean nat = method == ForwardingMethod.NAT;
+      return new ServiceTable.Service(
+          Rig.key(Protocol.TCP, vip, 80),
+          Scheduling.of("wlc"),
+          nat ? new Persistence(300, vip.contains(":") ? 128 : 32) : Persistence.NONE,
+          Features.NONE.withRedispatch(method != ForwardingMethod.TUN),
+          List.of(new Real(new RealKey(Rig.ip(server), 80), 1, method)));
+    }
+
+    byte[] request(int port, int flags) {
+      return segment(client(), port, vip, 80, flags);
+    }
+
+    byte[] reply(int port, int flags) {
+      return segment(server, 80, client(), port, flags);
+    }
+  }
+
+  private static final List<Kind> KINDS =
+      List.of(
+          new Kind("192.0.2.10", "10.2.0.11", ForwardingMethod.DR),
+          new Kind("192.0.2.11", "10.2.0.12", ForwardingMethod.NAT),
+          new Kind("192.0.2.12", "10.2.0.13", ForwardingMethod.TUN),
+          new Kind("2001:db8:9::a", "2001:db8:2::14", ForwardingMethod.DR),
+          new Kind("2001:db8:9::b", "2001:db8:2::15", ForwardingMethod.NAT),
+          new Kind("2001:db8:9::c", "2001:db8:2::16", ForwardingMethod.TUN));
+
+  private static byte[] segment(String from, int port, String to, int toPort, int flags) {
+    return from.contains(":")
+        ? Ip6.frame(Ip6.packet(from, to, Ip6.TCP, 64, Ip6.tcp(from, port, to, toPort, flags, 0)))
+        : Ip4.frame(Ip4.packet(from, to, Ip4.TCP, Ip4.tcp(from, port, to, toPort, flags, 0)));
+  }
+
+  private static Rig open() {
+    Rig rig = Rig.open();
+    rig.apply(new ServiceTable(KINDS.stream().map(Kind::service).toList()));
+    rig.plane.maps().changes.start(ChangeFlags.QUIET_SECONDS * Jiffies.perSecond());
+    return rig;
+  }
+
+  private static long fastPackets(Rig rig) {
+    MemorySegment traffic = rig.plane.maps().traffic;
+    return LongStream.range(0, traffic.byteSize() / Layout.TRAFFIC_BYTES)
+        .map(i -> traffic.get(JAVA_LONG, i * Layout.TRAFFIC_BYTES + Layout.TRAFFIC_FAST_PACKETS))
+        .sum();
+  }
+
+  /** The states of the entries that connection sync would read now. */
+  private static List<Integer> takeFlagged(Rig rig) {
+    List<Integer> states = new ArrayList<>();
+    MemorySegment table = rig.plane.maps().connections;
+    rig.plane
+        .maps()
+        .changes
+        .drain((way, _, _) -> {
+          int meta = table.get(JAVA_INT, (long) way * Layout.CONN_BYTES + Layout.CONN_META);
+          states.add(meta >> Layout.STATE_SHIFT & Layout.STATE_MASK);
+        });
+    return states.stream().sorted().toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void noPacketOfAClientLeavesTheFastPath(Hook hook) {
+    try (Rig rig = open()) {
+      double now = 1000;
+      long sent = 0;
+      for (Kind kind : KINDS) {
+        for (int flags :
+            new int[] {Frame.SYN, Frame.ACK, Frame.ACK, Frame.ACK, FIN, Frame.ACK, Frame.RST}) {
+          now += ChangeFlags.QUIET_SECONDS + 1;
+          rig.plane.setClock(now);
+          assertThat(rig.send(hook, kind.request(1000, flags)).forwarded(hook)).isTrue();
+          assertThat(fastPackets(rig)).as("%s, flags %d", kind, flags).isEqualTo(++sent);
+          if (flags != Frame.SYN) {
+            assertThat(takeFlagged(rig)).as("%s, flags %d", kind, flags).isNotEmpty();
+          }
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theStagesLeaveTheSamePacketsEntriesCountsAndFlags(Hook hook) {
+    List<String> stages = play(hook, true);
+    List<String> fast = play(hook, false);
+    for (int i = 0; i < PACKETS; i++) {
+      assertThat(fast.get(i)).as("packet %d of seed %d", i, SEED).isEqualTo(stages.get(i));
+    }
+  }
+
+  /** All that can be seen after each of the same random packets. A trace closes the fast path. */
+  private static List<String> play(Hook hook, boolean traced) {
+    List<String> seen = new ArrayList<>();
+    Random random = new Random(SEED);
+    try (Rig rig = open()) {
+      if (traced) {
+        Trace _ = rig.plane.trace(new Trace.Filter(null, 1), -1);
+      }
+      MemorySegment streaks = rig.plane.maps().map("streaks").mmap();
+      double now = 1000;
+      for (int i = 0; i < PACKETS; i++) {
+        if (random.nextInt(20) == 0) {
+          now += PAUSES[random.nextInt(PAUSES.length)];
+          rig.plane.setClock(now);
+        }
+        if (random.nextInt(100) == 0) {
+          var knobs = IpvsSysctls.IPVS.with();
+          assertThat(knobs.set("secure_tcp", random.nextInt(3) == 0 ? 3 : 0)).isTrue();
+          rig.plane.set(knobs.build());
+          rig.plane.awaitConnections(random.nextInt(3) == 0);
+        }
+        seen.add(send(rig, hook, random, i / 300) + "\n" + state(rig, streaks));
+      }
+      assertThat(fastPackets(rig) > PACKETS / 3).as("the fast path was used").isEqualTo(!traced);
+    }
+    return seen;
+  }
+
+  private static String send(Rig rig, Hook hook, Random random, int firstPort) {
+    Kind kind = KINDS.get(random.nextInt(KINDS.size()));
+    int port = 1000 + firstPort + random.nextInt(2);
+    int flags = FLAGS[random.nextInt(FLAGS.length)];
+    if (kind.method == ForwardingMethod.NAT && random.nextInt(3) == 0) {
+      // Its way out depends on this machine's routes.
+      Outcome _ = rig.send(hook, kind.reply(port, flags | Frame.ACK));
+      return "a reply with flags " + flags + " of " + kind;
+    }
+    Outcome out = rig.send(hook, kind.request(port, flags));
+    return "flags %d to %s: %d %s"
+        .formatted(flags, kind, out.action(), HexFormat.of().formatHex(out.bytes()));
+  }
+
+  private static String state(Rig rig, MemorySegment streaks) {
+    return Stream.of(
+            rig.plane.connections(1000).stream().map(Object::toString).sorted().toList(),
+            rig.plane.counters(),
+            rig.plane.status().verdicts(),
+            rig.plane.events(),
+            takeFlagged(rig),
+            Arrays.toString(streaks.asSlice(0, 8L * Layout.STREAK_BYTES).toArray(JAVA_INT)))
+        .map(Object::toString)
+        .reduce("", (a, b) -> a + b + "\n");
+  }
+}
