@@ -29,15 +29,7 @@ public final class BpfMap implements AutoCloseable {
 
   /** The shape of a map by the kernel; equal shapes can stand for each other. */
   public record MapInfo(
-      int type, int id, int keySize, int valueSize, int maxEntries, int flags, String name) {
-    /** Whether programs compiled for one work with the other. The number of entries may differ. */
-    public boolean sameShape(MapInfo other) {
-      return type == other.type
-          && keySize == other.keySize
-          && valueSize == other.valueSize
-          && flags == other.flags;
-    }
-  }
+      int type, int id, int keySize, int valueSize, int maxEntries, int flags, String name) {}
 
   /**
    * A new map.
@@ -198,11 +190,6 @@ public final class BpfMap implements AutoCloseable {
       throw Bpf.failure(-result, "read the BPF map " + info.name);
     }
     return call.getInt(32);
-  }
-
-  /** Processors that there may be while the system runs: per-CPU maps have room for each. */
-  public static int possibleCpus() {
-    return PossibleCpus.COUNT;
   }
 
   /** Bytes that one element of a per-CPU map takes for all CPUs. */

@@ -163,9 +163,4 @@ public final class BpfSpec {
   public boolean hasMap(String map) {
     return variables.containsKey(map);
   }
-
-  /** Offset of a global variable in the map of its section. */
-  public int offsetOf(String variable) {
-    return variable(variable).offset();
-  }
 }

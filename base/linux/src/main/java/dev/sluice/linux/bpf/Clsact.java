@@ -101,11 +101,6 @@ public final class Clsact {
     }
   }
 
-  /** Whether our filter is there. */
-  public static boolean attachedIngress(int ifindex) {
-    return programId(ifindex, INGRESS) != 0;
-  }
-
   /** The program of our filter; 0: there is none. */
   private static int programId(int ifindex, int where) {
     try (Arena arena = Arena.ofConfined()) {

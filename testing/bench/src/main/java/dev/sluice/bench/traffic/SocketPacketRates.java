@@ -8,7 +8,6 @@ import dev.sluice.lab.Lab;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.bpf.BpfLink;
 import dev.sluice.linux.process.RealTime;
-import dev.sluice.linux.socket.PacketRing;
 import dev.sluice.plane.xdp.PacketSender;
 import dev.sluice.plane.xdp.PacketSender.Hook;
 import java.time.Duration;

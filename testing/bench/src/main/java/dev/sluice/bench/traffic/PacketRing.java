@@ -1,4 +1,4 @@
-package dev.sluice.linux.socket;
+package dev.sluice.bench.traffic;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -10,6 +10,7 @@ import dev.sluice.linux.MemoryMapping;
 import dev.sluice.linux.Sockaddr;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
+import dev.sluice.linux.socket.Sockets;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -19,7 +20,7 @@ import java.util.List;
  * memory that the kernel reads (packet_mmap). For load, where a call a frame would take longer than
  * the frame's way. Needs CAP_NET_RAW. Used from one thread at a time.
  */
-public final class PacketRing implements AutoCloseable {
+final class PacketRing implements AutoCloseable {
   private static final int SOL_PACKET = 263;
   private static final int PACKET_VERSION = 10;
   private static final int PACKET_TX_RING = 13;
@@ -76,7 +77,8 @@ public final class PacketRing implements AutoCloseable {
   }
 
   private void set(int option, int value) {
-    Sockets.set(fd, SOL_PACKET, option, value, "set up a ring for frames to send");
+    int result = Sockets.intOption(fd, SOL_PACKET, option, value);
+    Sockets.check(result, "setsockopt", "set up a ring for frames to send");
   }
 
   /**
@@ -85,7 +87,7 @@ public final class PacketRing implements AutoCloseable {
    * @param frames with their Ethernet headers, 200 bytes each at most, as many as fill whole blocks
    *     of 256
    */
-  public static PacketRing open(int ifindex, List<byte[]> frames) {
+  static PacketRing open(int ifindex, List<byte[]> frames) {
     if (frames.isEmpty() || frames.size() * SLOT_BYTES % BLOCK_BYTES != 0) {
       throw new IllegalArgumentException("the ring takes frames by 256, not " + frames.size());
     }
@@ -101,7 +103,7 @@ public final class PacketRing implements AutoCloseable {
   }
 
   /** Sends each frame once. */
-  public void send() {
+  void send() {
     for (int i = 0; i < frames; i++) {
       ring.set(JAVA_INT, (long) i * SLOT_BYTES + STATUS, SEND_REQUEST);
     }
