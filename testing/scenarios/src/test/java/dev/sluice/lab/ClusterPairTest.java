@@ -26,7 +26,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class ClusterPairTest {
-  private static final String FILE =
+  static final String FILE =
       """
       cluster {
         key /etc/sluice/sync.key

@@ -16,21 +16,20 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** The daemon takes the memory that the README says. */
 @Tag("netns")
 @Tag("xdp")
-@Isolated("other daemons would lower the proportional set size by sharing pages")
+@Isolated("the daemon needs its optimizing compiler, as for users")
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class MemoryTest {
-  private static final String VIP = "10.90.0.100";
-
   @Test
-  void aDaemonAtRestIsWithinAFifthOfTheFigure(Lab lab) {
-    Host host = lab.segment("lan").join(lab.host("director"), "10.90.0.1/24");
+  void aDaemonAtRestIsWithinAFifthOfTheFigure(Lab lab) throws IOException {
+    Host host = lab.segment("lan").join(lab.host("director"), "192.0.2.11/24");
+    Path key = lab.folder("etc").resolve("sync.key");
+    SyncKey.writeTo(key);
     Director director =
         Director.of(
                 host,
                 Requirements.sluice(),
-                ConfigBlocks.instance(100, "1", VIP + "/24")
-                    + ConfigBlocks.service(VIP, "DR", "", "10.90.0.11", "10.90.0.12", "10.90.0.13"))
+                ClusterPairTest.FILE.replace("/etc/sluice/sync.key", key.toString()))
             .environment("SLUICE_JAVA_OPTS", "-XX:TrimNativeHeapInterval=1000")
             .start();
     // Polling the status would keep it from resting.
@@ -41,14 +40,14 @@ class MemoryTest {
     int promised =
         number(
             Requirements.repository().resolve("README.md"),
-            "(?i)memory with one instance and one service *\\| *(\\d+) MB");
+            "Memory with the file above *\\| *(\\d+) MB");
     // The JVM's compilers are still busy with the start, and it returns their memory once a minute.
     // This one does so every second, as all other scenarios wait meanwhile.
     assertThat(read(usage.resolveSibling("cmdline"))).contains("TrimNativeHeapInterval=60000");
     Await.until(
         "at most a fifth more than " + promised + " MB",
         Lab.PATIENCE,
-        () -> number(usage, "\\bPss:\\s*(\\d+) kB") / 1024.0 <= promised * 1.2,
+        () -> number(usage, "\\bRss:\\s*(\\d+) kB") / 1024.0 <= promised * 1.2,
         () -> read(usage));
   }
 
