@@ -57,15 +57,11 @@
 STAGES(families_xdp);
 STAGES(families_tc);
 
-/* 0 -> the arguments of a routing look-up. The stack is too small for them. */
-PERCPU_MAP(fib_lookups, struct bpf_fib_lookup, 1);
-
+/* The arguments of a routing look-up, zeroed. */
 static __always_inline struct bpf_fib_lookup *fib_space(void)
 {
-	struct bpf_fib_lookup *fib;
-	__u32 first = 0;
+	struct bpf_fib_lookup *fib = SCRATCH(SCRATCH_FIB, struct bpf_fib_lookup);
 
-	fib = bpf_map_lookup_elem(&fib_lookups, &first);
 	if (fib)
 		__builtin_memset(fib, 0, sizeof(*fib));
 	return fib;

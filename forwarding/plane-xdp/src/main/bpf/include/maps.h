@@ -172,6 +172,38 @@ const __u32 way_flags_mask = WAY_FLAGS_MASK;
 		__type(value, value_type);                                                         \
 	} name SEC(".maps")
 
+/*
+ * Working memory for what the stack has no room for; a processor has one packet at a time. All users share one map,
+ * as a program may refer to 64 at most (StackTest). Each load has its own, so it holds nothing for another program.
+ */
+enum scratch_slot {
+	SCRATCH_OPENING,
+	SCRATCH_PICK,
+	SCRATCH_LEAST,
+	SCRATCH_HEADERS,
+	SCRATCH_NAT_LOOKUP,
+	SCRATCH_ENDPOINT,
+	SCRATCH_FIB,
+	SCRATCH_RULE_INPUT,
+	SCRATCH_FIRST,
+	SCRATCH_SEGMENT,
+	SCRATCH_ICMP_FLOW,
+	SCRATCH_CROSSING,
+	SCRATCH_SLOTS,
+};
+
+struct scratch {
+	__u64 word[32];
+};
+PERCPU_MAP(scratch, struct scratch, SCRATCH_SLOTS);
+
+#define SCRATCH(slot, type)                                                                        \
+	({                                                                                         \
+		_Static_assert(sizeof(type) <= sizeof(struct scratch), "it needs a map of its own"); \
+		__u32 slot_ = slot;                                                                \
+		(type *)bpf_map_lookup_elem(&scratch, &slot_);                                     \
+	})
+
 /* bucket number -> four services; Java. Two buckets by two hashes; a power of two of them. */
 TABLE(service_table, struct service_bucket);
 

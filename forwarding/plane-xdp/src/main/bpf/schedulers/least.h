@@ -32,9 +32,6 @@ struct least {
 	__u16 times;  /* so often its changes count in this tick */
 };
 
-/* 0 -> the search, as the stack is too small. */
-PERCPU_MAP(searches, struct least, 1);
-
 #define SCAN_BUDGET 16384
 #define SAMPLE 3
 /* All busy processors together hold back at most this part of a server's cost, but each may hold HELD_ANYWAY. */
@@ -195,8 +192,7 @@ __noinline int keep_share(struct least *l)
 
 static __always_inline struct least *begin_search(struct pick *p)
 {
-	__u32 first = 0;
-	struct least *l = bpf_map_lookup_elem(&searches, &first);
+	struct least *l = SCRATCH(SCRATCH_LEAST, struct least);
 
 	if (l)
 		*l = (struct least){ .at = p->base, .end = p->base + p->count, .policy = p->policy };

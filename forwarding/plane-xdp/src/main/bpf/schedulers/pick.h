@@ -32,8 +32,11 @@ struct pick {
 	__u32 begun; /* jiffies, its */
 };
 
-/* 0 -> the choice being made, as the stack is too small; a processor makes one at a time. */
-PERCPU_MAP(picks, struct pick, 1);
+/* The choice being made. */
+static __always_inline struct pick *pick_space(void)
+{
+	return SCRATCH(SCRATCH_PICK, struct pick);
+}
 
 /* This processor's slot for the ring's cursor. While that is busy, each processor goes round by itself. */
 static __always_inline struct own *own_turn(struct pick *p)

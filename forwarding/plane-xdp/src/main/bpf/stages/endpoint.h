@@ -75,14 +75,9 @@ struct endpoint {
 	__u64 key;
 };
 
-/* 0 -> IPv6's working memory, as the stack is too small; a processor has one packet at a time. */
-PERCPU_MAP(endpoints, struct endpoint, 1);
-
 static __always_inline struct endpoint *endpoint_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&endpoints, &first);
+	return SCRATCH(SCRATCH_ENDPOINT, struct endpoint);
 }
 
 static __always_inline int same_address(const struct address *a, const struct address *b)

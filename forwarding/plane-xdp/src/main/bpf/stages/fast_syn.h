@@ -31,13 +31,12 @@ static __always_inline __u32 hash_syn(struct service *service, struct flow *f, _
 {
 	struct real *real;
 	struct pick *p;
-	__u32 first = 0;
 	int number;
 
 	if (!is_repeating(service) || !is_flood(f->now) || may_be_present(f->hash) ||
 	    (service->flags & SERVICE_LISTED && !is_welcome(service, f)))
 		return 0;
-	p = bpf_map_lookup_elem(&picks, &first);
+	p = pick_space();
 	if (!p || !ask(p, service, f, destination))
 		return 0;
 	number = choose_hash(p);

@@ -4,7 +4,7 @@
  *
  * in:       a new flow to a service whose scheduler names the same server for it each time
  * out:      whether it needs an entry; that server
- * maps:     paces; services (hashed), picks; those of schedule
+ * maps:     paces; services (hashed); those of schedule
  * verdicts: those of schedule
  *
  * During a flood a SYN is forwarded without an entry. If the client completes the handshake, its ACK

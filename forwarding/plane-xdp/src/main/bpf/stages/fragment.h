@@ -56,14 +56,9 @@ struct first {
 	struct trail trail;
 };
 
-/* 0 -> working memory, as the stack is too small; a processor has one packet at a time. */
-PERCPU_MAP(firsts, struct first, 1);
-
 static __always_inline struct first *first_space(void)
 {
-	__u32 zero = 0;
-
-	return bpf_map_lookup_elem(&firsts, &zero);
+	return SCRATCH(SCRATCH_FIRST, struct first);
 }
 
 __noinline int remember_first(void)

@@ -33,14 +33,10 @@ struct headers {
 	__u8 answers;
 };
 
-/* 0 -> the headers of the packet that is looked at; a processor has one at a time. */
-PERCPU_MAP(heads, struct headers, 1);
-
+/* The headers of the packet that is looked at. */
 static __always_inline struct headers *head_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&heads, &first);
+	return SCRATCH(SCRATCH_HEADERS, struct headers);
 }
 
 /* The verdict, or STAGE_OK; the rest lies in the map. */

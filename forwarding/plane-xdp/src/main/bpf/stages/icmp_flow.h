@@ -35,14 +35,9 @@ struct icmp_flow {
 	__u32 above;  /* IPv6: bytes from the quoted header to the ports */
 };
 
-/* 0 -> working memory, as the stack is too small; a processor has one packet at a time. */
-PERCPU_MAP(icmp_flows, struct icmp_flow, 1);
-
 static __always_inline struct icmp_flow *icmp_flow_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&icmp_flows, &first);
+	return SCRATCH(SCRATCH_ICMP_FLOW, struct icmp_flow);
 }
 
 /* Fills in an IPv4 flow between a client and what may be a service. */

@@ -32,14 +32,9 @@ struct nat_lookup {
 	struct virtual_endpoint vip;
 };
 
-/* 0 -> working memory, as the stack is too small; a processor has one packet at a time. */
-PERCPU_MAP(nat_lookups, struct nat_lookup, 1);
-
 static __always_inline struct nat_lookup *nat_lookup_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&nat_lookups, &first);
+	return SCRATCH(SCRATCH_NAT_LOOKUP, struct nat_lookup);
 }
 
 /*

@@ -4,7 +4,7 @@
  *
  * in:       a TCP segment or UDP datagram whose hops, MACs and numbers are done; its new ends
  * out:      the IP header of the other family, by how much the checksum above it changes
- * maps:     crossings
+ * maps:     scratch
  * verdicts: no_route, too_big, ttl_expired, ipsec
  *
  * NAT has written as much of the server's address as the old header has room for, and its checksum fits that.
@@ -44,14 +44,9 @@ struct crossing {
 	__u32 room;	 /* for it: so much shorter than the way allows */
 };
 
-/* 0 -> a processor has one packet at a time. */
-PERCPU_MAP(crossings, struct crossing, 1);
-
 static __always_inline struct crossing *crossing_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&crossings, &first);
+	return SCRATCH(SCRATCH_CROSSING, struct crossing);
 }
 
 static __always_inline int plan_ipv6(struct crossing *c, struct iphdr *ip)

@@ -4,7 +4,7 @@
  *
  * in:       an error; in crossing_space() both ends of the packet that it is about, as its receiver knows them
  * out:      another error, which quotes as much as ICMP asks for: the IP header and 8 bytes
- * maps:     crossings
+ * maps:     scratch
  * verdicts: none
  *
  * The sender has no address in the other family. So the error comes from the end that the receiver speaks to.

@@ -60,14 +60,9 @@ struct opening {
 
 _Static_assert(sizeof(((struct opening *)0)->held) * 8 > LOCK_BITS, "many processors have many locks");
 
-/* 0 -> working memory, as the stack is too small; a processor has one packet at a time. */
-PERCPU_MAP(openings, struct opening, 1);
-
 static __always_inline struct opening *opening_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&openings, &first);
+	return SCRATCH(SCRATCH_OPENING, struct opening);
 }
 
 /*

@@ -106,8 +106,7 @@ static __always_inline int schedule(struct flow *flow, __u64 destination)
 {
 	__u32 number = flow->service;
 	struct service *service = AT(services, number);
-	__u32 zero = 0;
-	struct pick *p = bpf_map_lookup_elem(&picks, &zero);
+	struct pick *p = pick_space();
 	struct real *real;
 	__u32 chosen;
 	int found;

@@ -44,14 +44,9 @@ struct segment {
 	__u32 blocks; /* words of SACK that are left */
 };
 
-/* 0 -> a processor has one packet at a time. */
-PERCPU_MAP(segments, struct segment, 1);
-
 static __always_inline struct segment *segment_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&segments, &first);
+	return SCRATCH(SCRATCH_SEGMENT, struct segment);
 }
 
 #define TCP_OPTION_END 0

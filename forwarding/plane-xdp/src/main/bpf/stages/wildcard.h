@@ -74,14 +74,9 @@ __noinline int first_rule_match(struct rule_input *q)
 	return 0;
 }
 
-/* 0 -> working memory, as the stack is too small. */
-PERCPU_MAP(rule_inputs, struct rule_input, 1);
-
 static __always_inline struct rule_input *rule_input_space(void)
 {
-	__u32 first = 0;
-
-	return bpf_map_lookup_elem(&rule_inputs, &first);
+	return SCRATCH(SCRATCH_RULE_INPUT, struct rule_input);
 }
 
 /* The service by the match rules, unless it was removed. */

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whether the programs' stack is small enough for kernels that are not here. */
+/** Whether the programs' stack and maps are within the limits of kernels that are not here. */
 class StackTest {
   /** Bytes that the functions of a chain of calls may have together. */
   private static final int LIMIT = 512;
@@ -29,12 +30,17 @@ class StackTest {
   /** Functions in a chain of calls. */
   private static final int DEEPEST = 8;
 
+  /** Maps that a program may refer to ({@code MAX_USED_MAPS}); each data section is one. */
+  private static final int MOST_MAPS = 64;
+
   private static final int SYMBOLS = 2;
   private static final int RELOCATIONS = 9;
   private static final int FUNCTION = 2;
   private static final int SECTION = 3;
+  private static final int EXECUTABLE = 4;
 
   private static final int CALL = 0x85;
+  private static final int LOAD_WIDE = 0x18;
   private static final int COPY = 0xbf;
   private static final int ADD = 0x07;
   private static final int FRAME = 10;
@@ -52,6 +58,7 @@ class StackTest {
   private static final class Function {
     final String name;
     final TreeSet<Place> calls = new TreeSet<>();
+    final Set<String> maps = new TreeSet<>();
     int bytes;
 
     Function(String name) {
@@ -70,7 +77,7 @@ class StackTest {
 
   @ParameterizedTest
   @MethodSource("objects")
-  void kernelsBefore69HaveRoomForEachChainOfCalls(String name) throws IOException {
+  void olderKernelsHaveRoomForEachChainOfCallsAndItsMaps(String name) throws IOException {
     check(name, Machine.here());
   }
 
@@ -91,6 +98,18 @@ class StackTest {
     assertThat(functions.values()).extracting(f -> f.name).contains("claim_conn", "open_conn");
     functions.keySet().forEach(place -> follow(place, "", 0, 1));
     assertThat(tooDeep).isEmpty();
+    functions.forEach((place, function) ->
+        assertThat(mapsOf(place)).as(function.name).hasSizeLessThanOrEqualTo(MOST_MAPS));
+    assertThat(functions.keySet())
+        .anySatisfy(place -> assertThat(mapsOf(place)).contains("scratch", ".data.config"));
+  }
+
+  /** The maps of a function and of all that it calls. */
+  private Set<String> mapsOf(Place place) {
+    Function function = Objects.requireNonNull(functions.get(place));
+    Set<String> maps = new TreeSet<>(function.maps);
+    function.calls.forEach(called -> maps.addAll(mapsOf(called)));
+    return maps;
   }
 
   private void follow(Place place, String callers, int above, int depth) {
@@ -118,6 +137,10 @@ class StackTest {
     return (int) elf.getLong(header(elf, section) + 32);
   }
 
+  private static String sectionName(ByteBuffer elf, int section) {
+    return text(elf, start(elf, elf.getShort(62)) + elf.getInt(header(elf, section)));
+  }
+
   private static List<Integer> sections(ByteBuffer elf, int type) {
     List<Integer> found = new ArrayList<>();
     for (int i = 0; i < elf.getShort(60); i++) {
@@ -143,7 +166,12 @@ class StackTest {
         int symbol = start(elf, symbols) + elf.getInt(at + 12) * 24;
         int type = elf.get(symbol + 4) & 0xf;
         int instruction = (int) elf.getLong(at) / 8;
-        if (type == FUNCTION) {
+        boolean isCode = (elf.getLong(header(elf, of) + 8) & EXECUTABLE) != 0;
+        if (isCode && elf.get(start(elf, of) + instruction * 8) == LOAD_WIDE) {
+          String home = sectionName(elf, elf.getShort(symbol + 6));
+          String map = home.equals(".maps") ? text(elf, names + elf.getInt(symbol)) : home;
+          functions.floorEntry(new Place(of, instruction)).getValue().maps.add(map);
+        } else if (type == FUNCTION) {
           called.put(new Place(of, instruction), place(elf, symbol));
         } else if (type == SECTION) {
           // Counted from the next instruction, in the number that the call has.
