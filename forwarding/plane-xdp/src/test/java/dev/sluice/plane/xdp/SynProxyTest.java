@@ -137,6 +137,9 @@ class SynProxyTest {
           .singleElement()
           .asString()
           .contains("timestamps", "10.2.0.11", "tcp_timestamps=1");
+      rig.apply(table(SynProxy.ON, FullNatTest.real(11, "10.2.0.253")));
+      rig.apply(table(SynProxy.ON, FullNatTest.real(11, LOCAL)));
+      assertThat(rig.plane.warnings()).as("after a change of the server").hasSize(1);
       accept(rig, 1003, true);
       assertThat(rig.plane.warnings()).isEmpty();
     }

@@ -136,15 +136,20 @@ public final class LocalAddresses {
    * @param narrow whether the link has no room for that in a packet of IPv6's smallest MTU
    */
   void write(int real, ClientAddress tells, int room, boolean narrow) {
-    SharedMemory.putInt(
-        sources, line(real) + Layout.SOURCE_ROOM, room | (narrow ? 1 << Short.SIZE : 0));
+    writeRoom(real, room, narrow);
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, TELLS.indexOf(tells));
   }
 
   /** Lets a server see its clients themselves: NAT behind a SYN proxy. */
   void showClients(int real) {
-    SharedMemory.putInt(sources, line(real) + Layout.SOURCE_ROOM, 0);
+    writeRoom(real, 0, false);
     SharedMemory.putInt(sources, line(real) + Layout.SOURCE_TELLS, Layout.TELLS_SOURCE);
+  }
+
+  /** The last byte of that word is the programs': {@code unstamped}. */
+  private void writeRoom(int real, int room, boolean narrow) {
+    SharedMemory.changeBits(
+        sources, line(real) + Layout.SOURCE_ROOM, 0xff_ffff, room | (narrow ? 1 << Short.SIZE : 0));
   }
 
   /** Whether {@link #showClients} has been called for this server with full NAT. */
