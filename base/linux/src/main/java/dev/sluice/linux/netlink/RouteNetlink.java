@@ -288,9 +288,14 @@ public final class RouteNetlink implements AutoCloseable {
 
   /**
    * Makes the kernel find out the hardware address of a host on this link, as if a packet were to
-   * be sent there (NTF_USE). The answer comes as a {@link RouteEvent.NeighbourChanged}.
+   * be sent there (NTF_USE). The answer comes as a {@link RouteEvent.NeighbourChanged}. A static
+   * entry is left alone, as the request would make it a dynamic one.
    */
   public void probeNeighbour(int ifindex, InetAddress address) {
+    int state = neighbour(ifindex, address).map(Neighbour::state).orElse(0);
+    if ((state & (Neighbour.PERMANENT | Neighbour.NOARP)) != 0) {
+      return;
+    }
     String attempt = "resolve " + Addresses.text(address) + " on interface number " + ifindex;
     neighbourHeader(
             socket.request(

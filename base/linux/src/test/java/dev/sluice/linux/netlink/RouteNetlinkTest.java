@@ -270,6 +270,21 @@ class RouteNetlinkTest {
   }
 
   @Test
+  void aProbeLeavesAStaticNeighbourAlone() throws Exception {
+    inLeft((netlink, _) -> {
+      int index = left(netlink).index();
+      InetAddress router = InetAddress.ofLiteral("10.77.0.9");
+      String mac = "02:00:00:00:00:09";
+      String _ =
+          TwoNamespaces.ip(
+              "-n", pair.left, "neigh", "add", "10.77.0.9", "lladdr", mac, "dev", "left");
+      netlink.probeNeighbour(index, router);
+      assertThat(netlink.neighbour(index, router).map(Neighbour::state))
+          .contains(Neighbour.PERMANENT);
+    });
+  }
+
+  @Test
   void aLinkGoesDownAndUp() throws Exception {
     try (TwoNamespaces own = TwoNamespaces.make()) {
       Void _ =

@@ -70,13 +70,7 @@ public interface ConflictProbe {
       if (route == null || !route.forwards() || route.gateway() != null) {
         return false;
       }
-      // Asking would turn a static entry into a dynamic one.
-      if (netlink
-          .neighbour(route.outInterface(), address)
-          .filter(n -> n.state() == Neighbour.PERMANENT)
-          .isEmpty()) {
-        netlink.probeNeighbour(route.outInterface(), address);
-      }
+      netlink.probeNeighbour(route.outInterface(), address);
       return true;
     } catch (SyscallException _) {
       return false; // a blackhole route, as announced pools often have

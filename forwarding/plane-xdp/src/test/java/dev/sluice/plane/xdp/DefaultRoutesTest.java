@@ -129,7 +129,6 @@ class DefaultRoutesTest {
                             .formatted(d.router(i), i));
                   }
                   d.ip("route add default via " + d.router(2));
-                  plane.followNetwork(); // a probe of an unknown router would reset its entry
                   d.connect();
                   test.accept(d);
                 }
