@@ -20,10 +20,6 @@
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>
-      <artifactId>sluice-check</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
       <artifactId>sluice-lvs</artifactId>
     </dependency>
     <dependency>
@@ -35,10 +31,6 @@
       <artifactId>sluice-plane-xdp</artifactId>
       <version>${project.version}</version>
       <classifier>senders</classifier>
-    </dependency>
-    <dependency>
-      <groupId>dev.sluice</groupId>
-      <artifactId>sluice-plane-ipvs</artifactId>
     </dependency>
     <dependency>
       <groupId>dev.sluice</groupId>

@@ -3,12 +3,9 @@ module dev.sluice.bench {
   requires dev.sluice.config;
   requires dev.sluice.lvs;
   requires dev.sluice.sync;
-  requires dev.sluice.check;
   requires dev.sluice.plane.xdp;
-  requires dev.sluice.plane.ipvs;
   requires dev.sluice.linux;
   requires dev.sluice.lab;
   requires dev.sluice.scenarios;
-  requires java.management;
   requires static transitive org.jspecify;
 }

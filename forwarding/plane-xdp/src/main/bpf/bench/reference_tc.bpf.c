@@ -32,13 +32,6 @@ int sender(struct __sk_buff *skb)
 	return TC_ACT_SHOT;
 }
 
-/* The end of real packets: the device has counted them. ARP goes on. */
-SEC("tc")
-int sink(struct __sk_buff *skb)
-{
-	return skb->protocol == bpf_htons(ETH_P_IP) ? TC_ACT_SHOT : TC_ACT_UNSPEC;
-}
-
 SEC("tc")
 int r0_nothing(struct __sk_buff *skb)
 {

@@ -171,16 +171,7 @@ class ArchitectureTest {
               Map.entry("scenarios", Set.of("lab", "linux")),
               Map.entry(
                   "bench",
-                  Set.of(
-                      "scenarios",
-                      "lab",
-                      "check",
-                      "lvs",
-                      "sync",
-                      "plane-xdp",
-                      "plane-ipvs",
-                      "config",
-                      "linux"))));
+                  Set.of("scenarios", "lab", "lvs", "sync", "plane-xdp", "config", "linux"))));
 
   private static final Pattern OWN_DEPENDENCY =
       Pattern.compile(

@@ -3,10 +3,8 @@ package dev.sluice.lab;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -189,13 +187,5 @@ final class DemoOutput {
 
   private String paint(String how, String text) {
     return colour ? how + text + PLAIN : text;
-  }
-
-  /** What came of each step, by its title. */
-  Map<String, String> results() {
-    Map<String, String> all = new LinkedHashMap<>();
-    steps.forEach(
-        step -> all.put(step.title(), (step.ok() ? "" : "FAILED: ") + firstLine(step.detail())));
-    return all;
   }
 }

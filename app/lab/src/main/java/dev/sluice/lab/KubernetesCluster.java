@@ -46,7 +46,6 @@ public final class KubernetesCluster {
   private final List<Host> nodes;
   private final KubernetesApi api;
   private final List<LabProcess> servers = new ArrayList<>();
-  private final LabProcess controllers;
   private final List<LabProcess> proxies = new ArrayList<>();
   private int pods;
   private int apiPort = PORT;
@@ -79,7 +78,7 @@ public final class KubernetesCluster {
     client = join("client", 9);
     nodes = new ArrayList<>(List.of(node(1), node(2)));
     awaitApiServer();
-    controllers =
+    LabProcess _ =
         start(
             control,
             "kube-controller-manager",
@@ -361,12 +360,6 @@ public final class KubernetesCluster {
   public void startApiServer() {
     launchApiServer();
     awaitApiServer();
-  }
-
-  /** Ends the controller manager and the kube-proxies; the nodes keep their rules. */
-  public void stopControllers() {
-    controllers.kill();
-    proxies.forEach(LabProcess::kill);
   }
 
   /**

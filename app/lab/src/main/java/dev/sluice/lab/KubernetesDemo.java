@@ -1,11 +1,9 @@
 package dev.sluice.lab;
 
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
 /**
@@ -49,15 +47,6 @@ public final class KubernetesDemo {
     output.say(("kubernetes {\n" + ("carried_by cluster\n" + block).indent(4) + "}").indent(4));
     pods.add(cluster.pod("old1", 1, "web"));
     pods.add(cluster.pod("old2", 2, "web"));
-  }
-
-  /**
-   * Runs the show for a measurement, and prints it to {@code out}; returns the result of each step.
-   */
-  public static Map<String, String> measure(Lab lab, Path launcher, PrintStream out) {
-    var output = new DemoOutput(out, false);
-    int _ = new KubernetesDemo(lab, launcher, output).run();
-    return output.results();
   }
 
   List<Host> hosts() {

@@ -1,44 +1,28 @@
 package dev.sluice.bench;
 
-import dev.sluice.bench.bfd.BfdBench;
-import dev.sluice.bench.checks.CheckBench;
-import dev.sluice.bench.checks.RemovalBench;
 import dev.sluice.bench.config.ConfigBench;
-import dev.sluice.bench.control.ControlBench;
-import dev.sluice.bench.ipvs.IpvsBench;
-import dev.sluice.bench.kubernetes.KubernetesBench;
 import dev.sluice.bench.load.EnduranceBench;
-import dev.sluice.bench.load.ManyServicesBench;
 import dev.sluice.bench.load.PairBench;
 import dev.sluice.bench.load.SyncLoadBench;
-import dev.sluice.bench.packet.ApplyBench;
 import dev.sluice.bench.packet.CoresBench;
 import dev.sluice.bench.packet.CrowdBench;
-import dev.sluice.bench.packet.FloodBench;
-import dev.sluice.bench.packet.FullNatBench;
-import dev.sluice.bench.packet.HooksBench;
 import dev.sluice.bench.packet.PacketBench;
 import dev.sluice.bench.packet.WholeBench;
 import dev.sluice.bench.redispatch.RedispatchBench;
 import dev.sluice.bench.rig.Run;
 import dev.sluice.bench.scale.ScaleBench;
-import dev.sluice.bench.start.RestartBench;
 import dev.sluice.bench.start.StartBench;
-import dev.sluice.bench.sync.FabricBench;
 import dev.sluice.bench.sync.SyncBench;
-import dev.sluice.bench.takeover.PairConnectionsBench;
 import dev.sluice.bench.takeover.TakeoverBench;
-import dev.sluice.bench.traffic.SynCookieBench;
 import dev.sluice.bench.traffic.TrafficBench;
-import dev.sluice.bench.vrrp.ManyBench;
 import dev.sluice.bench.vrrp.OutageBench;
-import dev.sluice.bench.vrrp.PunctualityBench;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,51 +47,23 @@ public final class Main {
     ALL.put("packet", PacketBench::brief);
     ALL.put("plane-packet", PacketBench::run);
     ALL.put("plane-methods", PacketBench::methods);
-    ALL.put("plane-hooks", HooksBench::run);
     ALL.put("plane-whole", WholeBench::run);
-    ALL.put("plane-fullnat", FullNatBench::run);
     ALL.put("plane-cores", CoresBench::run);
     ALL.put("plane-traffic", TrafficBench::run);
     ALL.put("plane-connections", TrafficBench::connections);
-    ALL.put("plane-cookies", SynCookieBench::run);
-    ALL.put("plane-apply", ApplyBench::run);
-    ALL.put("plane-flood", FloodBench::run);
     ALL.put("plane-crowd", CrowdBench::run);
-    ALL.put("ipvs", IpvsBench::run);
     ALL.put("config", ConfigBench::run);
     ALL.put("start", StartBench::run);
-    ALL.put("restart", RestartBench::run);
     ALL.put("scale-large", ScaleBench::large);
     ALL.put("scale-checked", ScaleBench::checked);
     ALL.put("load-idle", PairBench::idle);
     ALL.put("load-persistent", PairBench::persistent);
-    ALL.put("load-services", ManyServicesBench::run);
     ALL.put("endurance", EnduranceBench::run);
     ALL.put("load-sync", SyncLoadBench::run);
-    ALL.put("load-connections", PairConnectionsBench::run);
     ALL.put("takeover", TakeoverBench::run);
-    ALL.put("control-changes", ControlBench::changes);
-    ALL.put("control-shared", ControlBench::shared);
-    ALL.put("control-moves", ControlBench::moves);
     ALL.put("sync", SyncBench::run);
-    ALL.put("fabric", FabricBench::run);
-    ALL.put("fabric-routes", FabricBench::routes);
-    ALL.put("kubernetes-faults", KubernetesBench::faults);
-    ALL.put("kubernetes-changes", KubernetesBench::changes);
-    ALL.put("bfd-detection", BfdBench::detection);
-    ALL.put("bfd-cpu", BfdBench::cost);
-    ALL.put("bfd-steady", BfdBench::steady);
     ALL.put("vrrp-outage", OutageBench::run);
-    ALL.put("vrrp-many", ManyBench::run);
-    ALL.put("vrrp-punctuality", PunctualityBench::late);
-    ALL.put("vrrp-steady", PunctualityBench::steady);
-    ALL.put("checks-http", CheckBench::http);
-    ALL.put("checks-many", CheckBench::many);
-    ALL.put("checks-tls", CheckBench::tls);
-    ALL.put("checks-removal", RemovalBench::run);
     ALL.put("redispatch-deaths", RedispatchBench::deaths);
-    ALL.put("redispatch-lossy", RedispatchBench::lossy);
-    ALL.put("redispatch-packets", FullNatBench::redispatch);
   }
 
   private Main() {}
@@ -138,6 +94,11 @@ public final class Main {
         new Comparison(run, other).measure(name);
       }
     }
+  }
+
+  /** The names of all measurements. */
+  static Set<String> names() {
+    return ALL.keySet();
   }
 
   private static Stream<String> named(String word) {

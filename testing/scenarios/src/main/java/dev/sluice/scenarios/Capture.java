@@ -138,19 +138,9 @@ public final class Capture {
         .toList();
   }
 
-  /** The control packets of BFD by IPv4 since that time. */
-  public List<CapturedFrame.BfdControl> sessions(long sinceNanos) {
-    return all().stream()
-        .filter(each -> each.nanos() - sinceNanos >= 0)
-        .filter(CapturedFrame.BfdControl.class::isInstance)
-        .map(CapturedFrame.BfdControl.class::cast)
-        .toList();
-  }
-
-  /** The last frames but BFD's, which are many, for a message. */
+  /** The last frames, for a message. */
   public String tail() {
-    List<CapturedFrame> all =
-        all().stream().filter(each -> !(each instanceof CapturedFrame.BfdControl)).toList();
+    List<CapturedFrame> all = all();
     return all.stream()
         .skip(Math.max(0, all.size() - 12))
         .map(CapturedFrame::toString)

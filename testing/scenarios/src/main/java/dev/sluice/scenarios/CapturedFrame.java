@@ -40,15 +40,6 @@ public sealed interface CapturedFrame {
   /** A gratuitous ARP or an unsolicited neighbour advertisement. */
   record Announcement(long nanos, String sourceMac, String address) implements CapturedFrame {}
 
-  /**
-   * A single hop control packet of BFD.
-   *
-   * @param up whether its sender says Up
-   * @param diagnostic RFC 5880 4.1: 1 is a silence that was noticed
-   */
-  record BfdControl(long nanos, String sourceMac, String source, boolean up, int diagnostic)
-      implements CapturedFrame {}
-
   /** Reads a frame; empty: it is of no interest. */
   static Optional<CapturedFrame> of(long nanos, byte[] frame) {
     if (frame.length < 34) {
@@ -77,10 +68,6 @@ public sealed interface CapturedFrame {
     if (ah && f.length > at + 24) {
       protocol = f[at] & 0xff;
       at += 24;
-    }
-    if (protocol == 17 && f.length >= at + 32 && u16(f, at + 2) == 3784) {
-      boolean up = (f[at + 9] & 0xff) >> 6 == 3;
-      return Optional.of(new BfdControl(nanos, mac, address(f, 26, 4), up, f[at + 8] & 0x1f));
     }
     return protocol == 112
         ? advert(nanos, mac, f, at, address(f, 26, 4), address(f, 30, 4), f[22] & 0xff, ah)

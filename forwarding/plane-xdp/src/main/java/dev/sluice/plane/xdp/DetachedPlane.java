@@ -183,19 +183,6 @@ public final class DetachedPlane implements AutoCloseable {
     return plane.counters().stream().mapToLong(s -> s.counters().connections()).sum();
   }
 
-  /**
-   * The size of the connection tables, half open connections included, divided by their entries.
-   */
-  public double bytesPerConnection() {
-    PlaneMaps maps = plane.maps();
-    long bytes =
-        maps.connections.byteSize()
-            + maps.clients6.byteSize()
-            + maps.embryos.byteSize()
-            + maps.embryos6.byteSize();
-    return (double) bytes / plane.connectionTableSize();
-  }
-
   /** How many connections its servers have, by their own counts. */
   public long connections() {
     return plane.counters().stream()

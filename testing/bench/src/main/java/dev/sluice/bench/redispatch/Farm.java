@@ -45,7 +45,7 @@ final class Farm implements AutoCloseable {
     }
   }
 
-  record Tally(int failed, long waited, double longestSeconds) {}
+  record Tally(int failed, long waited) {}
 
   private final Lab lab = Lab.open();
   private final Segment front = lab.segment("front");
@@ -57,14 +57,10 @@ final class Farm implements AutoCloseable {
   private boolean direct;
   private int nextPort = 10_000;
 
-  Farm(boolean lossy) {
+  Farm() {
     back.join(director, "eth1", "198.51.100.1/24").address("eth0", VIP + "/32");
     director.sysctl("net.ipv4.ip_forward", "1");
-    Segment access = lossy ? lab.segment("access") : front;
-    access.join(client, "192.0.2.100/24");
-    if (lossy) {
-      LossyLink.between(lab, access, front);
-    }
+    front.join(client, "192.0.2.100/24");
   }
 
   void startSluice(Path launcher, String kind, boolean redispatch) {
@@ -216,10 +212,7 @@ final class Farm implements AutoCloseable {
           }
           return count;
         });
-    return new Tally(
-        count - millis.size(),
-        millis.stream().filter(time -> time > 900).count(),
-        millis.stream().mapToDouble(time -> time / 1000).max().orElse(0));
+    return new Tally(count - millis.size(), millis.stream().filter(time -> time > 900).count());
   }
 
   /** The number of the server that answers; -1: none does. */

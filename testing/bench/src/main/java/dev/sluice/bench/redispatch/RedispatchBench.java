@@ -21,14 +21,14 @@ public final class RedispatchBench {
   public static void deaths(Run run) {
     try (Table table = run.table("balancer", "death", "failed of 700", "waited a second")) {
       if (run.includes("haproxy")) {
-        try (Farm farm = new Farm(false)) {
+        try (Farm farm = new Farm()) {
           farm.startHaproxy();
           deaths(run, table, "HAProxy", farm);
         }
       }
       for (String kind : KINDS.stream().filter(run::includes).toList()) {
         for (boolean redispatch : List.of(true, false)) {
-          try (Farm farm = new Farm(false)) {
+          try (Farm farm = new Farm()) {
             farm.startSluice(run.launcher(), kind, redispatch);
             deaths(run, table, name(kind, redispatch), farm);
           }
@@ -52,23 +52,6 @@ public final class RedispatchBench {
                 });
         table.row(name, death.text, tally.failed(), tally.waited());
         farm.revive(death);
-      }
-    }
-  }
-
-  /** Healthy servers, and clients behind a {@link LossyLink}. */
-  public static void lossy(Run run) {
-    int connections = run.number(2000, 500);
-    try (Table table = run.table("balancer", "connections", "failed", "longest, s")) {
-      for (String kind : KINDS.stream().filter(run::includes).toList()) {
-        for (boolean redispatch : List.of(true, false)) {
-          try (Farm farm = new Farm(true)) {
-            farm.startSluice(run.launcher(), kind, redispatch);
-            farm.awaitAllServers();
-            Farm.Tally tally = farm.connect(connections, Duration.ofSeconds(30), _ -> {});
-            table.row(name(kind, redispatch), connections, tally.failed(), tally.longestSeconds());
-          }
-        }
       }
     }
   }

@@ -1,15 +1,10 @@
 package dev.sluice.bench.rig;
 
-import dev.sluice.lab.Await;
 import dev.sluice.lab.Director;
 import dev.sluice.lab.Host;
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.LabException;
-import dev.sluice.scenarios.CapturedFrame;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 
 /**
  * Two routers that run the same program, with VRRP version 3, and a client: {@code a} with priority
@@ -132,30 +127,6 @@ public final class RouterPair implements AutoCloseable {
     lab.await(adverts + " adverts of a", () -> lans.getFirst().adverts(A, now).size() >= adverts);
   }
 
-  /** All adverts that a has sent since a time. */
-  public List<CapturedFrame.Advert> advertsOfA(long since) {
-    return adverts(A, since);
-  }
-
-  /** All adverts that b has sent since a time. */
-  public List<CapturedFrame.Advert> advertsOfB(long since) {
-    return adverts(B, since);
-  }
-
-  private List<CapturedFrame.Advert> adverts(int host, long since) {
-    return lans.stream().flatMap(lan -> lan.adverts(host, since).stream()).toList();
-  }
-
-  /** Whether it became so within that time. */
-  public static boolean within(Duration time, BooleanSupplier condition) {
-    try {
-      Await.until("it", time, condition);
-      return true;
-    } catch (LabException _) {
-      return false;
-    }
-  }
-
   /** Lets a look like a dead machine: its ports are blocked, then its processes are gone. */
   public void powerCut() {
     for (int i = 0; i < lans.size(); i++) {
@@ -167,13 +138,6 @@ public final class RouterPair implements AutoCloseable {
   /** Undoes {@link #powerCut} on the first network. */
   public void powerOn() {
     lans.getFirst().segment.readmit(a.host());
-  }
-
-  /** Keeps every core busy with an endless loop. */
-  public static void busy(Host host) {
-    for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-      var _ = host.start("busy" + i, List.of("sh", "-c", "while :; do :; done"));
-    }
   }
 
   @Override

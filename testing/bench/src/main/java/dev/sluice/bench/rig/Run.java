@@ -19,10 +19,6 @@ import java.util.concurrent.locks.LockSupport;
  * @param only the rows to measure, where a measurement has names for them; empty: all
  */
 public record Run(Path root, Path launcher, boolean quick, PrintStream out, List<String> only) {
-  /** A run of all rows. */
-  public Run(Path root, boolean quick, PrintStream out) {
-    this(root, root.resolve("sluice"), quick, out, List.of());
-  }
 
   /** Whether the row with this name is to be measured. */
   public boolean includes(String row) {

@@ -49,7 +49,7 @@ public final class TakeoverBench {
   }
 
   /** Exits with status 2 at a word of {@code --only} that would select nothing. */
-  static void demandKnown(Run run, List<String> words) {
+  private static void demandKnown(Run run, List<String> words) {
     for (String word : run.only()) {
       if (!words.contains(word)) {
         refuse("--only knows no '" + word + "' here: " + String.join(", ", words));
@@ -63,7 +63,7 @@ public final class TakeoverBench {
   }
 
   /** Those that {@code --only} names; all if it names none of them. */
-  static <T> List<T> selected(Run run, T[] all, Function<T, String> word) {
+  private static <T> List<T> selected(Run run, T[] all, Function<T, String> word) {
     List<T> named = Stream.of(all).filter(each -> run.only().contains(word.apply(each))).toList();
     return named.isEmpty() ? List.of(all) : named;
   }

@@ -1,6 +1,5 @@
 package dev.sluice.bench.traffic;
 
-import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -36,10 +35,6 @@ final class Balancer implements AutoCloseable {
   }
 
   static Balancer on(Host director, XdpMode mode, ForwardingMethod method) {
-    return on(director, mode, method, SynProxy.OFF);
-  }
-
-  static Balancer on(Host director, XdpMode mode, ForwardingMethod method, SynProxy proxy) {
     return Forwarders.in(
         director,
         () -> {
@@ -48,7 +43,7 @@ final class Balancer implements AutoCloseable {
                   Options.of(Path.of("/bench"), mode, List.of())
                       .withFullNat(method == ForwardingMethod.FULLNAT));
           try {
-            plane.apply(table(method, proxy));
+            plane.apply(table(method));
           } catch (RuntimeException e) {
             plane.remove();
             throw e;
@@ -57,8 +52,7 @@ final class Balancer implements AutoCloseable {
         });
   }
 
-  private static ServiceTable table(ForwardingMethod method, SynProxy proxy)
-      throws java.net.UnknownHostException {
+  private static ServiceTable table(ForwardingMethod method) throws java.net.UnknownHostException {
     InetAddress vip = InetAddress.getByName(Triangle.VIP);
     InetAddress server = InetAddress.getByName(Triangle.SERVER);
     List<ServiceTable.Service> services = new ArrayList<>();
@@ -66,10 +60,8 @@ final class Balancer implements AutoCloseable {
       Protocol protocol = port == TrafficBench.UDP ? Protocol.UDP : Protocol.TCP;
       Real real = new Real(new RealKey(server, port), 1, method);
       services.add(
-          new ServiceTable.Service(new VirtualServer.Key(vip, port, protocol), "wrr", List.of(real))
-              .with(
-                  ServiceTable.Features.NONE.withSynProxy(
-                      protocol == Protocol.TCP ? proxy : SynProxy.OFF)));
+          new ServiceTable.Service(
+              new VirtualServer.Key(vip, port, protocol), "wrr", List.of(real)));
     }
     return new ServiceTable(services);
   }

@@ -112,22 +112,11 @@ final class Forwarders implements AutoCloseable {
     f.putShort((short) 0x4500).putShort((short) 50).putInt(0x4000).put((byte) 64).put((byte) 17);
     f.putShort((short) 0).putInt(10 << 24 | 98 << 16 | client).put(address(Triangle.VIP));
     f.putShort((short) 40000).putShort((short) TrafficBench.UDP).putShort((short) 30);
-    return f.putShort(24, checksum(f, 14, 34, 0)).array();
+    return f.putShort(24, checksum(f, 14, 34)).array();
   }
 
-  /** A SYN with the usual options, between the same addresses. */
-  static byte[] syn(MacAddress from, MacAddress to, int client) {
-    ByteBuffer f = ByteBuffer.allocate(74).put(frame(from, to, client), 0, 34);
-    f.putShort(16, (short) 60).put(23, (byte) 6).putShort(24, (short) 0);
-    f.putShort(24, checksum(f, 14, 34, 0));
-    f.putShort((short) 40000).putShort((short) TrafficBench.HTTP).putInt(client).putInt(0);
-    f.putInt(0xa002faf0).putInt(0);
-    f.putInt(0x020405b4).putInt(0x0402080a).putInt(1).putInt(0).putInt(0x01030307);
-    return f.putShort(50, checksum(f, 26, 74, 6 + 40)).array();
-  }
-
-  private static short checksum(ByteBuffer f, int from, int to, int first) {
-    int sum = first;
+  private static short checksum(ByteBuffer f, int from, int to) {
+    int sum = 0;
     for (int at = from; at < to; at += 2) {
       sum += f.getShort(at) & 0xffff;
     }

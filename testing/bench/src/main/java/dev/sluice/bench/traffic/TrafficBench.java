@@ -32,12 +32,9 @@ public final class TrafficBench {
 
   private TrafficBench() {}
 
-  /** Prints the figures; the rows are {@code socket}, {@code driver} and {@code bulk}. */
+  /** Prints the figures; the rows are {@code driver} and {@code bulk}. */
   public static void run(Run run) {
     int rounds = run.number(5, 1);
-    if (run.includes("socket")) {
-      SocketPacketRates.run(run, rounds);
-    }
     if (run.includes("driver")) {
       DriverPacketRates.run(run, rounds);
     }
